@@ -168,9 +168,13 @@ extension Persistence {
             witness = Witness()
             effects.append(.witness)
         }
-        guard isFull else { return copyIfAlone(&effects) }
-        ticksFull += 1
-        if ticksFull >= Self.ticksBetweenTries { tryAgain(&effects) }
+        if isFull {
+            ticksFull += 1
+            if ticksFull >= Self.ticksBetweenTries { tryAgain(&effects) }
+        } else {
+            copyIfAlone(&effects)
+        }
+        // An idle cluster applies no entry that would begin the next try after a failure.
         takeIfDue(&effects)
     }
 }

@@ -391,4 +391,13 @@ private struct LogBatchView: Equatable {
         #expect(bench.core.named == anew)
         #expect(!bench.step(.applied(Index(6), bytes: 1, weight: 1_000_000)).contains(.take))
     }
+
+    @Test func `an idle member tries again to replace a snapshot that can't be read`() {
+        var bench = Bench()
+        bench.core = Persistence(named: Bench.mark(5))
+        #expect(bench.step(.unreadable(Bench.mark(5))) == [.take])
+        _ = bench.step(.notTaken)
+        for _ in 1..<Persistence.ticksAfterFailure { #expect(bench.step(.tick).isEmpty) }
+        #expect(bench.step(.tick) == [.take])
+    }
 }
