@@ -19,6 +19,8 @@ public struct Generator: Coder {
     private var budget = 0
     /// How deep the message that is being filled is.
     private var depth = 0
+    /// Whether a part of the last message was left at a zero that its `check` refuses; a decoder may refuse the whole then.
+    public private(set) var hasRefusedPart = false
 
     private static let messages = 40
     private static let levels = 5
@@ -36,6 +38,7 @@ public struct Generator: Coder {
     public mutating func message<M: Message>(_ type: M.Type) -> M {
         budget = Self.messages
         depth = 0
+        hasRefusedPart = false
         return filled(type)
     }
 
@@ -69,7 +72,7 @@ public struct Generator: Coder {
             return Int(bits().multipliedFullWidth(by: UInt64(bound)).high)
         }
         source = .bytes(rest.dropFirst())
-        return Int(rest.first ?? 0) * bound >> 8
+        return Int(rest.first ?? 0) * bound / 256
     }
 
     private mutating func byte() -> UInt8 {
@@ -109,7 +112,7 @@ public struct Generator: Coder {
     }
 
     mutating func nested<M: Message>(_ type: M.Type) -> M {
-        guard budget > 0, depth < Self.levels else { return M() }
+        guard budget > 0, depth < Self.levels else { return zero(type) }
         budget -= 1
         depth += 1
         defer { depth -= 1 }
@@ -117,6 +120,11 @@ public struct Generator: Coder {
             let message = filled(type)
             if (try? message.check()) != nil { return message }
         }
+        return zero(type)
+    }
+
+    private mutating func zero<M: Message>(_ type: M.Type) -> M {
+        if (try? M().check()) == nil { hasRefusedPart = true }
         return M()
     }
 

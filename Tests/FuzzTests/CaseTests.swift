@@ -2,6 +2,7 @@ import Bytes
 import Foundation
 import TestSupport
 import Testing
+import Wire
 
 /// The targets of `Tools/fuzz` on known inputs: what fuzzing begins with, and what it has found.
 @Suite struct CaseTests {
@@ -34,6 +35,21 @@ import Testing
             declared.formUnion(text.matches(of: declaration).map { String($0.1) })
         }
         #expect(Set(MessageKind.all.map(\.name)) == declared)
+    }
+
+    @Test(arguments: [2, 5, 20, 255, 256])
+    func `an input's byte can make every choice of the generator`(bound: Int) {
+        var generator = Generator(bytes: Array(0...255))
+        #expect(Set((0...255).map { _ in generator.below(bound) }) == Set(0..<bound))
+    }
+
+    @Test func `variants edit every quarter of their input`() {
+        let input = [UInt8](20..<120)
+        let places = (0..<31).map { number in
+            let variant = unsafe input.withUnsafeBytes { unsafe Variants.variant(number, of: $0) }
+            return zip(input, variant).prefix { $0 == $1 }.count
+        }
+        #expect(Set(places.map { $0 / 25 }).isSuperset(of: 0..<4))
     }
 
     private static func target(_ name: String) throws -> FuzzTarget {

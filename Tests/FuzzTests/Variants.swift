@@ -11,7 +11,7 @@ struct Variants {
     /// Variant `number` of `input`, in a buffer of exactly its size.
     static func variant(_ number: Int, of input: UnsafeRawBufferPointer) -> [UInt8] {
         var generator = Generator(seed: UInt64(number))
-        let place = generator.below(1 << 16) * input.count >> 16
+        let place = generator.below(input.count)
         let before = unsafe input[..<place]
         let behind = unsafe input[min(place + 1, input.count)...]
         switch number % 4 {

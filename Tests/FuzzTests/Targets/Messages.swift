@@ -26,7 +26,8 @@ struct MessageKind: Sendable {
             draw: { (generator) throws(Broken) in
                 let message = generator.message(M.self)
                 // One that its own check refuses is refused everywhere.
-                return (try? message.check()) == nil ? message.encoded() : try Self.encode(message)
+                let isRefused = generator.hasRefusedPart || (try? message.check()) == nil
+                return isRefused ? message.encoded() : try Self.encode(message)
             },
             canonical: { (input) throws(WireError) in try unsafe M.decode(input).encoded() })
     }
