@@ -32,6 +32,8 @@ package final class Member {
     package private(set) var persistence: Persistence
     package var store: ReplicatedStore
     package weak var events: (any MemberEvents)?
+    /// Where this start found the log or its snapshot damaged; `nil`: nowhere.
+    package let damage: RecoveredLog.Place?
 
     let environment: any Environment
     let logger: Logger
@@ -128,7 +130,8 @@ package final class Member {
             known: log.known, seed: environment.time.random())
         writing = environment.work.makeSerial("log", bound: Self.writesBound)
         snapshotting = environment.work.makeSerial("snapshots", bound: Self.snapshotsBound)
-        if let damage = log.damage {
+        damage = log.damage
+        if let damage {
             logger.error(
                 "a part of the log is damaged; what is missing comes from the other managers",
                 ["file": damage.file, "offset": String(damage.offset)])

@@ -43,7 +43,7 @@ extension MemberSimulation {
         }
     }
 
-    private func isolate(_ node: SimulatedMember) {
+    func isolate(_ node: SimulatedMember) {
         note("\(node.host.name) is cut off")
         for other in members.indices where other != node.host.place {
             world.cuts.insert([node.host.place, other])
@@ -153,7 +153,7 @@ extension MemberSimulation {
 
     /// Whether a part of its log may be damaged, and nothing is lost that was acknowledged: all others have what it has, or
     /// all are sound, so that each entry still has a copy.
-    private func mayLose(_ node: SimulatedMember) -> Bool {
+    func mayLose(_ node: SimulatedMember) -> Bool {
         let others = members.filter { $0 !== node }.map(\.member)
         guard let member = node.member, !isOnlyVoter(member) else { return false }
         if SimulatedLife.isSpare(member, beside: others) { return true }
@@ -171,7 +171,7 @@ extension MemberSimulation {
     }
 
     /// Bytes of the log change while a member is down.
-    private func damage(_ node: SimulatedMember) {
+    func damage(_ node: SimulatedMember) {
         damages += 1
         crashes += 1
         note("\(node.host.name) is killed, and its log is damaged")

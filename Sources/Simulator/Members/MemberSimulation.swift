@@ -34,6 +34,8 @@ package final class MemberSimulation {
     /// under all kinds, all the time, hardly anything would be done that could go wrong.
     let faults: [Int]
     let longestPeace: UInt64
+    /// Entries between two snapshots. Mostly few; but a newer snapshot covers up what recovery makes of a damaged log.
+    private let snapshotEntries: UInt64
     /// Requests whose outcome is not known.
     private var openRequests = 0
 
@@ -74,6 +76,7 @@ package final class MemberSimulation {
         self.world = world
         faults = (0..<24).filter { Self.healing.contains($0) || world.below(2) == 0 }
         longestPeace = world.pick([300_000, 700_000, 1_500_000])
+        snapshotEntries = world.pick([40, 40, 600])
         let count = world.pick([1, 3, 3, 3, 5])
         let founding = Configuration(voters: (1...count).map { MemberID(UInt64($0)) })
         for place in 0..<count {
@@ -95,6 +98,7 @@ package final class MemberSimulation {
         while world.now < end { try advance() }
         heal()
         try settle()
+        try overruleLeader()
         try goOnWithout(world.pick(members))
     }
 
@@ -104,6 +108,24 @@ package final class MemberSimulation {
             guard world.now < last else { throw failure("no agreement a minute after all was healed: \(what)") }
             try advance()
         }
+    }
+
+    /// The leader stores an entry that its successor takes back; then its log is damaged, and its recovery is killed at every
+    /// step. Chance alone seldom brings these three together.
+    private func overruleLeader() throws(ClusterSimulation.Failure) {
+        guard let old = leader, mayLose(old) else { return }
+        isolate(old)
+        change(at: old)
+        let end = world.now + 3_000_000
+        while world.now < end { try advance() }
+        heal()
+        try settle()
+        if let leader { for _ in 0...world.below(60) { change(at: leader) } }
+        try settle()
+        guard mayLose(old) else { return }
+        damage(old)
+        old.bootThroughKills()
+        try settle()
     }
 
     /// Clients are answered again. Where a majority is left, nobody needs one that is gone, or whose disk is full.
@@ -209,7 +231,7 @@ package final class MemberSimulation {
         var sealed = Bytes((0..<size).map { UInt8(truncatingIfNeeded: $0 &* number) })
         if store.cluster == nil {
             sealed = Bytes()
-            proposal.command = .bootstrap(Self.founder)
+            proposal.command = .bootstrap(founder)
         } else if store.secrets[id] == nil {
             var command = CreateSecret()
             command.id = id
@@ -251,13 +273,12 @@ package final class MemberSimulation {
         }
     }
 
-    /// A cluster that saves its state every forty entries.
-    private static let founder: Bootstrap = {
+    private var founder: Bootstrap {
         var cluster = Cluster()
         cluster.id = SimulatedMember.cluster
         cluster.keyringCommitment = Bytes([UInt8](repeating: 7, count: 32))
         var spec = ClusterSpec()
-        spec.snapshotEntries = 40
+        spec.snapshotEntries = snapshotEntries
         cluster.spec = spec
         var node = Node()
         node.id = NodeID(high: 1, low: 0)
@@ -267,7 +288,7 @@ package final class MemberSimulation {
         bootstrap.cluster = cluster
         bootstrap.node = node
         return bootstrap
-    }()
+    }
 
     // MARK: - At rest
 

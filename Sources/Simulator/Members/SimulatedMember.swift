@@ -28,6 +28,8 @@ final class SimulatedMember: SimulatedLife {
     var tornEnd: (file: String, offset: Int)?
     /// Since it ended, bytes of its log were changed.
     var isDamaged = false
+    /// The newest segment when that was last done: any later one goes on behind the damage.
+    private var newestWhenDamaged: String?
 
     static let cluster = ClusterID(high: 1, low: 1)
     /// Small, so that segments are begun, covered and written over all the time.
@@ -60,6 +62,7 @@ final class SimulatedMember: SimulatedLife {
         let identity = LogIdentity(
             cluster: Self.cluster, member: id, incarnation: Incarnation(high: 3, low: id.rawValue))
         simulation.checkSegments(of: self)
+        let maySeeDamage = newestSegment == newestWhenDamaged
         process.turn {
             do throws(Model.Failure) {
                 let member = try Member.open(
@@ -67,6 +70,10 @@ final class SimulatedMember: SimulatedLife {
                     stateDirectory: Self.state, founding: founding, segmentBytes: Self.segmentBytes)
                 self.member = member
                 simulation.checkStart(self, member.consensus)
+                if let file = member.damage?.file, file.hasPrefix("seg-"), !maySeeDamage {
+                    simulation.fault(
+                        "L7: \(host.name) finds \(file) damaged, in a log that goes on behind every damage")
+                }
                 member.events = self
                 member.start()
             } catch {
@@ -74,6 +81,24 @@ final class SimulatedMember: SimulatedLife {
             }
         }
         for other in simulation.members where other !== self { meet(other) }
+    }
+
+    /// Starts again and again, killed at its first synchronisation, then at its second, and so on, until a segment
+    /// goes on behind the damage. The start after that gets through, and tells what it found.
+    func bootThroughKills() {
+        var syncs = 0
+        while process == nil, newestSegment == newestWhenDamaged {
+            host.failDisk(after: syncs, .kill)
+            boot()
+            if hasVanished { forget() }
+            syncs += 1
+        }
+        host.keepDisk()
+        boot()
+    }
+
+    private var newestSegment: String? {
+        try? host.files.list("\(Self.state)/log").filter { $0.hasPrefix("seg-") }.max()
     }
 
     /// A channel between two members takes the place of one that was lost: each reminds the other.
@@ -119,6 +144,7 @@ final class SimulatedMember: SimulatedLife {
     /// place contradicts itself.
     func damage() {
         isDamaged = true
+        newestWhenDamaged = newestSegment
         var cuts: [(file: String, offset: Int)] = []
         let folder = LogFolder(host.files, "\(Self.state)/log")
         try? LogSurvey.walk(folder, keys: Self.keys) { item in

@@ -116,9 +116,14 @@ package final class SimulatedHost {
 
     /// One of the next `count` synchronisations of the disk is the last.
     func failDisk(within count: UInt64, _ fault: DiskFault) {
+        if diskFault == nil { failDisk(after: Int(world.below(count)), fault) }
+    }
+
+    /// So many synchronisations of the disk succeed, and the next one is the last.
+    func failDisk(after count: Int, _ fault: DiskFault) {
         guard diskFault == nil else { return }
         diskFault = fault
         files.disk.forgetsUnsynced = fault == .error
-        files.disk.failsAtSync = files.disk.syncs + Int(world.below(count))
+        files.disk.failsAtSync = files.disk.syncs + count
     }
 }
