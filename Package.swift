@@ -27,7 +27,7 @@ func tests(_ name: String, _ arrows: String...) -> Target {
 /// What lies beside the tests and is not Swift.
 let data = [
     "Raft": ["Transcripts"], "Compose": ["Stacks"], "WireTools": ["Golden", "Captures"],
-    "Fuzz": ["Cases", "Oracle", "README.md"],
+    "Fuzz": ["Cases", "Oracle", "README.md"], "Storage": ["Vectors"],
 ]
 
 func program(_ name: String, _ arrows: String..., path: String? = nil) -> Target {
@@ -149,8 +149,8 @@ let package = Package(
         tests("Segments", "Segments", "Disks", "Model", "Primitives", "Compression", "Wire", "Bytes"),
         tests("Store", "TestSupport", "Store", "Model", "Wire", "Bytes"),
         tests(
-            "Storage", "Storage", "Disks", "Store", "Segments", "Raft", "Sealing", "Model", "Primitives", "Wire",
-            "Bytes"),
+            "Storage", "TestSupport", "Storage", "Disks", "Store", "Segments", "Raft", "Sealing", "Model", "Primitives",
+            "Wire", "Bytes"),
         tests("Histories", "Histories", "Bytes"),
         tests("Planning", "Planning", "Store", "Model", "Wire", "Bytes"),
         tests("Dispatching", "Dispatching", "Store", "Model", "Wire", "Bytes"),

@@ -1,3 +1,5 @@
+import Model
+
 /// Why a log, a snapshot or their folder can't be used. Names files and places, never content.
 package enum LogError: Error, Equatable {
     /// No space for entries. Weather: nothing of the batch was written, hard states still can be, try again later.
@@ -21,6 +23,8 @@ package enum LogError: Error, Equatable {
     case foreign(file: String)
     /// A file that the others speak of is gone.
     case missing(file: String)
+    /// The state that a snapshot was to hold could not be loaded from it. No file is at fault.
+    case unsavable(Failure)
 
     package init(_ error: FileError, _ file: String) {
         self =

@@ -18,9 +18,7 @@ package enum Beginning {
         var saved = store.snapshot()
         _ = consume store
         let snapshot = try SnapshotWriter(snapshots, identity: identity, keys: keys, head: head, random: random)
-        while let piece = saved.next() {
-            try snapshot.append(SnapshotPieces.Piece(piece.bytes, isRaw: piece.isRaw))
-        }
+        while try snapshot.appendNext(of: &saved) {}
         let mark = try snapshot.finish(reset: true)
         let (writer, _) = try LogWriter.open(
             log, snapshots: snapshots, identity: identity, keys: keys, random: random)

@@ -51,7 +51,8 @@ extension ReplicatedStore {
         precondition(canBeginAnew && isNew, "S4: member \(founder) begins a cluster")
         term = Term(term.rawValue + 1)
         index = Index((index.rawValue / Self.indexes + 1) * Self.indexes)
-        configuration = Configuration(voters: [founder])
+        // No row counts as a member while the old ones go, whatever member ID it claims.
+        configuration = Configuration()
         let at = Circumstances(index: index, time: time, actor: nil, sealed: Bytes())
         for node in allNodes where node.id != manager.id && node.member != .none {
             var command = RemoveNode()
@@ -61,6 +62,7 @@ extension ReplicatedStore {
                 preconditionFailure("S4: node \(node.id) can't be removed: \(error.message)")
             }
         }
+        configuration = Configuration(voters: [founder])
         guard var cluster else { return }
         cluster.lastMember = founder
         cluster.certificateEpoch = epoch

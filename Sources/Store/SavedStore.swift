@@ -14,6 +14,9 @@ package struct SavedPiece: Equatable, Sendable {
 /// Equal stores give equal streams. Taken at once by `ReplicatedStore.snapshot()`; the store may go on being
 /// written while the pieces are asked for, one or a few in a turn. The stream is the pieces' bytes one after the
 /// other: records of `u32 length | u32 kind`, little-endian, and `length` bytes; `SavedKind` has the order.
+///
+/// Each record is loaded before it is handed out (S10). A snapshot replaces the log, and a backup older ones: a stream
+/// that no start could load must fail while those are still there.
 package struct SavedStore: Sendable {
     private enum Step {
         case head, cluster, nodes, secrets, configs, services, tasks, requests, staged, end, done
@@ -33,8 +36,7 @@ package struct SavedStore: Sendable {
     private var requestOffset = 0
     /// Envelopes of the last record that are still to come.
     private var sealed: ArraySlice<Bytes> = []
-    private var records: UInt64 = 0
-    private var hash = RollingHash(0)
+    private var loader = StoreLoader.trial
     /// Compressible records that make the next piece.
     private var pending: [UInt8] = []
 
@@ -66,16 +68,18 @@ package struct SavedStore: Sendable {
 
     /// The next piece, about `StoreLimits.pieceBytes` unless one record is larger, and never above
     /// `StoreLimits.mostPieceBytes`; `nil`: that was all.
-    package mutating func next() -> SavedPiece? {
+    ///
+    /// - Throws: `integrity`, naming the object that could not be loaded again; the stream is of no use then.
+    package mutating func next() throws(Failure) -> SavedPiece? {
         while pending.count < StoreLimits.pieceBytes {
             guard let envelope = sealed.first else {
-                guard advance() else { break }
+                guard try advance() else { break }
                 continue
             }
             // What is pending goes first: the order is the stream's.
             if let piece = flush() { return piece }
             sealed.removeFirst()
-            add(.sealed, envelope)
+            try add(.sealed, envelope, of: "a sealed value")
             return flush(isRaw: true)
         }
         return flush()
@@ -93,43 +97,59 @@ package struct SavedStore: Sendable {
     }
 
     /// Adds the next records; false: there are no more.
-    private mutating func advance() -> Bool {
+    private mutating func advance() throws(Failure) -> Bool {
         switch step {
         case .head:
-            add(.head, head.encoded())
+            try add(.head, head.encoded(), of: "the list of managers")
             step = .cluster
         case .cluster:
-            if let cluster { add(.cluster, cluster.encoded()) }
+            if let cluster { try add(.cluster, cluster.encoded(), of: "the cluster's settings") }
             step = .nodes
         case .nodes:
-            if let next = nodes.next() { add(.node, next.value.encoded()) } else { step = .secrets }
+            if let (id, node) = nodes.next() {
+                try add(.node, node.encoded(), of: "node \(id)")
+            } else {
+                step = .secrets
+            }
         case .secrets:
             if var secret = secrets.next()?.value {
                 sealed = secret.versions.map(\.sealed)[...]
                 for place in secret.versions.indices { secret.versions[place].sealed = Bytes() }
-                add(.secret, secret.encoded())
+                try add(.secret, secret.encoded(), of: "secret \(secret.id)")
             } else {
                 step = .configs
             }
         case .configs:
-            if let next = configs.next() { add(.config, next.value.encoded()) } else { step = .services }
+            if let (id, config) = configs.next() {
+                try add(.config, config.encoded(), of: "config \(id)")
+            } else {
+                step = .services
+            }
         case .services:
-            if let next = services.next() { add(.service, next.value.encoded()) } else { step = .tasks }
+            if let (id, service) = services.next() {
+                try add(.service, service.encoded(), of: "service \(id)")
+            } else {
+                step = .tasks
+            }
         case .tasks:
-            if let next = tasks.next() { add(.task, next.value.encoded()) } else { step = .requests }
+            if let (id, task) = tasks.next() {
+                try add(.task, task.encoded(), of: "task \(id)")
+            } else {
+                step = .requests
+            }
         case .requests:
             var batch = RequestBatch()
             batch.requests = requests.records(
                 from: requestOffset, limit: Self.requestsAtOnce, bytes: StoreLimits.pieceBytes)
             requestOffset += batch.requests.count
-            if batch.requests.isEmpty { step = .staged } else { add(.requests, batch.encoded()) }
+            if batch.requests.isEmpty { step = .staged } else { try add(.requests, batch.encoded(), of: "an answer") }
         case .staged:
-            if let next = staged.popFirst() { add(next.piece, of: next.id, begun: next.begun) } else { step = .end }
+            if let next = staged.popFirst() { try add(next.piece, of: next.id, begun: next.begun) } else { step = .end }
         case .end:
             var end = StoreEnd()
-            end.records = records
-            end.hash = hash.value
-            add(.end, end.encoded())
+            end.records = UInt64(loader.records)
+            end.hash = loader.hash.value
+            try add(.end, end.encoded(), of: "its end")
             step = .done
         case .done:
             return false
@@ -137,7 +157,8 @@ package struct SavedStore: Sendable {
         return true
     }
 
-    private mutating func add(_ staged: Deployment.Piece, of deployment: DeploymentID, begun: Timestamp) {
+    private mutating func add(_ staged: Deployment.Piece, of deployment: DeploymentID, begun: Timestamp) throws(Failure)
+    {
         var piece = StagePiece()
         piece.deployment = deployment
         piece.piece = staged.content
@@ -146,20 +167,22 @@ package struct SavedStore: Sendable {
         saved.begun = begun
         saved.sealed = !staged.sealed.isEmpty
         if saved.sealed { sealed = [staged.sealed] }
-        add(.staged, saved.encoded())
+        try add(.staged, saved.encoded(), of: "a stack that is being deployed")
     }
 
-    private mutating func add(_ kind: SavedKind, _ body: Bytes) {
-        precondition(body.count <= StoreLimits.recordBytes, "a saved record of \(body.count) bytes")
+    private mutating func add(_ kind: SavedKind, _ body: Bytes, of object: @autoclosure () -> String) throws(Failure) {
+        do throws(StoreError) { try loader.record(kind, body) } catch {
+            throw Failure(
+                .integrity, "the cluster's state can't be saved",
+                why: "\(object()), of \(body.count) bytes, could not be loaded again: \(error)",
+                try: "change or remove that object, and please report this")
+        }
         for word in [UInt32(body.count), kind.rawValue] {
             for shift in stride(from: UInt32(0), to: 32, by: 8) {
                 pending.append(UInt8(truncatingIfNeeded: word >> shift))
             }
         }
         pending.append(contentsOf: body)
-        records += 1
-        hash.fold(UInt64(kind.rawValue))
-        hash.fold(body)
     }
 }
 

@@ -11,8 +11,9 @@ package struct StoreLoader: Sendable {
     private var store: ReplicatedStore
     /// The beginning of a record whose end has not come yet; at most one record.
     private var pending: [UInt8] = []
-    private var records = 0
-    private var hash = RollingHash(0)
+    /// How many records were taken, and their hash: what the stream's end must say.
+    private(set) var records = 0
+    private(set) var hash = RollingHash(0)
     private var last: SavedKind?
     /// The secret whose values are coming, and how many have.
     private var secret: Secret?
@@ -20,10 +21,19 @@ package struct StoreLoader: Sendable {
     /// The staged piece whose envelope is to come.
     private var staged: SavedStaged?
     private var ended = false
+    /// Whether the store is wanted, or only the verdict: then configs are kept without data, and tasks without specs.
+    private var keepsContent = true
 
     package init() { self.init(remembering: StoreLimits.requests) }
 
     init(remembering capacity: Int) { store = ReplicatedStore(remembering: capacity) }
+
+    /// A loader that refuses what any other would, without holding a second copy of a large state.
+    static var trial: StoreLoader {
+        var loader = StoreLoader()
+        loader.keepsContent = false
+        return loader
+    }
 
     /// Takes the next bytes.
     ///
@@ -71,8 +81,10 @@ package struct StoreLoader: Sendable {
         }
     }
 
-    private mutating func record(_ kind: SavedKind, _ body: Bytes) throws(StoreError) {
+    /// Takes the next record, without its frame.
+    mutating func record(_ kind: SavedKind, _ body: Bytes) throws(StoreError) {
         guard !ended else { throw .saved(.length) }
+        guard body.count <= StoreLimits.recordBytes else { throw .saved(.malformed(record: records)) }
         try checkOrder(kind)
         switch kind {
         case .head: try head(decode(StoreHead.self, body))
@@ -88,10 +100,14 @@ package struct StoreLoader: Sendable {
             self.secret = secret
             values = 0
         case .sealed: try staged == nil ? value(body) : keep(body)
-        case .config: try config(decode(Config.self, body))
+        case .config:
+            var loaded = try decode(Config.self, body)
+            if !keepsContent { loaded.data = Bytes() }
+            try config(loaded)
         case .service: try service(decode(Service.self, body))
         case .task:
-            let task = try decode(StoredTask.self, body)
+            var task = try decode(StoredTask.self, body)
+            if !keepsContent { task.spec = nil }
             try checkAscending(store.tasks[task.id] == nil)
             store.tasks[task.id] = task
             store.indexes.replace(nil, task)

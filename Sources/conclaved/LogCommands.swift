@@ -92,6 +92,7 @@ enum LogCommands {
         case .missing(let file), .corrupt(let file, _), .lost(let file, _):
             Failure(.integrity, "\(file) is damaged or missing")
         case .full: Failure(.unspecified, "the disk is full")
+        case .unsavable(let failure): failure
         }
     }
 

@@ -43,8 +43,8 @@ struct FuzzTarget: Sendable {
     static let all =
         MessageKind.all.map { $0.target($0.name) } + [
             .conformance, .generator, .differential, .frames, .multiplexer, .acceptor, .dialler, .certificate, .token,
-            .record, .segment, .tail, .snapshot, .store, .backup, .compression, .json, .template, .quantities,
-            .compose,
+            .record, .segment, .tail, .snapshot, .store, .commands, .backup, .compression, .json, .template,
+            .quantities, .compose,
         ]
 }
 

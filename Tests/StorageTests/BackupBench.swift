@@ -3,6 +3,7 @@ import Model
 import Primitives
 import Sealing
 import Store
+import Testing
 import Wire
 
 @testable import Storage
@@ -95,7 +96,7 @@ struct BackupBench {
             store.snapshot(), head: head, keys: keys, for: recipient ?? BackupRecipient(reader.publicKey),
             random: &random)
         var file: [UInt8] = []
-        while let portion = writer.next() { file += portion }
+        while let portion = try writer.next() { file += portion }
         return Bytes(file)
     }
 
@@ -126,7 +127,7 @@ extension ReplicatedStore {
     var stream: [UInt8] {
         var saved = snapshot()
         var stream: [UInt8] = []
-        while let piece = saved.next() { stream += piece.bytes }
+        #expect(throws: Never.self) { while let piece = try saved.next() { stream += piece.bytes } }
         return stream
     }
 }

@@ -1,9 +1,11 @@
 import Bytes
+import Foundation
 import Model
 import Primitives
 import Sealing
 import Segments
 import Store
+import TestSupport
 import Testing
 import Wire
 
@@ -35,7 +37,7 @@ import Wire
             bench.store.snapshot(), head: bench.head, keys: bench.keys, for: BackupRecipient(bench.reader.publicKey),
             random: &bench.random)
         var file: [UInt8] = []
-        while let portion = writer.next() {
+        while let portion = try writer.next() {
             #expect(portion.count <= LogLimits.chunkBytes)
             file += portion
         }
@@ -51,7 +53,7 @@ import Wire
             random: &bench.random)
         try bench.put("later", [1])
         var file: [UInt8] = []
-        while let portion = writer.next() { file += portion }
+        while let portion = try writer.next() { file += portion }
         #expect(try BackupBench.read(Bytes(file), bench.reader).store.stream == before)
     }
 
@@ -78,7 +80,7 @@ import Wire
         }
     }
 
-    @Test func `a changed bit is refused wherever it is`() throws {
+    @Test func `a changed bit is refused as damage wherever it is`() throws {
         var bench = try BackupBench()
         let file = try bench.backup()
         for place in 0..<file.count {
@@ -86,9 +88,11 @@ import Wire
             for bit in place < BackupHeader.byteCount + 16 ? 0..<8 : place % 8..<place % 8 + 1 {
                 var changed = file.array
                 changed[place] ^= 1 << bit
-                #expect(throws: BackupError.self, "bit \(bit) of byte \(place)") {
+                let error = #expect(throws: BackupError.self, "bit \(bit) of byte \(place)") {
                     _ = try BackupBench.read(Bytes(changed), bench.reader)
                 }
+                // A chunk whose length grew ends behind the file.
+                #expect(error == .damaged || error == .cut, "bit \(bit) of byte \(place)")
             }
         }
     }
@@ -148,10 +152,23 @@ import Wire
     @Test func `a newer version's backup is told apart from a damaged one`() throws {
         var bench = try BackupBench()
         var file = try bench.backup().array
-        file[8] = 2
-        #expect(throws: BackupError.newer(2)) { _ = try BackupBench.read(Bytes(file), bench.reader) }
+        var header = try BackupHeader(Bytes(file))
+        header.version = 3
+        file.replaceSubrange(..<header.bound.count, with: header.bound)
+        #expect(throws: BackupError.newer(3)) { _ = try BackupBench.read(Bytes(file), bench.reader) }
         #expect(throws: BackupError.foreign) { _ = try BackupBench.read(Bytes(utf8: "#!/bin/sh"), bench.reader) }
         #expect(throws: BackupError.cut) { _ = try BackupBench.read(Bytes(), bench.reader) }
+    }
+
+    /// Made by `conclave backup create` of a cluster that lived for this alone.
+    @Test func `a backup of version 1 still opens`() throws {
+        func content(_ name: String) throws -> Bytes {
+            Bytes([UInt8](try Data(contentsOf: Repository.root.appending(path: "Tests/StorageTests/Vectors/\(name)"))))
+        }
+        let key = try BackupKey.readSecret(SecretBytes(copying: content("version-1.key")))
+        let value = try BackupBench.read(content("version-1.backup"), key).value(of: "s0", version: 0)
+        let isSame = value.equals(SecretBytes(copying: Bytes(utf8: "one")))
+        #expect(isSame)
     }
 
     @Test func `a header can't ask for hours or for all memory`() throws {
@@ -161,10 +178,10 @@ import Wire
         recipient.passes = 1
         recipient.memoryKiB = 64
         let file = try bench.backup(for: recipient).array
-        // Of passes and memory, in the header's words.
-        for costs in [[11, 0, 0, 0, 64, 0, 0, 0], [1, 0, 0, 0, 1, 0, 16, 0], [1, 0, 0, 0, 7, 0, 0, 0]] as [[UInt8]] {
-            var changed = file
-            changed.replaceSubrange(12..<20, with: costs)
+        for costs in [(11, 64), (1, 1 << 20 + 1), (1, 7)] as [(UInt32, UInt32)] {
+            var header = try BackupHeader(Bytes(file))
+            (header.recipient.passes, header.recipient.memoryKiB) = costs
+            let changed = header.bound.array + file[header.bound.count...]
             #expect(throws: BackupError.damaged) { _ = try BackupHeader(Bytes(changed)) }
         }
         recipient.passes = 11

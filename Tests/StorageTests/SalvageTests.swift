@@ -39,7 +39,7 @@ import Testing
                 index: store.index, term: Term(1), configuration: Configuration(voters: [MemberID(1)]))
             let file = try SnapshotWriter(snapshots, identity: identity, keys: keys, head: head, random: random)
             var saved = store.snapshot()
-            while let piece = saved.next() { try file.append(SnapshotPieces.Piece(piece.bytes, isRaw: piece.isRaw)) }
+            while try file.appendNext(of: &saved) {}
             try writer.append(LogBatch(snapshot: try file.finish()))
         }
         self.hashes = hashes
@@ -94,7 +94,7 @@ import Testing
         let file = try SnapshotWriter(
             snapshots, identity: identity, keys: keys, head: head, random: SplitMix(seed: 1))
         var saved = store.snapshot()
-        while let piece = saved.next() { try file.append(SnapshotPieces.Piece(piece.bytes, isRaw: piece.isRaw)) }
+        while try file.appendNext(of: &saved) {}
         _ = try file.finish()
         let found = try Salvage(log: log, snapshots: snapshots, identity: identity, keys: keys)
         #expect(found.store.index == Index(30) && found.store.term == Term(2))

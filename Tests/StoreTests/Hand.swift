@@ -1,6 +1,7 @@
 import Bytes
 import Model
 import TestSupport
+import Testing
 import Wire
 
 @testable import Store
@@ -167,7 +168,7 @@ struct Hand {
 func pieces(_ store: ReplicatedStore) -> [SavedPiece] {
     var snapshot = store.snapshot()
     var pieces: [SavedPiece] = []
-    while let piece = snapshot.next() { pieces.append(piece) }
+    #expect(throws: Never.self) { while let piece = try snapshot.next() { pieces.append(piece) } }
     return pieces
 }
 

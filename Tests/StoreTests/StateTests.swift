@@ -70,13 +70,13 @@ import Wire
         }
     }
 
-    @Test func `a snapshot does not see what is written after it`() {
+    @Test func `a snapshot does not see what is written after it`() throws {
         var hand = Self.filled()
         let expected = pieces(hand.store)
         var snapshot = hand.store.snapshot()
         var seen: [SavedPiece] = []
         var number = 0
-        while let piece = snapshot.next() {
+        while let piece = try snapshot.next() {
             seen.append(piece)
             number += 1
             if number < 40 { _ = hand.secret("later\(number)") }
@@ -210,6 +210,26 @@ import Wire
         var loader = StoreLoader()
         for piece in saved { try loader.take(piece.bytes) }
         return try loader.finish()
+    }
+
+    @Test func `a store that could not be loaded again is not saved, and the object is named`() throws {
+        var store = Self.filled(3).store
+        var twin = try store.findService("web")
+        twin.id = ServiceID(high: .max, low: 1)
+        store.services[twin.id] = twin
+        var saved = store.snapshot()
+        let failure = #expect(throws: Failure.self) { while try saved.next() != nil {} }
+        #expect(failure?.why.hasPrefix("service \(twin.id)") == true)
+    }
+
+    @Test func `a cluster begins anew from a store in which a row has the founder's member ID`() {
+        var store = Hand().store
+        var (old, founder) = (Node(), Node())
+        (old.id, founder.id) = (NodeID(high: 5, low: 1), NodeID(high: 5, low: 2))
+        (old.member, founder.member) = (MemberID(1001), MemberID(1001))
+        store.nodes[old.id] = old
+        store.beginAnew(with: founder, issuingKey: Bytes(), at: .zero)
+        #expect(store.allNodes.map(\.id) == [founder.id])
     }
 
     @Test func `no piece is larger than a snapshot takes, whatever comes together in it`() throws {

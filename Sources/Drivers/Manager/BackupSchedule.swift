@@ -256,7 +256,12 @@ struct BackupFolder: Sendable {
         defer { file.close() }
         var written = HashStream()
         var count: UInt64 = 0
-        while let portion = writer.next() {
+        func next() throws(SystemError) -> Bytes? {
+            do throws(Failure) { return try writer.next() } catch {
+                throw SystemError("write", path, detail: error.why)
+            }
+        }
+        while let portion = try next() {
             try file.write([portion], at: count)
             written.update(portion)
             count += UInt64(portion.count)

@@ -117,25 +117,32 @@ private final class BackupSender {
             let since = stalled.flatMap { $0.bytes == held ? $0.since : nil } ?? now
             stalled = (held, since)
             guard now < since + Self.patience else {
-                port.closeStream(pending.stream)
-                pending.fail(Failure(.timedOut, "nobody has taken the rest of the backup for ten minutes"))
-                return environment.work.job({ writer.giveUp() }, done: done)
+                return giveUp(writer, Failure(.timedOut, "nobody has taken the rest of the backup for ten minutes"))
             }
             environment.time.after(.milliseconds(5)) { self.next(writer) }
             return
         }
         stalled = nil
         environment.work.job(
-            { writer.next() },
-            done: { [self] portion in
-                if let portion {
+            { Result { () throws(Failure) in try writer.next() } },
+            done: { [self] result in
+                switch result {
+                case .success(let portion?):
                     port.send(.backupChunk, stream: pending.stream, flags: .response, BackupChunk(portion).encoded())
-                    return next(writer)
+                    next(writer)
+                case .success(nil):
+                    var reply = Reply()
+                    reply.index = source.head.index
+                    pending.answer(reply)
+                    done()
+                case .failure(let failure): giveUp(writer, failure)
                 }
-                var reply = Reply()
-                reply.index = source.head.index
-                pending.answer(reply)
-                done()
             })
+    }
+
+    private func giveUp(_ writer: BackupWriter, _ failure: Failure) {
+        port.closeStream(pending.stream)
+        pending.fail(failure)
+        environment.work.job({ writer.giveUp() }, done: done)
     }
 }

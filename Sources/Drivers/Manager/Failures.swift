@@ -81,6 +81,7 @@ extension Failure {
                 .integrity, "\(file) was written by a newer version (\(version))", try: "upgrade this manager")
         case .foreign(let file):
             self.init(.integrity, "\(file) belongs to another cluster, member or state directory")
+        case .unsavable(let failure): self = failure
         case .missing(let file):
             let place =
                 file == "log" ? "put its files back into \(stateDirectory)/log, and no folder of them" : "put it back"

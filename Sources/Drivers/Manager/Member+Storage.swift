@@ -142,6 +142,10 @@ extension Member {
                         "the disk does not hold what was written to it; the log stays longer",
                         ["file": file, "offset": "\(offset)"])
                     tell(.notTaken)
+                case .failed(.unsavable(let failure)):
+                    logger.error(
+                        "\(failure.message); the log stays longer", ["why": failure.why, "try": failure.advice])
+                    tell(.notTaken)
                 case .failed(let error): events?.fatal(Failure(logError: error, stateDirectory: stateDirectory))
                 }
             })
@@ -262,22 +266,19 @@ private final class SnapshotWriting: @unchecked Sendable {
     }
 
     func next() -> Progress {
+        // A state that nobody needs any more is freed here, not on the loop.
+        guard var saved = store.take() else { preconditionFailure("L5: a snapshot goes on behind its end") }
         do throws(LogError) {
             let writer = try begun()
             let end = writer.count + Self.portionBytes
             while writer.count < end {
-                guard let piece = store?.next() else {
-                    store = nil
-                    return .done(try writer.finish())
-                }
-                try writer.append(SnapshotPieces.Piece(piece.bytes, isRaw: piece.isRaw))
+                guard try writer.appendNext(of: &saved) else { return .done(try writer.finish()) }
             }
+            store = saved
             return .more
         } catch {
-            // A state that nobody needs any more is freed here, not on the loop.
-            store = nil
             switch error {
-            case .full, .corrupt: try? writer?.discard()
+            case .full, .corrupt, .unsavable: try? writer?.discard()
             default: break
             }
             return .failed(error)

@@ -8,19 +8,25 @@ import Wire
 package struct BackupHeader: Equatable, Sendable {
     package var recipient: BackupRecipient
     let ephemeral: PublicKey
+    var version = Self.newestVersion
 
     package static let byteCount = 136
     static let magic = Bytes(utf8: "CNCLBAK1")
-    static let version: UInt32 = 1
+    static let newestVersion: UInt32 = 2
+    /// Where the checksum is, from version 2 on.
+    private static let sumPlace = 20..<24
     /// What the commitment follows, and the key is bound to.
     private static let boundBytes = 104
 
     /// - Throws: `BackupError`: `cut` for fewer bytes than a header has.
     package init(_ bytes: Bytes) throws(BackupError) {
-        guard bytes.prefix(8).elementsEqual(Self.magic.prefix(bytes.count)) else { throw .foreign }
+        let isSummed = bytes.count >= Self.byteCount && bytes.slice(Self.sumPlace).array == Self.sum(bytes)
+        guard isSummed || bytes.prefix(8).elementsEqual(Self.magic.prefix(bytes.count)) else { throw .foreign }
         guard bytes.count >= Self.byteCount else { throw .cut }
-        let version = bytes.word(at: 8)
-        guard version <= Self.version else { throw .newer(version) }
+        version = bytes.word(at: 8)
+        // Without the sum a changed bit would send its reader looking for another key, or another program.
+        guard isSummed || version == 1 else { throw .damaged }
+        guard version <= Self.newestVersion else { throw .newer(version) }
         var recipient = BackupRecipient()
         recipient.passes = bytes.word(at: 12)
         recipient.memoryKiB = bytes.word(at: 16)
@@ -40,11 +46,21 @@ package struct BackupHeader: Equatable, Sendable {
 
     var bound: Bytes {
         var bytes = Self.magic.array
-        for word in [Self.version, recipient.passes, recipient.memoryKiB, 0] { bytes.append(word: word) }
+        for word in [version, recipient.passes, recipient.memoryKiB, 0] { bytes.append(word: word) }
         bytes += recipient.salt.isEmpty ? Bytes([UInt8](repeating: 0, count: 16)) : recipient.salt
         bytes += recipient.key
         bytes += ephemeral.bytes
+        if version > 1 { bytes.replaceSubrange(Self.sumPlace, with: Self.sum(Bytes(bytes))) }
         return Bytes(bytes)
+    }
+
+    /// Of what is between magic and commitment, but for the sum itself.
+    private static func sum(_ header: Bytes) -> [UInt8] {
+        let covered =
+            header.slice(magic.count..<sumPlace.lowerBound).array + header.slice(sumPlace.upperBound..<boundBytes).array
+        var sum: [UInt8] = []
+        sum.append(word: CRC32C.of(Bytes(covered)))
+        return sum
     }
 
     /// The key of this one file, from either end's private key and the other's public one.

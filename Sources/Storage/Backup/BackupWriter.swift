@@ -42,8 +42,10 @@ package final class BackupWriter: @unchecked Sendable {
     }
 
     /// The next bytes of the file, at most about 128 KiB less some; `nil`: that was all.
-    package func next() -> Bytes? {
-        while output.count < LogLimits.chunkBytes / 2, let piece = saved?.next() {
+    ///
+    /// - Throws: as `SavedStore.next`; the backup is to be given up then.
+    package func next() throws(Failure) -> Bytes? {
+        while output.count < LogLimits.chunkBytes / 2, let piece = try saved?.next() {
             take(piece)
         }
         if output.count < LogLimits.chunkBytes / 2, saved != nil {

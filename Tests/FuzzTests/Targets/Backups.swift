@@ -12,7 +12,7 @@ extension FuzzTarget {
     /// A backup: the first byte says whether the input changes a whole one's file, or is the chunks of one that somebody
     /// made who knows the public key.
     ///
-    /// A changed file is refused. What opens keeps the store's invariants, and a cluster can begin from it.
+    /// A changed file is refused. What opens is a store like any that was loaded: a cluster can begin from it.
     static let backup = FuzzTarget(
         name: "backup",
         seeds: {
@@ -37,15 +37,8 @@ extension FuzzTarget {
                 guard let backup = SomeBackup.read(SomeBackup.seal(&input), portion: max(1, Int(kind >> 1))) else {
                     return
                 }
-                if let fault = backup.store.fault() { throw Broken(fault) }
                 _ = try? backup.openAll()
-                var store = backup.store
-                var manager = Node()
-                manager.id = NodeID(high: 77, low: 77)
-                var generator = SplitMix(seed: 1)
-                manager.member = store.drawFounder(from: &generator)
-                store.beginAnew(with: manager, issuingKey: Bytes(), at: backup.head.taken)
-                if let fault = store.fault() { throw Broken("anew: \(fault)") }
+                try backup.store.checkLoaded()
             }
         })
 }
@@ -78,13 +71,11 @@ private enum SomeBackup {
         var head = BackupHead()
         head.clusterID = bootstrap.cluster?.id ?? .none
         head.index = store.index
-        var stream: [UInt8] = []
-        var saved = store.snapshot()
-        while let piece = saved.next() { stream += piece.bytes }
+        guard let stream = try? store.stream() else { preconditionFailure("the seed can't be saved") }
         // The keys of a test, which open nothing.
         let secret = keys.encodedSecret()
         return [
-            (.head, head.encoded()), (.keys, unsafe secret.borrow { unsafe Bytes($0) }), (.plain, Bytes(stream)),
+            (.head, head.encoded()), (.keys, unsafe secret.borrow { unsafe Bytes($0) }), (.plain, stream),
             (.end, Bytes()),
         ]
     }()

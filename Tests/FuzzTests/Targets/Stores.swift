@@ -10,12 +10,16 @@ extension FuzzTarget {
     /// A saved store: the first byte says whether the input is its stream, or its records (kind, length, body), which
     /// get the right count and hash at their end.
     ///
-    /// A store that is loaded keeps its invariants, and is saved and loaded again as the same.
+    /// A store that is loaded is saved and loaded again as the same, and a cluster can begin from it. Its objects may
+    /// contradict each other (`StoreLoader.finish`): that no command makes them do so is for `commands` to show.
     static let store = FuzzTarget(
         name: "store",
         seeds: {
             let stream = SavedStream.fixture
-            return [Bytes([0] + stream.bytes), Bytes([6] + stream.bytes), Bytes([1] + stream.records)]
+            // Without one of its records a store may contradict itself.
+            let partial = stream.records.map { gone in Bytes([1] + stream.records.filter { $0 != gone }.joined()) }
+            return [Bytes([0] + stream.bytes), Bytes([6] + stream.bytes), Bytes([1] + stream.records.joined())]
+                + partial
         },
         run: { (input) throws(Broken) in
             var input = unsafe Input(input)
@@ -24,10 +28,7 @@ extension FuzzTarget {
             guard let store = SavedStream.load(stream, cut: kind >> 1 == 0 ? stream.count : Int(kind >> 1)) else {
                 return
             }
-            if let fault = store.fault() { throw Broken(fault) }
-            let once = SavedStream.save(store)
-            guard let again = SavedStream.load(Bytes(once), cut: once.count) else { throw Broken("not loaded again") }
-            try Broken.unless(SavedStream.save(again) == once, "saved again as another")
+            try store.checkLoaded()
         })
 
     /// A compressed block: the first byte says by which, two say how long the original is said to be.
@@ -55,6 +56,41 @@ extension FuzzTarget {
         })
 }
 
+extension ReplicatedStore {
+    /// The store that a start finds after a snapshot of this one, which must be the same.
+    func reloaded() throws(Broken) -> ReplicatedStore {
+        let once = try stream()
+        guard let again = SavedStream.load(once, cut: once.count) else { throw Broken("saved, and not loaded again") }
+        try Broken.unless(try again.stream() == once, "saved again as another")
+        try Broken.unless(again.weight == weight, "weighs \(again.weight) when loaded, not \(weight)")
+        return again
+    }
+
+    func stream() throws(Broken) -> Bytes {
+        var saved = snapshot()
+        var stream: [UInt8] = []
+        do throws(Failure) { while let piece = try saved.next() { stream += piece.bytes } } catch {
+            throw Broken(error.why)
+        }
+        return Bytes(stream)
+    }
+
+    /// What holds for every store that was loaded, whoever wrote its stream.
+    func checkLoaded() throws(Broken) {
+        let found = fault()
+        if let found, found.hasPrefix("S2") { throw Broken(found) }
+        var store = try reloaded()
+        guard canBeginAnew else { return }
+        var manager = Node()
+        manager.id = NodeID(high: 77, low: 77)
+        var generator = SplitMix(seed: 1)
+        manager.member = drawFounder(from: &generator)
+        store.beginAnew(with: manager, issuingKey: Bytes(), at: time)
+        if found == nil, let fault = store.fault() { throw Broken("anew: \(fault)") }
+        _ = try store.reloaded()
+    }
+}
+
 /// The stream of `SavedStore`.
 private enum SavedStream {
     static func load(_ stream: Bytes, cut: Int) -> ReplicatedStore? {
@@ -67,13 +103,6 @@ private enum SavedStream {
         } catch {
             return nil
         }
-    }
-
-    static func save(_ store: ReplicatedStore) -> [UInt8] {
-        var saved = store.snapshot()
-        var stream: [UInt8] = []
-        while let piece = saved.next() { stream += piece.bytes }
-        return stream
     }
 
     /// The records of an input, with an end that fits them.
@@ -104,15 +133,15 @@ private enum SavedStream {
     }
 
     /// A small store, as its stream and as records of an input.
-    static let fixture: (bytes: [UInt8], records: [UInt8]) = {
-        let bytes = save(someStore)
-        var records: [UInt8] = []
+    static let fixture: (bytes: [UInt8], records: [[UInt8]]) = {
+        guard let bytes = try? someStore.stream().array else { preconditionFailure("the seed can't be saved") }
+        var records: [[UInt8]] = []
         var place = 0
         while place < bytes.count {
             let length = Int(bytes[place]) | Int(bytes[place + 1]) << 8
             let kind = bytes[place + 4]
             let body = Bytes(bytes[place + 8..<place + 8 + length])
-            if UInt32(kind) != SavedKind.end.rawValue { records += [kind] + Input.piece(body) }
+            if UInt32(kind) != SavedKind.end.rawValue { records.append([kind] + Input.piece(body)) }
             place += 8 + length
         }
         return (bytes, records)
@@ -154,6 +183,11 @@ private enum SavedStream {
         var program = ProgramSpec()
         program.command = ["/bin/sleep", "1"]
         program.secrets = [reference]
+        var config = ConfigReference()
+        (config.configID, config.configName) = (ConfigID(high: 8, low: 1), "motd")
+        config.target = FileTarget()
+        config.target?.name = "motd"
+        program.configs = [config]
         var spec = ServiceSpec()
         spec.name = "web"
         spec.task = TaskSpec()

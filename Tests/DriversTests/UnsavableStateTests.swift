@@ -1,0 +1,129 @@
+import Bytes
+import Linux
+import Logging
+import Model
+import Primitives
+import Raft
+import Sealing
+import Seams
+import Segments
+import Storage
+import Store
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import Drivers
+
+/// A lone manager whose store has a row that no snapshot can hold: three entries have each made it larger (S10).
+@Suite struct UnsavableStateTests {
+    private final class Errors: Sendable {
+        let lines = Mutex<[String]>([])
+    }
+
+    private let linux = LinuxEnvironment()
+    private let folder = TemporaryFolder("unsavable")
+    private let keys = LogKeys([LogKey(id: 1, secret: MaskedCanary().secret)])
+    private let errors = Errors()
+    private let swollen = NodeID(high: 2, low: 2)
+
+    @Test func `a manager that can't save its state keeps its log, and saves again once the object is gone`() throws {
+        var member = try startSwollen()
+        try #require(
+            wait(until: { errors.lines.withLock { $0.contains { $0.contains("node \(swollen)") } } }))
+        #expect(try linux.files.list(folder["snapshots"]).isEmpty)
+        let row = member.store.node(swollen)
+        stop(member)
+
+        member = try start()
+        let isKept = row != nil && member.store.node(swollen) == row
+        #expect(isKept)
+        var removal = RemoveNode()
+        removal.id = swollen
+        try commit(.removeNode(removal), at: member)
+        let isSaved = wait(until: {
+            // Hurries the pause behind a failure.
+            for _ in 0..<100 { member.tell(.tick) }
+            return member.persistence.named != nil
+        })
+        #expect(isSaved)
+        stop(member)
+    }
+
+    @Test func `a backup that could not be restored does not replace one that can`() throws {
+        let member = try startSwollen()
+        stop(member)
+        var generator = SecureGenerator()
+        let recipient = BackupRecipient(AgreementKey(random: &generator).publicKey)
+        let backups = BackupFolder(
+            files: linux.files, path: folder["backups"], keep: 1, cluster: "c", member: MemberID(1),
+            memory: folder["memory"])
+        func backUp(_ store: ReplicatedStore, at seconds: UInt64) throws {
+            let writer = try BackupWriter(
+                store.snapshot(), head: BackupHead(), keys: ClusterKeyring(random: &generator), for: recipient,
+                random: &generator)
+            _ = try backups.store(writer, taken: Timestamp(seconds: seconds), for: recipient)
+        }
+        try backUp(ReplicatedStore(), at: 1000)
+        let good = try linux.files.list(backups.path)
+        let failure = #expect(throws: Failure.self) { try backUp(member.store, at: 2000) }
+        #expect(failure?.why.contains("node \(swollen)") == true)
+        #expect(try linux.files.list(backups.path) == good)
+    }
+
+    /// The last of its entries makes the first snapshot due.
+    private func startSwollen() throws -> Member {
+        for name in ["log", "snapshots"] { try linux.files.makeDirectory(folder[name], mode: 0o700) }
+        let member = try start()
+        var bootstrap = Bootstrap.founder
+        bootstrap.cluster?.spec = ClusterSpec()
+        bootstrap.cluster?.spec?.snapshotEntries = member.store.index.rawValue + 4
+        let third = String(repeating: "x", count: StoreLimits.recordBytes / 3)
+        var (node, add, update) = (Node(), AddNode(), UpdateNode())
+        (node.id, node.role, node.name) = (swollen, .worker, third)
+        node.key = Bytes([UInt8](repeating: 1, count: 32))
+        add.node = node
+        (update.id, update.address) = (swollen, third)
+        var (observation, observe) = (NodeObservation(), ObserveNodes())
+        (observation.id, observation.description) = (swollen, NodeDescription())
+        observation.description?.runners = [third]
+        observe.nodes = [observation]
+        for command in [Command.bootstrap(bootstrap), .addNode(add), .updateNode(update), .observeNodes(observe)] {
+            try commit(command, at: member)
+        }
+        return member
+    }
+
+    private func start() throws -> Member {
+        let identity = LogIdentity(
+            cluster: ClusterID(high: 1, low: 1), member: MemberID(1), incarnation: Incarnation(high: 1, low: 1))
+        let logger = Logger(level: .error) { [errors] line in errors.lines.withLock { $0.append(line) } }
+        let member = try Member.open(
+            environment: linux, logger: logger, identity: identity, keys: keys, stateDirectory: folder.path,
+            founding: Configuration(voters: [MemberID(1)]))
+        member.start()
+        member.campaign()
+        try #require(
+            wait(until: {
+                member.consensus.hasCommittedOwnTerm && member.store.index == member.consensus.last
+            }))
+        return member
+    }
+
+    private func commit(_ command: Command, at member: Member) throws {
+        var proposal = Proposal()
+        proposal.command = command
+        var result: Result<Applied, Failure>?
+        member.propose(proposal) { result = $0 }
+        try #require(wait(until: { result != nil }))
+        #expect(try result?.get().outcome.failure == nil)
+    }
+
+    private func wait(until condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: .seconds(60)) }
+
+    private func stop(_ member: Member) {
+        var isStopped = false
+        member.stop { isStopped = true }
+        #expect(wait(until: { isStopped }))
+    }
+}
