@@ -31,6 +31,18 @@ struct RecordHead: Equatable {
         unsafe sum.update(UnsafeRawBufferPointer(rebasing: record[8...]))
         return sum.value
     }
+
+    /// The greatest ordinal that a head in `file` states for segment `seq`, whole or not; 0: there is no such head.
+    static func greatestOrdinal(in file: Bytes, seq: UInt64, incarnation: Incarnation) -> UInt64 {
+        stride(from: LogLimits.pageBytes, through: file.count - overheadBytes, by: 8).lazy
+            .filter { begins(in: file, at: $0, seq: seq, incarnation: incarnation) }
+            .map { file.number(at: $0 + 16, as: UInt64.self) }.max() ?? 0
+    }
+
+    fileprivate static func begins(in file: Bytes, at offset: Int, seq: UInt64, incarnation: Incarnation) -> Bool {
+        file.number(at: offset + 40, as: UInt64.self) == seq
+            && file.fixed(at: offset + 48, as: Incarnation.self) == incarnation
+    }
 }
 
 // What can be told of a segment's records without its key.
@@ -61,8 +73,7 @@ extension SegmentHeader {
     func isOurs(_ file: Bytes, at offset: Int) -> Bool {
         guard offset + RecordHead.overheadBytes <= file.count else { return false }
         return file.number(at: offset + 32, as: UInt64.self) == salt
-            && file.number(at: offset + 40, as: UInt64.self) == seq
-            && file.fixed(at: offset + 48, as: Incarnation.self) == identity.incarnation
+            && RecordHead.begins(in: file, at: offset, seq: seq, incarnation: identity.incarnation)
     }
 
     /// Whether a record of this segment, perhaps a damaged one, seems to begin there: old content has neither number.

@@ -38,7 +38,9 @@ struct Scan {
             writer.nextSeq = segment.seq + 1
             guard let header = segment.header else {
                 fail(segment.name, 0)
-                remains?.skip(writer.segmentBytes, end: next?.header?.previousOrdinal ?? 0)
+                let end =
+                    if let follower = next?.header { follower.previousOrdinal } else { try lastOrdinal(of: segment) }
+                remains?.skip(writer.segmentBytes, end: end)
                 continue
             }
             if number > 0, header.predecessor != segments[number - 1].seq {
@@ -62,6 +64,14 @@ struct Scan {
     }
 
     // MARK: - One segment
+
+    /// How far a segment without a header went. After a power cut its records may know of more than the tail does.
+    private func lastOrdinal(of segment: Segment) throws(LogError) -> UInt64 {
+        let (bytes, _) = try at(segment.name) { () throws(FileError) in
+            try writer.files.readSound(segment.name, at: 0, count: LogLimits.segmentBytes)
+        }
+        return RecordHead.greatestOrdinal(in: bytes, seq: segment.seq, incarnation: writer.identity.incarnation)
+    }
 
     private mutating func read(
         _ header: SegmentHeader, size: Int, end: UInt64?, isLast: Bool

@@ -75,6 +75,21 @@ struct LossTests {
         return "\(kind) at \(place) of \(name)"
     }
 
+    @Test func `records behind a damaged header count for the doubt, though a power cut took the tail's word of them`()
+        throws
+    {
+        let bench = Bench()
+        let (writer, _) = try bench.open()
+        try writer.append(LogBatch(hardState: HardState(term: Term(1)), configuration: Bench.three))
+        try writer.append(Bench.batch(1...3))
+        try writer.witness([MemberID(4): LogPosition()])
+        let tail = bench.disk.content(TailFile.name)
+        try writer.append(Bench.batch(4...6))
+        bench.disk.replace(TailFile.name, with: tail)
+        bench.disk.flip(writer.segments[0].name, at: 100, mask: 1)
+        #expect(try bench.open().log.hardState.doubt?.index ?? .zero >= Index(6))
+    }
+
     @Test(arguments: [Bench.one, Bench.three], [true, false])
     func `no damage takes away in silence what was stored`(configuration: Configuration, isKill: Bool) throws {
         var (losses, torn) = (0, 0)

@@ -32,7 +32,8 @@ extension FuzzTarget {
 
     /// A log's folder that was changed behind its member's back, in bytes or by a record of its own key.
     ///
-    /// Recovery finds what was written, or less of its end, or says that it can't; never anything else.
+    /// Recovery finds what was written, or less of its end, or says that it can't; never anything else. It knows of
+    /// a loss unless both witnesses were changed: the tail, and the records or the header's word on how to tell them.
     static let segment = FuzzTarget(
         name: "segment",
         seeds: {
@@ -44,11 +45,14 @@ extension FuzzTarget {
             let disk = Member.newLog()
             let names = Member.names
             let kind = input.byte()
+            var (hasTail, hasRecords) = (true, true)
             while !input.isEmpty {
                 let name = names[Int(input.byte()) % names.count]
                 let place = input.word()
                 let value = input.byte()
                 guard var content = disk.content(name), place < content.count - 8 else { continue }
+                if name == TailFile.name { hasTail = false }
+                if name.hasPrefix("seg-"), kind & 3 != 0 || place + 8 > LogLimits.pageBytes { hasRecords = false }
                 if kind & 4 == 4 {
                     // A whole number, at its ends for one.
                     content.replaceSubrange(place..<place + 8, with: repeatElement(value, count: 8))
@@ -63,6 +67,7 @@ extension FuzzTarget {
             try Member.survey(disk)
             guard let log = try? Member.open(disk, Member.newSnapshots()).log else { return }
             try Broken.unless(Member.entries.starts(with: log.entries), "entries that nobody wrote")
+            guard hasTail || hasRecords else { return }
             try Broken.unless(
                 log.entries == Member.entries || log.hardState.doubt != nil, "a loss that the member does not know of")
         })
