@@ -31,7 +31,10 @@ extension Backup {
     ///
     /// - Throws: `Failure`: `notFound`.
     package func value(of reference: String, version: UInt64) throws(Failure) -> SecretBytes {
-        let secret = try store.findSecret(reference)
+        let secret: Secret
+        do throws(Failure) { secret = try store.findSecret(reference) } catch {
+            throw error.code == .notFound ? Failure(.notFound, "\(error.message) in the backup") : error
+        }
         guard let found = version == 0 ? secret.versions.last : secret.versions.first(where: { $0.number == version })
         else {
             let numbers = secret.versions.map { "\($0.number)" }.joined(separator: ", ")

@@ -22,6 +22,9 @@ package enum BackupKey {
     ///
     /// - Throws: `BackupError.key` with a sentence for the person who typed it.
     package static func readPublic(_ text: String) throws(BackupError) -> PublicKey {
+        guard !isSecret(text) else {
+            throw .key("that is the private key, which other users of this host may have seen now; make a new pair")
+        }
         let bytes = Array(text.utf8)
         let key = try unsafe bytes.span.withUnsafeBytes { (text) throws(BackupError) in
             try unsafe read(text, "CNCLB-1-P-", "a public key begins with CNCLB-1-p-")

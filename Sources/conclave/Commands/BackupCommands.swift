@@ -249,12 +249,18 @@ extension BackupCommands {
         let head = portion.slice(0..<min(portion.count, BackupHeader.byteCount))
         let recipient = try reading(name) { () throws(BackupError) in try BackupHeader(head).recipient }
         if let path = session.parsed.text("key") {
+            guard !recipient.needsPassphrase else {
+                throw Failure(.denied, "\(name) is sealed to a passphrase, not to a key", try: "again without --key")
+            }
             let text = try BackupInput.secret(path)
             return try reading(path.printable) { () throws(BackupError) in
                 try text.lend { text throws(BackupError) in try BackupKey.readSecret(text) }
             }
         }
-        guard recipient.needsPassphrase else { throw Failure(BackupError.otherKey, name) }
+        guard recipient.needsPassphrase else {
+            throw Failure(
+                .denied, "\(name) is sealed to a key", try: "--key with the file that conclave backup keygen made")
+        }
         let passphrase = try BackupInput.passphrase(session.parsed.text("passphrase-file"), isNew: false)
         return try reading(name) { () throws(BackupError) in
             try passphrase.lend { passphrase throws(BackupError) in try recipient.open(with: passphrase) }

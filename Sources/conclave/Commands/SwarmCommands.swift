@@ -27,7 +27,8 @@ enum SwarmCommands {
 
             Prints the command that joins a worker. The token in it is a secret.
             """,
-        flags: placeFlags
+        flags: placeFlags,
+        refused: ["force-new-cluster": "stop conclaved, then run conclaved recover --force-new-cluster"]
     ) { session throws(Failure) in
         var request = InitCluster()
         request.advertise = session.parsed.text("advertise-addr") ?? ""
