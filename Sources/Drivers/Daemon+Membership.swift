@@ -36,6 +36,17 @@ extension Daemon {
             try: "\"conclave status\" until it is part of none")
     }
 
+    /// What this node is called: as asked, or as flagged.
+    private func nodeName(_ wish: String) throws(Failure) -> String {
+        let name = wish.isEmpty ? settings.name : wish
+        guard name.utf8.count <= StoreLimits.nodeNameBytes else {
+            throw Failure(
+                .invalid, "a node's name has at most \(StoreLimits.nodeNameBytes) bytes",
+                try: "--name with a shorter one")
+        }
+        return name
+    }
+
     /// Where others reach this node: as asked, as flagged, as it listens, or by its one address.
     func advertised(_ wish: String) throws(Failure) -> String {
         guard case .tcp(let listenHost, _)? = port?.address, case .tcp(_, let listenPort)? = port?.address else {
@@ -45,6 +56,11 @@ extension Daemon {
         if !text.isEmpty {
             guard let address = SocketAddress(text, defaultPort: listenPort) else {
                 throw Failure(.invalid, "\(text) is no address", try: "--advertise-addr host:port")
+            }
+            guard "\(address)".utf8.count <= StoreLimits.addressBytes else {
+                throw Failure(
+                    .invalid, "an address has at most \(StoreLimits.addressBytes) bytes",
+                    try: "--advertise-addr host:port")
             }
             return "\(address)"
         }
@@ -73,7 +89,7 @@ extension Daemon {
             let address = try advertised(wish.advertise)
             var generator = environment.makeGenerator()
             let (identity, keyring) = Joining.found(
-                name: wish.name.isEmpty ? settings.name : wish.name, address: address, at: environment.time.wallClock,
+                name: try nodeName(wish.name), address: address, at: environment.time.wallClock,
                 from: &generator)
             try state.begin(identity, keyring)
             try enter(identity, keyring)
@@ -128,7 +144,7 @@ extension Daemon {
         do throws(Failure) {
             guard let key = wish.key, key.count == 32 else { throw Failure(.invalid, "a key of 32 bytes is needed") }
             let place = Restoring.Place(
-                name: wish.name.isEmpty ? settings.name : wish.name, address: try advertised(wish.advertise),
+                name: try nodeName(wish.name), address: try advertised(wish.advertise),
                 availability: wish.availability == .unspecified ? .active : wish.availability, state: state.path)
             phase = .entering
             restoring = Restoring(key, place, from: port, stream: stream, environment: environment) {
@@ -174,11 +190,12 @@ extension Daemon {
                     .invalid, "the address of a manager is needed", try: "conclave swarm join --token … HOST:PORT")
             }
             let address = try advertised(wish.advertise)
+            let name = try nodeName(wish.name)
             let parts = makeParts()
             phase = .entering
             let joining = Joining(
                 environment: environment, token: token, request: wish,
-                name: wish.name.isEmpty ? settings.name : wish.name, address: address,
+                name: name, address: address,
                 description: NodeFacts.describe(
                     files: environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: version)
             ) { [weak self] outcome in self?.joined(outcome, token.role, done) }

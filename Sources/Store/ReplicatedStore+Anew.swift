@@ -33,8 +33,10 @@ extension ReplicatedStore {
     /// Whether the store has a cluster, and numbers that leave room: one from outside may have any.
     package var canBeginAnew: Bool {
         guard let cluster else { return false }
-        return max(index.rawValue, term.rawValue, cluster.lastMember.rawValue) < 1 << 62
-            && cluster.certificateEpoch < 1 << 30
+        let spec = cluster.spec ?? ClusterSpec()
+        return max(index.rawValue, term.rawValue, cluster.lastMember.rawValue) < 1 << 60
+            && cluster.certificateEpoch < 1 << 30 && requests.forgotten <= index
+            && max(spec.certificateSeconds, spec.leaseMilliseconds) < 1 << 32
     }
 
     /// Makes the store the beginning of another log, whose only voter is `manager`: `proto/README.md`, "Backup".

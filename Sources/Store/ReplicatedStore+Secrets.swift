@@ -34,7 +34,11 @@ extension ReplicatedStore {
         if !at.sealed.isEmpty {
             try Self.check(envelope: at.sealed)
             try checkRoom(at.sealed.count)
-            secret.versions.append(Self.version((secret.current?.number ?? 0) + 1, at))
+            let (number, isOver) = (secret.current?.number ?? 0).addingReportingOverflow(1)
+            guard !isOver else {
+                throw Failure(.conflict, "secret \(secret.name) has used up its version numbers", try: "a new secret")
+            }
+            secret.versions.append(Self.version(number, at))
         } else if command.spec == nil {
             throw Failure(.invalid, "nothing was to be changed of secret \(secret.name)")
         }

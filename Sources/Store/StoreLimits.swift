@@ -6,6 +6,10 @@ package enum StoreLimits {
     package static let nameBytes = 64
     /// Bytes of a service's name: a DNS label.
     package static let serviceNameBytes = 63
+    /// A node's name, as long as one of the DNS: it is in its identity's file, and in each version that was written there.
+    package static let nodeNameBytes = 253
+    /// A node's address: such a name, and a port.
+    package static let addressBytes = nodeNameBytes + 6
     /// A secret's value before it is sealed: less than this.
     package static let secretBytes = 512_000
     /// A secret's envelope: the padded value and what seals it.

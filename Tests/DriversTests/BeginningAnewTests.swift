@@ -48,6 +48,13 @@ import Testing
         #expect(try linux.files.list(folder["state"]).allSatisfy { !$0.hasPrefix("begin-") })
     }
 
+    @Test func `an identity that no start could read does not replace the old one`() throws {
+        var large = new
+        large.name = String(repeating: "x", count: 1 << 20)
+        #expect(throws: SystemError.self) { try StateDirectory(linux, folder["state"]).save(large) }
+        #expect(try start() == old)
+    }
+
     @Test(arguments: 0..<4)
     func `with it the new log is there, after a crash at any step too`(step: Int) throws {
         let state = folder["state"]

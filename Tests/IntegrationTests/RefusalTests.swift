@@ -15,6 +15,10 @@ struct RefusalTests {
             #expect(finished.errors.contains(text), "\(arguments): \(finished.all)")
         }
         try check(["secret", "ls"], 4, "This node is not a swarm manager")
+        let long = String(repeating: "x", count: 254)
+        try check(["swarm", "init", "--name", long], 2, "a node's name has at most 253 bytes")
+        try check(["swarm", "init", "--advertise-addr", "\(long):17377"], 2, "an address has at most 259 bytes")
+        try check(["swarm", "init", "--force-new-cluster"], 2, "conclaved recover --force-new-cluster")
         try cluster.must("m1", "swarm", "init")
         try check(["swarm", "init"], 5, "This node is already part of a swarm")
         try check(["secret", "create", "x", "-"], 2, "data is empty", input: Data())

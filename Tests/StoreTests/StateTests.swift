@@ -232,6 +232,27 @@ import Wire
         #expect(store.allNodes.map(\.id) == [founder.id])
     }
 
+    @Test func `numbers at their ends, as a forged backup may have them, are refused`() throws {
+        var hand = Hand()
+        _ = hand.secret("s")
+        var update = UpdateSecret()
+        update.id = try hand.store.findSecret("s").id
+        hand.store.secrets[update.id]?.versions[0].number = .max
+        #expect(hand.run(.updateSecret(update), sealed: [1]).failure?.code == .conflict)
+
+        hand.store.cluster?.spec = ClusterSpec()
+        #expect(hand.store.canBeginAnew)
+        let forgeries: [(inout ReplicatedStore) -> Void] = [
+            { $0.term = Term(1 << 62 - 3) }, { $0.requests.forgotten = Index(.max) },
+            { $0.cluster?.spec?.certificateSeconds = .max }, { $0.cluster?.spec?.leaseMilliseconds = .max },
+        ]
+        for forge in forgeries {
+            var store = hand.store
+            forge(&store)
+            #expect(!store.canBeginAnew)
+        }
+    }
+
     @Test func `no piece is larger than a snapshot takes, whatever comes together in it`() throws {
         var hand = Hand()
         #expect(hand.config("a", bytes: 60_000).failure == nil)

@@ -20,6 +20,11 @@ struct BackupSource: Sendable {
             throw Failure(
                 .unavailable, "this manager has not received the cluster's state yet", try: "again in a second")
         }
+        guard manager.store.canBeginAnew else {
+            throw Failure(
+                .integrity, "a backup of this cluster could not be restored",
+                why: "its counters are near their ends, as only a forged backup makes them")
+        }
         var head = BackupHead()
         head.clusterID = manager.identity.clusterID
         head.taken = manager.environment.time.wallClock

@@ -142,7 +142,8 @@ extension Manager {
         guard let token = store.cluster?.tokens.first(where: { $0.handle == handle }),
             (try? enrol.check(tokenKey: token.publicKey)) != nil
         else { throw Failure(.denied, "A valid join token is necessary to join this cluster") }
-        guard PublicKey(enrol.key) != nil, enrol.name.utf8.count <= 253,
+        guard PublicKey(enrol.key) != nil, enrol.name.utf8.count <= StoreLimits.nodeNameBytes,
+            enrol.address.utf8.count <= StoreLimits.addressBytes,
             enrol.description?.encodedSize ?? 0 <= StoreLimits.descriptionBytes
         else { throw Failure(.invalid, "the enrolment is incomplete") }
         var generator = environment.makeGenerator()

@@ -233,6 +233,10 @@ final class StateDirectory {
 
     /// With the first of the two it is done: an older second one must not outlast that.
     private func replace(_ name: String, with content: Bytes) throws(SystemError) {
+        guard content.count <= Self.fileBytes else {
+            throw SystemError(
+                "write", at(name), code: EFBIG, detail: "it would be too large for the next start to read")
+        }
         try files.replace(at(name), with: content, mode: 0o600)
         do throws(SystemError) { try files.replace(second(name), with: content, mode: 0o600) } catch {
             _ = try? files.remove(second(name))
