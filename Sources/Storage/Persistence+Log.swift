@@ -174,6 +174,7 @@ extension Persistence {
         } else {
             copyIfAlone(&effects)
         }
+        scrubIfDue(&effects)
         // An idle cluster applies no entry that would begin the next try after a failure.
         takeIfDue(&effects)
     }

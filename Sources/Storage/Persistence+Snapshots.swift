@@ -7,7 +7,8 @@ import Segments
 extension Persistence {
     /// Entries kept in memory behind a snapshot, for followers that are a little late: a part of those between two.
     var keptEntries: UInt64 { min(2048, snapshotEntries / 4) }
-    /// Ticks until a snapshot is tried again for which there was no space.
+    /// Ticks until a snapshot is tried again that failed; doubled with each further failure, three times at most, since
+    /// a try may take all space for a while.
     static let ticksAfterFailure = 600
     /// Ticks until a leader's snapshot is taken in again after one that could not be. It offers one every second, and what
     /// it sends costs both of them.
@@ -44,7 +45,7 @@ extension Persistence {
         let news = applied - (named?.index ?? .zero)
         if isSpoilt { return true }
         guard news > 0 else { return false }
-        return isFull || news >= snapshotEntries && appliedBytes >= weight / 2
+        return isFull || failures > 0 || news >= snapshotEntries && appliedBytes >= weight / 2
             || appliedBytes >= max(Self.largeBytes, weight)
     }
 
@@ -68,7 +69,8 @@ extension Persistence {
     mutating func notTaken() {
         guard case .taking = own else { preconditionFailure("L5: a snapshot failed that nobody asked for") }
         own = .none
-        pause = Self.ticksAfterFailure
+        pause = Self.ticksAfterFailure << min(failures, 3)
+        failures += 1
     }
 
     /// The own snapshot that the log is to name with the next write.
@@ -103,6 +105,8 @@ extension Persistence {
     mutating func name(_ mark: LogMark?, _ effects: inout [Effect]) {
         guard let mark else { return }
         named = mark
+        failures = 0
+        if ticksUnscrubbed != nil { ticksUnscrubbed = 0 }
         // It is named, or a leader's has overtaken it.
         if case .taken(let own) = own, own.file == mark.file || own.index < mark.index { self.own = .none }
         if installing?.file == mark.file { installing = nil }
@@ -129,6 +133,17 @@ extension Persistence {
         guard isAlone, copyPause == 0, let named, named.file != copied, case .none = own else { return }
         copied = named.file
         effects.append(.copy(SnapshotFile.name(named)))
+    }
+
+    /// Half a minute, and a second more for each megabyte of state: a large one is not read all the time.
+    var ticksBetweenScrubs: Int { 600 + weight / 50_000 }
+
+    mutating func scrubIfDue(_ effects: inout [Effect]) {
+        guard let ticks = ticksUnscrubbed, let named, !isSpoilt else { return }
+        ticksUnscrubbed = ticks < ticksBetweenScrubs ? ticks + 1 : nil
+        guard ticksUnscrubbed == nil else { return }
+        read(named, by: 1)
+        effects.append(.scrub(named))
     }
 
     mutating func read(_ mark: LogMark, by change: Int) {

@@ -45,6 +45,8 @@ package struct Persistence: Sendable {
         case notCopied
         /// The newest snapshot can't be read any more: others can't be sent it.
         case unreadable(LogMark)
+        /// The scrub has ended; if it found damage, it said `unreadable` before.
+        case scrubbed(LogMark)
         /// Somebody begins, or ends, to read the file.
         case reading(LogMark)
         case read(LogMark)
@@ -73,6 +75,8 @@ package struct Persistence: Sendable {
         case remove([String])
         /// Makes the second file of this snapshot.
         case copy(String)
+        /// Reads the snapshot to its end, and reports `scrubbed`. Damage that is found while the state is in memory costs nothing.
+        case scrub(LogMark)
         /// Removes what is unfinished or there twice, so that there is space.
         case makeRoom
         /// The sender of the offer is to go on from the offset; `isNew`: nothing of the snapshot was here.
@@ -120,6 +124,10 @@ package struct Persistence: Sendable {
     var spoilt = Bytes()
     /// Ticks until a snapshot that did not succeed is tried again.
     var pause = 0
+    /// Own snapshots that failed since one was last named; until then the next one stays due.
+    var failures = 0
+    /// Ticks since the newest snapshot was last read to its end; `nil`: that is being done.
+    var ticksUnscrubbed: Int? = 0
     /// Ticks until a leader's snapshot is taken in again.
     var refusal = 0
     /// The file ID of the snapshot that was last given a second file.
@@ -213,8 +221,13 @@ package struct Persistence: Sendable {
         case .notLoaded: notLoaded(&effects)
         case .cut(let offer): cut(offer, &effects)
         case .unreadable(let mark):
+            // Late word of an older one must not hide that the newest is unreadable too.
+            guard mark.file == named?.file else { return }
             spoilt = mark.file
             takeIfDue(&effects)
+        case .scrubbed(let mark):
+            ticksUnscrubbed = 0
+            step(.read(mark), &effects)
         case .reading(let mark): read(mark, by: 1)
         case .read(let mark):
             read(mark, by: -1)

@@ -392,6 +392,27 @@ private struct LogBatchView: Equatable {
         #expect(!bench.step(.applied(Index(6), bytes: 1, weight: 1_000_000)).contains(.take))
     }
 
+    @Test func `a snapshot that failed stays due, with longer and longer pauses`() {
+        var bench = Bench()
+        bench.core.snapshotEntries = 1
+        bench.store(through: 5)
+        for factor in [1, 2, 4, 8, 8] {
+            _ = bench.step(.notTaken)
+            let ticks = (1...10_000).first { _ in bench.step(.tick).contains(.take) }
+            #expect(ticks == factor * Persistence.ticksAfterFailure)
+        }
+    }
+
+    @Test func `the newest snapshot is scrubbed again and again, once at a time`() {
+        var bench = Bench()
+        bench.core = Persistence(named: Bench.mark(5))
+        for _ in 0..<2 {
+            let effects = (0..<3 * bench.core.ticksBetweenScrubs).flatMap { _ in bench.step(.tick) }
+            #expect(effects == [.scrub(Bench.mark(5))])
+            #expect(bench.step(.scrubbed(Bench.mark(5))).isEmpty)
+        }
+    }
+
     @Test func `an idle member tries again to replace a snapshot that can't be read`() {
         var bench = Bench()
         bench.core = Persistence(named: Bench.mark(5))

@@ -15,6 +15,20 @@ package final class LogFolder: SegmentFiles, @unchecked Sendable {
         self.folder = folder
     }
 
+    /// The same folder without the files that are open here: one that was removed or replaced meanwhile shows as such.
+    var reopened: LogFolder { LogFolder(files, folder) }
+
+    /// Makes the folder again, if somebody has removed it; an empty parent is a disk that is no longer mounted. A failure
+    /// shows at the next file.
+    func remake() {
+        let parent = String(folder[..<(folder.lastIndex(of: "/") ?? folder.startIndex)])
+        guard let names = try? files.list(parent), !names.isEmpty,
+            !names.contains(where: { "\(parent)/\($0)" == folder })
+        else { return }
+        try? files.makeDirectory(folder, mode: 0o700)
+        try? files.syncDirectory(parent)
+    }
+
     private func path(_ name: String) -> String { "\(folder)/\(name)" }
 
     private func file(_ name: String) throws(FileError) -> any OpenFile {

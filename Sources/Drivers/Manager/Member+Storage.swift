@@ -23,6 +23,7 @@ extension Member {
         case .compact(let index): step(.compact(index))
         case .remove(let names): remove(names)
         case .copy(let name): copyNamed(name)
+        case .scrub(let mark): scrub(mark)
         case .makeRoom: makeRoom()
         case .accept(let offer, let offset, let isNew): transfers.accept(offer, offset, isNew: isNew)
         case .answer(let offer, let isSettled): transfers.answer(offer, isSettled ? .settled : .refused)
@@ -142,6 +143,9 @@ extension Member {
                         "the disk does not hold what was written to it; the log stays longer",
                         ["file": file, "offset": "\(offset)"])
                     tell(.notTaken)
+                case .failed(.missing(let file)):
+                    logger.error("a snapshot was removed while it was written; the log stays longer", ["file": file])
+                    tell(.notTaken)
                 case .failed(.unsavable(let failure)):
                     logger.error(
                         "\(failure.message); the log stays longer", ["why": failure.why, "try": failure.advice])
@@ -188,6 +192,35 @@ extension Member {
                 }
                 if progress.isDone { done(progress.error) } else { self.copy(copy, done: done) }
             })
+    }
+
+    private func scrub(_ mark: LogMark) {
+        let source = SnapshotSource { [files = snapshots.reopened, identity, keys] () throws(LogError) in
+            try SnapshotReader(files, identity: identity, keys: keys, name: SnapshotFile.name(mark))
+        }
+        scrub(mark, source, upTo: SnapshotWriting.portionBytes)
+    }
+
+    private func scrub(_ mark: LogMark, _ source: SnapshotSource, upTo offset: UInt64) {
+        snapshotting.submit(
+            { Result { () throws(LogError) in try source.next(from: offset) } },
+            done: { [weak self] result in
+                guard let self, !isStopped else { return }
+                switch result {
+                case .success(.some): return scrub(mark, source, upTo: offset + SnapshotWriting.portionBytes)
+                case .success(nil): break
+                // Too many open files, for one, say nothing of the snapshot.
+                case .failure(.failed(_, let code)) where code != FileError.unreadableCode: break
+                case .failure(let error): foundUnreadable(mark, error)
+                }
+                tell(.scrubbed(mark))
+            })
+    }
+
+    func foundUnreadable(_ mark: LogMark, _ error: LogError) {
+        let why = Failure(logError: error, stateDirectory: stateDirectory).message
+        logger.error("a snapshot can't be read and is taken anew: \(why)")
+        tell(.unreadable(mark))
     }
 
     private func remove(_ names: [String]) {
@@ -251,7 +284,7 @@ private final class SnapshotWriting: @unchecked Sendable {
     private var writer: SnapshotWriter?
 
     /// What is written before others get a turn.
-    private static let portionBytes: UInt64 = 4 << 20
+    static let portionBytes: UInt64 = 4 << 20
 
     init(
         _ files: LogFolder, identity: LogIdentity, keys: LogKeys, head: SnapshotMark, store: SavedStore,
@@ -278,7 +311,7 @@ private final class SnapshotWriting: @unchecked Sendable {
             return .more
         } catch {
             switch error {
-            case .full, .corrupt, .unsavable: try? writer?.discard()
+            case .full, .corrupt, .missing, .unsavable: try? writer?.discard()
             default: break
             }
             return .failed(error)
@@ -287,6 +320,7 @@ private final class SnapshotWriting: @unchecked Sendable {
 
     private func begun() throws(LogError) -> SnapshotWriter {
         if let writer { return writer }
+        files.remake()
         let writer = try SnapshotWriter(files, identity: identity, keys: keys, head: head, random: random)
         self.writer = writer
         return writer

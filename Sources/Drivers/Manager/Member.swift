@@ -131,6 +131,7 @@ package final class Member {
         writing = environment.work.makeSerial("log", bound: Self.writesBound)
         snapshotting = environment.work.makeSerial("snapshots", bound: Self.snapshotsBound)
         damage = log.damage
+        logBytes = UInt64(writer.segmentCount * LogLimits.segmentBytes)
         if let damage {
             logger.error(
                 "a part of the log is damaged; what is missing comes from the other managers",

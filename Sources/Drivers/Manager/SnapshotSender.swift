@@ -114,7 +114,7 @@ final class SnapshotSender {
 }
 
 /// A snapshot's canonical stream from any place on. On the snapshots' thread alone.
-private final class SnapshotSource: @unchecked Sendable {
+final class SnapshotSource: @unchecked Sendable {
     private let makeReader: @Sendable () throws(LogError) -> SnapshotReader
     private var reader: SnapshotReader?
     /// Where the reader's next portion begins.

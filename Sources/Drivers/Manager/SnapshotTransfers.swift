@@ -70,10 +70,7 @@ package final class SnapshotTransfers {
         let key = Key(port: port.number, stream: sender.stream)
         senders[key] = sender
         member.tell(.reading(mark))
-        let unreadable = { [weak member] (error: LogError) in
-            member?.logger.error("a snapshot can't be read and is taken anew: \(error)")
-            member?.tell(.unreadable(mark))
-        }
+        let unreadable: (LogError) -> Void = { [weak member] in member?.foundUnreadable(mark, $0) }
         sender.start(unreadable: unreadable) { [weak self] isSettled in
             self?.senders[key] = nil
             self?.member.tell(.read(mark))

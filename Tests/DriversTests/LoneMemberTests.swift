@@ -15,14 +15,14 @@ import Testing
 
 @testable import Drivers
 
-/// A lone manager whose store has a row that no snapshot can hold: three entries have each made it larger (S10).
-@Suite struct UnsavableStateTests {
+/// A manager on a real disk, without others that could send it what its snapshots lack.
+@Suite struct LoneMemberTests {
     private final class Errors: Sendable {
         let lines = Mutex<[String]>([])
     }
 
     private let linux = LinuxEnvironment()
-    private let folder = TemporaryFolder("unsavable")
+    private let folder = TemporaryFolder("lone")
     private let keys = LogKeys([LogKey(id: 1, secret: MaskedCanary().secret)])
     private let errors = Errors()
     private let swollen = NodeID(high: 2, low: 2)
@@ -41,12 +41,7 @@ import Testing
         var removal = RemoveNode()
         removal.id = swollen
         try commit(.removeNode(removal), at: member)
-        let isSaved = wait(until: {
-            // Hurries the pause behind a failure.
-            for _ in 0..<100 { member.tell(.tick) }
-            return member.persistence.named != nil
-        })
-        #expect(isSaved)
+        #expect(hurry(member) { member.persistence.named != nil })
         stop(member)
     }
 
@@ -71,13 +66,36 @@ import Testing
         #expect(try linux.files.list(backups.path) == good)
     }
 
-    /// The last of its entries makes the first snapshot due.
-    private func startSwollen() throws -> Member {
+    @Test(arguments: [false, true])
+    func `snapshots that are damaged or removed under a running manager are taken anew`(isRemoved: Bool) throws {
+        var member = try found(snapshotAfter: 0)
+        try #require(wait(until: { member.persistence.named != nil }))
+        let first = member.persistence.named
+        for name in try linux.files.list(folder["snapshots"]) where !isRemoved {
+            try linux.files.open(folder["snapshots/\(name)"], create: false).write([[255, 255, 255, 255]], at: 4200)
+        }
+        if isRemoved { try linux.files.removeTree(folder["snapshots"]) }
+        #expect(hurry(member) { member.persistence.named != first })
+        stop(member)
+        member = try start()
+        #expect(member.store.cluster != nil)
+        stop(member)
+    }
+
+    /// A new cluster, whose first snapshot is due after so many further entries.
+    private func found(snapshotAfter entries: UInt64) throws -> Member {
         for name in ["log", "snapshots"] { try linux.files.makeDirectory(folder[name], mode: 0o700) }
         let member = try start()
         var bootstrap = Bootstrap.founder
         bootstrap.cluster?.spec = ClusterSpec()
-        bootstrap.cluster?.spec?.snapshotEntries = member.store.index.rawValue + 4
+        bootstrap.cluster?.spec?.snapshotEntries = member.store.index.rawValue + 1 + entries
+        try commit(.bootstrap(bootstrap), at: member)
+        return member
+    }
+
+    /// Three entries make one row larger than a snapshot's record may be (S10); then a snapshot is due.
+    private func startSwollen() throws -> Member {
+        let member = try found(snapshotAfter: 3)
         let third = String(repeating: "x", count: StoreLimits.recordBytes / 3)
         var (node, add, update) = (Node(), AddNode(), UpdateNode())
         (node.id, node.role, node.name) = (swollen, .worker, third)
@@ -88,7 +106,7 @@ import Testing
         (observation.id, observation.description) = (swollen, NodeDescription())
         observation.description?.runners = [third]
         observe.nodes = [observation]
-        for command in [Command.bootstrap(bootstrap), .addNode(add), .updateNode(update), .observeNodes(observe)] {
+        for command in [Command.addNode(add), .updateNode(update), .observeNodes(observe)] {
             try commit(command, at: member)
         }
         return member
@@ -120,6 +138,14 @@ import Testing
     }
 
     private func wait(until condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: .seconds(60)) }
+
+    /// Waits while the pauses of storage pass a hundred times as fast.
+    private func hurry(_ member: Member, until condition: () -> Bool) -> Bool {
+        wait {
+            for _ in 0..<100 { member.tell(.tick) }
+            return condition()
+        }
+    }
 
     private func stop(_ member: Member) {
         var isStopped = false
