@@ -177,7 +177,7 @@ extension MemberSimulation {
         note("\(node.host.name) is killed, and its log is damaged")
         node.kill()
         node.keepDisk()
-        node.damage()
+        if world.below(4) == 0 { node.damageHeaderAfterPowerCut() } else { node.damage() }
         planRestart(of: node)
     }
 

@@ -94,12 +94,32 @@ package final class MemberSimulation {
         for member in members { member.boot() }
         planLoad()
         planFault()
-        let end = world.now + seconds * 1_000_000
-        while world.now < end { try advance() }
+        try pass(seconds)
         heal()
         try settle()
         try overruleLeader()
         try goOnWithout(world.pick(members))
+        if seed.isMultiple(of: 4) { try loseAllSnapshots() }
+    }
+
+    private func pass(_ seconds: UInt64) throws(ClusterSimulation.Failure) {
+        let end = world.now + seconds * 1_000_000
+        while world.now < end { try advance() }
+    }
+
+    /// Every snapshot of an idle cluster goes bad, and all members start anew some minutes later.
+    private func loseAllSnapshots() throws(ClusterSimulation.Failure) {
+        try pass(1)
+        note("all snapshots are damaged")
+        let damaged = members.compactMap { $0.member?.persistence.named }
+        for node in members { node.damageSnapshots() }
+        // Until a scrub, and behind the longest pause that a full disk may have caused.
+        for _ in 0..<8 where members.contains(where: { $0.member?.persistence.named.map(damaged.contains) == true }) {
+            try pass(40)
+        }
+        for node in members { node.kill() }
+        heal()
+        try settle()
     }
 
     private func settle() throws(ClusterSimulation.Failure) {
@@ -116,8 +136,7 @@ package final class MemberSimulation {
         guard let old = leader, mayLose(old) else { return }
         isolate(old)
         change(at: old)
-        let end = world.now + 3_000_000
-        while world.now < end { try advance() }
+        try pass(3)
         heal()
         try settle()
         if let leader { for _ in 0...world.below(60) { change(at: leader) } }

@@ -156,6 +156,22 @@ final class SimulatedMember: SimulatedLife {
         host.files.disk.flip("\(Self.state)/log/\(cut.file)", at: cut.offset, mask: 1)
     }
 
+    /// The tail may be a second old then, and only the records themselves tell how far the log went.
+    func damageHeaderAfterPowerCut() {
+        losePower()
+        guard let newestSegment else { return }
+        (isDamaged, newestWhenDamaged) = (true, newestSegment)
+        host.files.disk.flip("\(Self.state)/log/\(newestSegment)", at: 100, mask: 1)
+    }
+
+    /// Changes a byte of each whole snapshot, and of each copy.
+    func damageSnapshots() {
+        let folder = "\(Self.state)/snapshots"
+        for name in (try? host.files.list(folder)) ?? [] where !name.hasSuffix(".tmp") {
+            host.files.disk.flip("\(folder)/\(name)", at: LogLimits.pageBytes + 50, mask: 1)
+        }
+    }
+
     override func forget() {
         super.forget()
         member = nil

@@ -69,9 +69,16 @@ extension Mutant {
             "commit-beyond-damage", "behind a damage the log's last commit is believed", in: "Segments/Scan.swift",
             "state.commit = replay.hardState.commit",
             "state.commit = PLANTED ? state.commit : replay.hardState.commit"),
+        Mutant(
+            "headless-records-ignored", "behind a damaged header only the tail says how far the log went",
+            in: "Segments/Scan.swift", "remains?.skip(writer.segmentBytes, end: end)",
+            "remains?.skip(writer.segmentBytes, end: PLANTED && next == nil ? 0 : end)"),
     ]
 
     static let snapshots = [
+        Mutant(
+            "never-scrubbed", "a snapshot that goes bad is noticed only by the next start",
+            in: "Storage/Persistence+Log.swift", "scrubIfDue(&effects)", "if !PLANTED { scrubIfDue(&effects) }"),
         Mutant(
             "snapshot-over-newer", "a leader's snapshot takes the place of a log that has it all and more",
             in: "Raft/Consensus+Storage.swift",
