@@ -35,7 +35,7 @@ package final class MemberSimulation {
     let faults: [Int]
     let longestPeace: UInt64
     /// Entries between two snapshots. Mostly few; but a newer snapshot covers up what recovery makes of a damaged log.
-    private let snapshotEntries: UInt64
+    let snapshotEntries: UInt64
     /// Requests whose outcome is not known.
     private var openRequests = 0
 
@@ -94,35 +94,18 @@ package final class MemberSimulation {
         for member in members { member.boot() }
         planLoad()
         planFault()
-        try pass(seconds)
+        try pass(milliseconds: seconds * 1000)
         heal()
         try settle()
-        try overruleLeader()
-        try goOnWithout(world.pick(members))
-        if seed.isMultiple(of: 4) { try loseAllSnapshots() }
+        try playScenes()
     }
 
-    private func pass(_ seconds: UInt64) throws(ClusterSimulation.Failure) {
-        let end = world.now + seconds * 1_000_000
+    func pass(milliseconds: UInt64) throws(ClusterSimulation.Failure) {
+        let end = world.now + milliseconds * 1000
         while world.now < end { try advance() }
     }
 
-    /// Every snapshot of an idle cluster goes bad, and all members start anew some minutes later.
-    private func loseAllSnapshots() throws(ClusterSimulation.Failure) {
-        try pass(1)
-        note("all snapshots are damaged")
-        let damaged = members.compactMap { $0.member?.persistence.named }
-        for node in members { node.damageSnapshots() }
-        // Until a scrub, and behind the longest pause that a full disk may have caused.
-        for _ in 0..<8 where members.contains(where: { $0.member?.persistence.named.map(damaged.contains) == true }) {
-            try pass(40)
-        }
-        for node in members { node.kill() }
-        heal()
-        try settle()
-    }
-
-    private func settle() throws(ClusterSimulation.Failure) {
+    func settle() throws(ClusterSimulation.Failure) {
         let last = world.now + 60_000_000
         while let what = unrest() {
             guard world.now < last else { throw failure("no agreement a minute after all was healed: \(what)") }
@@ -130,45 +113,7 @@ package final class MemberSimulation {
         }
     }
 
-    /// The leader stores an entry that its successor takes back; then its log is damaged, and its recovery is killed at every
-    /// step. Chance alone seldom brings these three together.
-    private func overruleLeader() throws(ClusterSimulation.Failure) {
-        guard let old = leader, mayLose(old) else { return }
-        isolate(old)
-        change(at: old)
-        try pass(3)
-        heal()
-        try settle()
-        if let leader { for _ in 0...world.below(60) { change(at: leader) } }
-        try settle()
-        guard mayLose(old) else { return }
-        damage(old)
-        old.bootThroughKills()
-        try settle()
-    }
-
-    /// Clients are answered again. Where a majority is left, nobody needs one that is gone, or whose disk is full.
-    private func goOnWithout(_ node: SimulatedMember) throws(ClusterSimulation.Failure) {
-        if leader?.member?.consensus.configuration.result(of: { $0 != node.id }) == .won {
-            let disk = node.host.files.disk
-            note("the others go on without \(node.host.name)")
-            if world.below(2) == 0 { node.kill() } else { disk.capacity = .max - disk.freeBytes }
-        }
-        let (goal, last) = (acknowledged + 300, world.now + 60_000_000)
-        var next = world.now
-        while acknowledged < goal {
-            guard world.now < last else { throw failure("nobody answers without \(node.host.name)") }
-            if world.now >= next, let leader {
-                change(at: leader)
-                next = world.now + 20_000
-            }
-            try advance()
-        }
-        heal()
-        try settle()
-    }
-
-    private func advance() throws(ClusterSimulation.Failure) {
+    func advance() throws(ClusterSimulation.Failure) {
         let process = world.advance()
         for line in log.take() { note(line) }
         if let process { check(members[process.host.place]) }
@@ -188,7 +133,7 @@ package final class MemberSimulation {
         Logger(level: .info) { [log] line in log.add("\(name) \(line.dropFirst(25))") }
     }
 
-    private func failure(_ what: String) -> ClusterSimulation.Failure {
+    func failure(_ what: String) -> ClusterSimulation.Failure {
         let states = members.map { member in
             member.member.map { ClusterSimulation.describe($0.consensus, of: member.host.name) }
                 ?? "\(member.host.name) does not run"
@@ -208,7 +153,7 @@ package final class MemberSimulation {
         }
     }
 
-    private var leader: SimulatedMember? { members.first { $0.member?.consensus.hasCommittedOwnTerm == true } }
+    var leader: SimulatedMember? { members.first { $0.member?.consensus.hasCommittedOwnTerm == true } }
 
     private func load() {
         if world.below(4) == 0 { read(at: world.pick(members)) }
@@ -237,7 +182,7 @@ package final class MemberSimulation {
         }
     }
 
-    private func change(at leader: SimulatedMember) {
+    func change(at leader: SimulatedMember) {
         guard let store = leader.member?.store else { return }
         nextRequest += 1
         var proposal = Proposal()

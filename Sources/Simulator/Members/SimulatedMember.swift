@@ -143,25 +143,42 @@ final class SimulatedMember: SimulatedLife {
     /// Changes its log while it is down: often where entries were taken back, since what is left before and behind that
     /// place contradicts itself.
     func damage() {
-        isDamaged = true
-        newestWhenDamaged = newestSegment
-        var cuts: [(file: String, offset: Int)] = []
-        let folder = LogFolder(host.files, "\(Self.state)/log")
-        try? LogSurvey.walk(folder, keys: Self.keys) { item in
-            guard case .record(let record) = item, record.content?.truncateAfter != nil else { return }
-            cuts.append((record.file, record.offset))
-        }
+        noteDamage()
+        let cuts = records.filter { $0.content?.truncateAfter != nil }
         guard !cuts.isEmpty, world.below(2) == 0 else { return damageLog() }
         let cut = world.pick(cuts)
-        host.files.disk.flip("\(Self.state)/log/\(cut.file)", at: cut.offset, mask: 1)
+        flip(cut.file, at: cut.offset)
     }
 
     /// The tail may be a second old then, and only the records themselves tell how far the log went.
     func damageHeaderAfterPowerCut() {
         losePower()
         guard let newestSegment else { return }
-        (isDamaged, newestWhenDamaged) = (true, newestSegment)
-        host.files.disk.flip("\(Self.state)/log/\(newestSegment)", at: 100, mask: 1)
+        noteDamage()
+        flip(newestSegment, at: 100)
+    }
+
+    /// The last entries go with every record behind them, so that only the tail tells how far the log went.
+    func damageEndAfterPowerCut() {
+        losePower()
+        let all = records
+        guard let last = all.lastIndex(where: { $0.content?.entries.isEmpty == false }) else { return }
+        noteDamage()
+        for record in all[last...] { flip(record.file, at: record.offset) }
+    }
+
+    private func noteDamage() { (isDamaged, newestWhenDamaged) = (true, newestSegment) }
+
+    private func flip(_ segment: String, at offset: Int) {
+        host.files.disk.flip("\(Self.state)/log/\(segment)", at: offset, mask: 1)
+    }
+
+    private var records: [LogSurvey.Record] {
+        var records: [LogSurvey.Record] = []
+        try? LogSurvey.walk(LogFolder(host.files, "\(Self.state)/log"), keys: Self.keys) { item in
+            if case .record(let record) = item { records.append(record) }
+        }
+        return records
     }
 
     /// Changes a byte of each whole snapshot, and of each copy.

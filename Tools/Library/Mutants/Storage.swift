@@ -144,7 +144,10 @@ extension Mutant {
         Mutant(
             "answer-of-another", "a deposed leader answers with whatever is applied at the entry's place",
             in: "Drivers/Manager/Member.swift",
-            "if role != .leader { giveUpWaiting() }", "if !PLANTED, role != .leader { giveUpWaiting() }"),
+            "if role != .leader { giveUpWaiting() }",
+            // Past both guards: the answers wait on, and for an entry of the new term.
+            "if PLANTED { waiting = waiting.mapValues { (term, $0.done) } } else if role != .leader { giveUpWaiting() }"
+        ),
         Mutant(
             "asked-again-as-new", "a request that is asked again of another leader has another ID",
             in: "Drivers/Manager/Requests.swift",

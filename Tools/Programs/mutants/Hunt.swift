@@ -40,13 +40,14 @@ struct Hunt {
     /// So many turns, and every simulation has had one.
     static let kinds: UInt64 = 4
 
-    /// What runs in a turn. Seeds are never the same, and the exploration comes deeper each time.
+    /// What runs in a turn. Seeds are never the same, and the exploration comes deeper three times; then consensus has its turn.
     private func words(of turn: UInt64) -> [String] {
         let round = turn / Self.kinds
         switch turn % Self.kinds {
         case 0: return ["--seed", "\(1 + 60 * round)", "--seeds", "60", "--steps", "6000"]
         case 1: return ["--members", "--seed", "\(1 + 10 * round)", "--seeds", "10", "--seconds", "10"]
-        case 2: return ["explore", "--states", "\(100_000 << min(round, 2))"]
+        case 2 where round < 3: return ["explore", "--states", "\(100_000 << round)"]
+        case 2: return ["--seed", "\(100_000 + 60 * round)", "--seeds", "60", "--steps", "6000"]
         default: return ["--cluster", "--seed", "\(1 + round)", "--seconds", "20"]
         }
     }
