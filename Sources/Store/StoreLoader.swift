@@ -73,6 +73,8 @@ package struct StoreLoader: Sendable {
     private func decode<M: Message>(_ type: M.Type, _ body: Bytes) throws(StoreError) -> M {
         do throws(WireError) {
             // Of any number of elements: a service has two specs, each of which may have as many as one message.
+            // A trial keeps no content, so views do for it: a copy of every config would slow each snapshot.
+            guard keepsContent else { return try M.decode(body, elements: .max) }
             return try unsafe body.withUnsafeBytes { (buffer) throws(WireError) in
                 try unsafe M.decode(buffer, elements: .max)
             }
