@@ -33,21 +33,21 @@ import Testing
             wait(until: { errors.lines.withLock { $0.contains { $0.contains("node \(swollen)") } } }))
         #expect(try linux.files.list(folder["snapshots"]).isEmpty)
         let row = member.store.node(swollen)
-        stop(member)
+        member.stop(on: linux.loop)
 
         member = try start()
         let isKept = row != nil && member.store.node(swollen) == row
         #expect(isKept)
         var removal = RemoveNode()
         removal.id = swollen
-        try commit(.removeNode(removal), at: member)
+        try member.commit(.removeNode(removal), on: linux.loop)
         #expect(hurry(member) { member.persistence.named != nil })
-        stop(member)
+        member.stop(on: linux.loop)
     }
 
     @Test func `a backup that could not be restored does not replace one that can`() throws {
         let member = try startSwollen()
-        stop(member)
+        member.stop(on: linux.loop)
         var generator = SecureGenerator()
         let recipient = BackupRecipient(AgreementKey(random: &generator).publicKey)
         let backups = BackupFolder(
@@ -76,10 +76,10 @@ import Testing
         }
         if isRemoved { try linux.files.removeTree(folder["snapshots"]) }
         #expect(hurry(member) { member.persistence.named != first })
-        stop(member)
+        member.stop(on: linux.loop)
         member = try start()
         #expect(member.store.cluster != nil)
-        stop(member)
+        member.stop(on: linux.loop)
     }
 
     /// A new cluster, whose first snapshot is due after so many further entries.
@@ -89,7 +89,7 @@ import Testing
         var bootstrap = Bootstrap.founder
         bootstrap.cluster?.spec = ClusterSpec()
         bootstrap.cluster?.spec?.snapshotEntries = member.store.index.rawValue + 1 + entries
-        try commit(.bootstrap(bootstrap), at: member)
+        try member.commit(.bootstrap(bootstrap), on: linux.loop)
         return member
     }
 
@@ -107,7 +107,7 @@ import Testing
         observation.description?.runners = [third]
         observe.nodes = [observation]
         for command in [Command.addNode(add), .updateNode(update), .observeNodes(observe)] {
-            try commit(command, at: member)
+            try member.commit(command, on: linux.loop)
         }
         return member
     }
@@ -128,15 +128,6 @@ import Testing
         return member
     }
 
-    private func commit(_ command: Command, at member: Member) throws {
-        var proposal = Proposal()
-        proposal.command = command
-        var result: Result<Applied, Failure>?
-        member.propose(proposal) { result = $0 }
-        try #require(wait(until: { result != nil }))
-        #expect(try result?.get().outcome.failure == nil)
-    }
-
     private func wait(until condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: .seconds(60)) }
 
     /// Waits while the pauses of storage pass a hundred times as fast.
@@ -145,11 +136,5 @@ import Testing
             for _ in 0..<100 { member.tell(.tick) }
             return condition()
         }
-    }
-
-    private func stop(_ member: Member) {
-        var isStopped = false
-        member.stop { isStopped = true }
-        #expect(wait(until: { isStopped }))
     }
 }

@@ -97,13 +97,7 @@ final class ManagerBench {
 
     /// Commits what a test needs to be there.
     func commit(_ command: Command, at time: Timestamp? = nil) throws {
-        var proposal = Proposal()
-        proposal.time = time ?? linux.time.wallClock
-        proposal.command = command
-        var outcome: Result<Applied, Failure>?
-        manager.member.propose(proposal) { outcome = $0 }
-        try #require(wait { outcome != nil })
-        #expect(try outcome?.get().outcome.failure == nil)
+        try manager.member.commit(command, at: time, on: linux.loop)
     }
 
     /// A worker of the cluster that has registered.

@@ -37,7 +37,7 @@ import Testing
         for _ in 0..<count { member.transfers.received(SnapshotChunk(), port, 1) { consumed += 1 } }
         #expect(linux.loop.run(until: { consumed == count }))
         #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused)
-        Self.stop(member, linux)
+        member.stop(on: linux.loop)
     }
 
     @Test func `what came of a snapshot that was given up says nothing of the one after it`() throws {
@@ -54,7 +54,7 @@ import Testing
         member.transfers.offered(Self.offer(6), from: MemberID(1), port, 3)
         #expect(linux.loop.run(until: { isConsumed }))
         #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .unspecified)
-        Self.stop(member, linux)
+        member.stop(on: linux.loop)
     }
 
     @Test func `a snapshot that is whole and holds no state leaves no file behind`() throws {
@@ -70,7 +70,7 @@ import Testing
         member.transfers.received(chunk, port, 1) {}
         #expect(linux.loop.run(until: { port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused }))
         #expect(linux.loop.run(until: { (try? linux.files.list(folder["snapshots"]))?.isEmpty == true }))
-        Self.stop(member, linux)
+        member.stop(on: linux.loop)
     }
 
     /// The others of three managers are the test: what they say in one turn is heard in one.
@@ -113,10 +113,10 @@ import Testing
         #expect(linux.loop.run(until: { result != nil }))
         guard case .failure(let failure)? = result else {
             Issue.record("it was told that its proposal was applied")
-            return Self.stop(member, linux)
+            return member.stop(on: linux.loop)
         }
         #expect(failure.code == .notLeader)
-        Self.stop(member, linux)
+        member.stop(on: linux.loop)
     }
 
     private static func offer(_ index: UInt64) -> SnapshotOffer {
@@ -125,11 +125,5 @@ import Testing
         offer.mark = SnapshotMark(
             index: Index(index), term: Term(1), configuration: Configuration(voters: [MemberID(1)]))
         return offer
-    }
-
-    private static func stop(_ member: Member, _ linux: LinuxEnvironment) {
-        var isStopped = false
-        member.stop { isStopped = true }
-        #expect(linux.loop.run(until: { isStopped }))
     }
 }

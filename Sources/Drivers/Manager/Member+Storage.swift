@@ -171,10 +171,10 @@ extension Member {
     private func copyNamed(_ name: String) {
         copy(SnapshotCopy(snapshots, of: name)) { [weak self] error in
             // What can't be copied can't be loaded by the next start either.
-            guard let self, error == .failed(file: name, code: FileError.unreadableCode),
+            guard let self, let error, error == .failed(file: name, code: FileError.unreadableCode),
                 let mark = persistence.named, SnapshotFile.name(mark) == name
             else { return }
-            tell(.unreadable(mark))
+            foundUnreadable(mark, error)
         }
     }
 

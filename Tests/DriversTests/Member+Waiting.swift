@@ -1,0 +1,26 @@
+import Linux
+import Model
+import Store
+import Testing
+
+@testable import Drivers
+
+extension Member {
+    /// Proposes a command and runs the loop until it is applied; a refusal fails the test.
+    func commit(_ command: Command, at time: Timestamp? = nil, on loop: Loop) throws {
+        var proposal = Proposal()
+        proposal.time = time ?? loop.wallClock
+        proposal.command = command
+        var result: Result<Applied, Failure>?
+        propose(proposal) { result = $0 }
+        try #require(loop.run(until: { result != nil }, limit: .seconds(60)))
+        #expect(try result?.get().outcome.failure == nil)
+    }
+
+    /// Stops, and runs the loop until the log is closed.
+    func stop(on loop: Loop) {
+        var isStopped = false
+        stop { isStopped = true }
+        #expect(loop.run(until: { isStopped }, limit: .seconds(60)))
+    }
+}
