@@ -121,6 +121,19 @@ extension [UInt8] {
     public static func += (array: inout [UInt8], bytes: Bytes) {
         array.append(contentsOf: bytes)
     }
+
+    /// Appends `count` zeros, 0 or more, in large pieces.
+    ///
+    /// Without the optimiser `repeatElement` takes 0.4 s a megabyte: enough for a busy leader to lose its term.
+    @usableFromInline
+    package mutating func appendZeros(_ count: Int) {
+        precondition(count >= 0, "\(count) zeros")
+        for done in stride(from: 0, to: count, by: Self.zeros.count) {
+            append(contentsOf: Self.zeros[..<Swift.min(count - done, Self.zeros.count)])
+        }
+    }
+
+    private static let zeros = [UInt8](repeating: 0, count: 16_384)
 }
 
 extension Bytes: Equatable, Hashable {

@@ -225,7 +225,7 @@ extension LinkHandshake {
         let count = (payload.count / Self.paddingBytes + 1) * Self.paddingBytes
         var array = payload.array
         array.append(0x80)
-        array.append(contentsOf: repeatElement(0, count: count - array.count))
+        array.appendZeros(count - array.count)
         return Bytes(array)
     }
 

@@ -82,7 +82,7 @@ package struct Records: Sendable {
             let from = start + 2
             let count = length - TransportCipher.tagBytes
             let first = plain.count
-            plain.append(contentsOf: repeatElement(0, count: count))
+            plain.appendZeros(count)
             var isForged = false
             unsafe buffer.withUnsafeBytes { input in
                 unsafe plain.withUnsafeMutableBytes { output in

@@ -42,7 +42,7 @@ struct SymmetricState: Sendable {
         let start = message.count
         if let key {
             guard counter < .max else { throw .exhausted }
-            message.append(contentsOf: repeatElement(0, count: plaintext.count + ChaCha.tagBytes))
+            message.appendZeros(plaintext.count + ChaCha.tagBytes)
             unsafe message.withUnsafeMutableBytes { all in
                 let output = unsafe UnsafeMutableRawBufferPointer(rebasing: all[start...])
                 unsafe hash.span.withUnsafeBytes { hash in

@@ -239,7 +239,7 @@ package final class LogWriter: @unchecked Sendable {
     /// to read it first, and a disk may not be able to.
     private func fillPage(from end: Int) {
         let rest = (LogLimits.pageBytes - end % LogLimits.pageBytes) % LogLimits.pageBytes
-        buffer.append(contentsOf: repeatElement(0, count: min(rest, segmentBytes - end)))
+        buffer.appendZeros(min(rest, segmentBytes - end))
     }
 
     /// Writes the first batch of a new segment, which has its name only when both are stored.

@@ -65,7 +65,7 @@ extension SegmentFiles {
                 bytes.append(contentsOf: page)
             } else {
                 unreadable.append(place)
-                bytes.append(contentsOf: repeatElement(0, count: count))
+                bytes.appendZeros(count)
             }
         }
         return (Bytes(bytes), unreadable)

@@ -26,12 +26,12 @@ final class SegmentSeal {
         random: inout some RandomNumberGenerator, to buffer: inout [UInt8]
     ) -> Bytes {
         let start = buffer.count
-        buffer.append(contentsOf: repeatElement(0, count: RecordHead.bytes))
+        buffer.appendZeros(RecordHead.bytes)
         record.append(to: &buffer)
         let length = buffer.count - start - RecordHead.bytes
         precondition((1...LogLimits.recordBytes).contains(length), "a record of \(length) bytes")
         let end = start + RecordHead.recordBytes(length)
-        buffer.append(contentsOf: repeatElement(0, count: end - buffer.count))
+        buffer.appendZeros(end - buffer.count)
         buffer.put(UInt32(length), at: start)
         buffer[start + 8] = 1
         buffer[start + 9] = isLast ? 1 : 0

@@ -170,12 +170,12 @@ final class SnapshotSeal {
     ) {
         precondition(text.count <= LogLimits.storedChunkBytes, "a chunk of \(text.count) bytes")
         let start = buffer.count
-        buffer.append(contentsOf: repeatElement(0, count: SnapshotFile.clearBytes))
+        buffer.appendZeros(SnapshotFile.clearBytes)
         buffer.put(UInt32(text.count), at: start)
         buffer.put(UInt32(covers), at: start + 4)
         buffer[start + 8] = kind.rawValue
         buffer.append(contentsOf: text)
-        buffer.append(contentsOf: repeatElement(0, count: SnapshotFile.tagBytes))
+        buffer.appendZeros(SnapshotFile.tagBytes)
         unsafe buffer.withUnsafeMutableBytes { all in
             let chunk = unsafe UnsafeMutableRawBufferPointer(rebasing: all[start...])
             unsafe Random.fill(UnsafeMutableRawBufferPointer(rebasing: chunk[16..<40]), from: &random)
@@ -209,7 +209,7 @@ final class SnapshotSeal {
         var array = Array("conclave/snap/v1".utf8)
         array.reserveCapacity(112)
         array += unsafe digest.withUnsafeBytes { unsafe [UInt8]($0) }
-        array += repeatElement(0, count: 8)
+        array.appendZeros(8)
         array.put(number, at: 48)
         array += clear
         array += tag

@@ -75,7 +75,7 @@ final class TailFile {
         generation += 1
         page.removeSubrange(112...)
         let members = content.known.keys.sorted().prefix(LogLimits.knownMembers)
-        page.append(contentsOf: repeatElement(0, count: 32 + members.count * Self.knownBytes))
+        page.appendZeros(32 + members.count * Self.knownBytes)
         page.put(generation, at: 72)
         page.put(content.ordinal, at: 112)
         page.put(content.position.term.rawValue, at: 120)
@@ -91,7 +91,7 @@ final class TailFile {
         let tag = BLAKE2b.digest(Bytes(page), key: key.key)
         unsafe tag.withUnsafeBytes { unsafe page.append(contentsOf: $0) }
         // All of the page: for a part of one the system may have to read the rest, which the disk may not be able to.
-        page.append(contentsOf: repeatElement(0, count: LogLimits.pageBytes - page.count))
+        page.appendZeros(LogLimits.pageBytes - page.count)
         try at(Self.name) { () throws(FileError) in
             try page.write(to: files, Self.name, at: place * LogLimits.pageBytes)
         }

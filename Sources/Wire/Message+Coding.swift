@@ -84,7 +84,7 @@ extension Message {
                 }
             } else {
                 let first = array.count
-                array.append(contentsOf: repeatElement(0, count: size))
+                array.appendZeros(size)
                 unsafe array.withUnsafeMutableBytes { unsafe encode(into: .init(rebasing: $0[first...]), notes) }
             }
         }

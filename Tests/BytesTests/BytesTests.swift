@@ -19,6 +19,14 @@ import Testing
         #expect(slice.copied() == slice && slice.copied().owner.count == 10)
     }
 
+    @Test(arguments: [0, 1, 16_383, 16_384, 16_385, 40_000])
+    func `zeros are appended over whatever the array held before`(count: Int) {
+        var array = [UInt8](repeating: 7, count: 20_000)
+        array.removeLast(19_999)
+        array.appendZeros(count)
+        #expect(array == [7] + [UInt8](repeating: 0, count: count))
+    }
+
     @Test func `only UTF-8 is text`() {
         #expect(Bytes(utf8: "é").slice(0..<2).text == "é")
         #expect(Bytes(utf8: "é").slice(0..<1).text == nil)

@@ -116,6 +116,9 @@ struct CanaryTests {
         for (name, pid) in cluster.daemons.mapValues(\.pid).merging(["client": client.pid], uniquingKeysWith: { $1 }) {
             var sightings: [Sighting] = []
             let isClean = try eventually(within: 10) {
+                guard client.isRunning else {
+                    throw Trouble("the client has ended: \(client.wait().all)\n\(cluster.log("m1"))")
+                }
                 sightings = try search([said, read], in: pid)
                 return sightings.allSatisfy(\.isLocked)
             }
