@@ -143,7 +143,8 @@ final class SimulatedMember: SimulatedLife {
     /// Changes its log while it is down: often where entries were taken back, since what is left before and behind that
     /// place contradicts itself.
     func damage() {
-        noteDamage()
+        // Afterwards, since the newest segment may be what goes.
+        defer { noteDamage() }
         let cuts = records.filter { $0.content?.truncateAfter != nil }
         guard !cuts.isEmpty, world.below(2) == 0 else { return damageLog() }
         let cut = world.pick(cuts)

@@ -81,8 +81,8 @@ extension SimulatedLife {
         other.consensus.configuration.result(of: { $0 != id }) == .won
     }
 
-    /// Changes one bit of a file of the log, or of a snapshot, makes all zero from some place on, or a part that can't be
-    /// read, while nothing runs.
+    /// Damages a file of the log or a snapshot while nothing runs: one bit flips, its end becomes zeros, a page can't be
+    /// read, or the file is gone.
     func damageLog() {
         precondition(process == nil, "the log of \(host.name) is damaged while it is in use")
         let disk = host.files.disk
@@ -95,12 +95,13 @@ extension SimulatedLife {
         let segment = host.world.pick(segments)
         guard let content = disk.content(segment), let end = content.lastIndex(where: { $0 != 0 }) else { return }
         let place = Int(host.world.below(UInt64(end + 1)))
-        switch host.world.below(4) {
+        switch host.world.below(5) {
         case 0:
             var changed = content
             changed.replaceSubrange(place..., with: repeatElement(0, count: changed.count - place))
             disk.replace(segment, with: changed)
         case 1: disk.spoil(segment, place / 4096 * 4096..<place / 4096 * 4096 + 4096)
+        case 2: disk.replace(segment, with: nil)
         default: disk.flip(segment, at: place, mask: 1 << UInt8(host.world.below(8)))
         }
     }
