@@ -137,11 +137,12 @@ package struct LogSurvey {
         tag = header.previousTag.copied()
         var next = header.firstOrdinal
         var offset = LogLimits.pageBytes
+        var isInFirstBatch = true
         while ordinal != end {
             guard let head = header.record(bytes, at: offset), head.ordinal == next else {
                 let later = header.later(bytes, from: offset, ordinal: next)
                 let isStored =
-                    end != nil || later.isProof
+                    end != nil || isInFirstBatch || later.isProof
                     || isLast && (witness.ordinal >= next || header.hidden(bytes, from: offset, unreadable) > 0)
                 if isStored {
                     take(.damage(file: name, offset: offset))
@@ -167,6 +168,7 @@ package struct LogSurvey {
                     Record(
                         file: name, offset: offset, bytes: head.size, ordinal: head.ordinal, content: content)))
             tag = header.tag(bytes, at: offset, head)
+            if head.isLast { isInFirstBatch = false }
             file = header.fileID
             ordinal = head.ordinal
             next = ordinal + 1

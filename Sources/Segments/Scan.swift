@@ -22,6 +22,8 @@ struct Scan {
     private var damage: RecoveredLog.Place?
     /// With `damage`: what is known beyond it.
     private var remains: Remains?
+    /// Where the log begins, by the oldest header that a batch has authenticated.
+    private var firstIndex: Index?
     /// The last batch that counts, and where it is.
     private(set) var newest: (file: String, offset: Int, bytes: Bytes)?
 
@@ -129,17 +131,21 @@ struct Scan {
             writer.tag = tag
             writer.file = seal.header.fileID
             writer.offset = offset
+            firstIndex = firstIndex ?? seal.header.firstIndex
             newest = (name, begin, bytes.slice(begin..<offset))
             begin = offset
         }
         let isShort = end.map { writer.ordinal != $0 } ?? false
         let later = isLast ? seal.header.later(bytes, from: offset, ordinal: ordinal) : (isProof: false, isAny: false)
         let hidden = isLast ? seal.header.hidden(bytes, from: offset, unreadable) : 0
-        if isShort || later.isProof || hidden > 0 || isLast && witness.ordinal > writer.ordinal {
+        // A segment gets its name when its first batch is stored, and only that batch authenticates the header.
+        let isEmpty = isLast && begin == LogLimits.pageBytes
+        if isShort || isEmpty || later.isProof || hidden > 0 || isLast && witness.ordinal > writer.ordinal {
             fail(name, offset)
             // The tag of the record that fails is of use if only its beginning is damaged.
             remains?.read(bytes, seal, from: offset, after: nil, end: end ?? .max)
             if hidden > 0 { remains?.skip(hidden, end: writer.bounds.ordinal) }
+            if isEmpty, !later.isProof { remains?.skip(bytes.count, end: seal.header.firstOrdinal) }
         } else if isLast {
             close(bytes, seal, at: offset, isTorn: later.isAny || !open.isEmpty)
         }
@@ -180,9 +186,9 @@ struct Scan {
             fail(SnapshotFile.name(mark), 0)
             isWhole = false
         }
-        if let first = replay.entries.first, first.index - 1 != replay.mark?.index ?? .zero {
-            // The segment before the first one went too early.
+        if lacksBeginning {
             fail(writer.segments[0].name, 0)
+            if replay.entries.isEmpty { remains?.skip(writer.segmentBytes, end: writer.ordinal) }
             isWhole = false
         }
         if !isWitnessed, damage == nil {
@@ -212,6 +218,13 @@ struct Scan {
             writer.nextOrdinal = writer.bounds.ordinal + 1
         }
         return settle()
+    }
+
+    /// Whether a segment before the first one went too early: the snapshot does not reach to what is left.
+    private var lacksBeginning: Bool {
+        let covered = replay.mark?.index ?? .zero
+        if let first = replay.entries.first { return first.index - 1 != covered }
+        return firstIndex.map { $0 - 1 > covered } ?? false
     }
 
     /// What the member may still promise: a vote in the greatest term may be lost, so it counts as its own.

@@ -17,7 +17,8 @@ struct LogSummaryTests {
     }()
 
     /// Three commands and a change of members behind a snapshot, of a manager with another one.
-    private func write() throws {
+    @discardableResult
+    private func write() throws -> LogWriter {
         let identity = LogIdentity(
             cluster: ClusterID(high: 1, low: 2), member: MemberID(3), incarnation: Incarnation(high: 4, low: 5))
         let members = Configuration(voters: [MemberID(3), MemberID(4)])
@@ -40,6 +41,15 @@ struct LogSummaryTests {
             LogBatch(
                 hardState: HardState(term: Term(3), vote: MemberID(4), commit: Index(10)),
                 entries: [Entry(term: Term(3), index: Index(11), kind: .configuration, body: members.encoded())]))
+        return writer
+    }
+
+    @Test func `the oldest segment is missed when no snapshot covers it`() throws {
+        let writer = try write()
+        while writer.segmentCount < 2 { try writer.append(LogBatch(hardState: HardState(term: Term(4)))) }
+        #expect(try LogSummary(log: log, snapshots: snapshots, keys: keys).damage.isEmpty)
+        log.replace(try #require(try log.list().first { $0.hasPrefix("seg-") }), with: nil)
+        for keys in [keys, nil] { #expect(try !LogSummary(log: log, snapshots: snapshots, keys: keys).damage.isEmpty) }
     }
 
     @Test func `with keys a summary counts entries by kind, without them records`() throws {

@@ -88,7 +88,7 @@ package struct LogSummary: Sendable {
     private mutating func take(_ record: LogRecord) {
         if let state = record.hardState { hardState = state }
         if let mark = record.snapshot {
-            covered = mark.index
+            covered = max(covered, mark.index)
             if mark.reset || mark.index > last { last = mark.index }
         }
         if let index = record.truncateAfter { last = min(last, Index(index)) }
