@@ -26,6 +26,7 @@ extension ClusterEvent {
         name = change.name
         actor = change.actor
         state = change.state
+        claims = change.claims
     }
 
     private static func bytes<Kind>(_ id: ID<Kind>) -> Bytes {

@@ -258,6 +258,7 @@ extension Gateway {
         command.id = node.id
         command.expected = change.expected == .zero ? node.meta?.specRevision ?? .zero : change.expected
         command.spec = spec
+        if change.acceptClaims { command.accepted = node.description }
         return Planned(command: .updateNode(command))
     }
 

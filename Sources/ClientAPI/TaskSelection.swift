@@ -22,7 +22,7 @@ struct TaskSelection {
             var found: Set<NodeID> = []
             for reference in filter.values {
                 // A host that joined again has several rows of one name.
-                let named = store.allNodes.filter { $0.name.lowercased() == reference.lowercased() }
+                let named = store.nodes(named: reference)
                 if named.isEmpty { found.insert(try store.findNode(reference).id) }
                 found.formUnion(named.map(\.id))
             }

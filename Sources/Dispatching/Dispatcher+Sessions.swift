@@ -42,6 +42,8 @@ extension Dispatcher {
         status.since = time
         observation.status = status
         observation.description = register.description
+        // The description from joining is kept before a claim replaces it. A founder has none, and is believed once.
+        if row.accepted == nil { observation.accepted = row.description ?? register.description }
         let isNews =
             row.status?.state != .ready || row.status?.address != address || row.description != register.description
         if isNews { effects.append(.observe([observation])) }

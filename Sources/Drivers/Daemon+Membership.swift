@@ -39,11 +39,7 @@ extension Daemon {
     /// What this node is called: as asked, or as flagged.
     private func nodeName(_ wish: String) throws(Failure) -> String {
         let name = wish.isEmpty ? settings.name : wish
-        guard name.utf8.count <= StoreLimits.nodeNameBytes else {
-            throw Failure(
-                .invalid, "a node's name has at most \(StoreLimits.nodeNameBytes) bytes",
-                try: "--name with a shorter one")
-        }
+        try Admission.check(name: name)
         return name
     }
 

@@ -50,6 +50,8 @@ package struct Change: Equatable, Sendable {
     package var name = ""
     /// Of a node or task.
     package var state = ""
+    /// Of a node: what it claims of itself and did not before; at most `StoreLimits.claimsBytes`.
+    package var claims = ""
     package var time = Timestamp.zero
     package var actor: Actor?
 }

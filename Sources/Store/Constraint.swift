@@ -64,12 +64,12 @@ package struct Constraint: Equatable, Sendable {
         let actual: String
         switch key {
         case .id: actual = node.id.description
-        case .hostname: actual = node.description?.hostname ?? ""
+        case .hostname: actual = node.name
         case .role: actual = node.role == .manager ? "manager" : "worker"
-        case .os: actual = node.description?.os ?? ""
-        case .architecture: actual = node.description?.architecture ?? ""
+        case .os: actual = node.facts.os
+        case .architecture: actual = node.facts.architecture
         case .label(let name): actual = node.spec?.labels[name] ?? ""
-        case .engineLabel(let name): actual = node.description?.attributes[name] ?? ""
+        case .engineLabel(let name): actual = node.facts.attributes[name] ?? ""
         case .address(let range):
             guard let address = IPAddress(endpoint: node.status?.address ?? "") else { return !isEqual }
             return range.contains(address) == isEqual

@@ -30,11 +30,15 @@ struct Indexes: Sendable {
     /// By current specs, and by those that a running update may go back to.
     var servicesBySecret = Shelf<Joint<SecretID, ServiceID>, Present>()
     var servicesByConfig = Shelf<Joint<ConfigID, ServiceID>, Present>()
+    /// By folded name, which several rows may have.
+    var nodesByName = Shelf<Joint<String, NodeID>, Present>()
     var nodesByMember: [MemberID: NodeID] = [:]
     /// How many services and live tasks have each user.
     var ordinals: [UInt32: Int] = [:]
 
     mutating func replace(_ old: Node?, _ new: Node?) {
+        if let old { nodesByName[Joint(old.name.folded, old.id)] = nil }
+        if let new { nodesByName[Joint(new.name.folded, new.id)] = Present() }
         if let old, old.member != .none { nodesByMember[old.member] = nil }
         if let new, new.member != .none { nodesByMember[new.member] = new.id }
     }

@@ -44,7 +44,7 @@ package struct Placeholders {
     private func makeFacts() -> JSON {
         let slot = task.slot > 0 ? "\(task.slot)" : "\(task.boundNode)"
         let platform: JSON = [
-            "Architecture": .string(node?.description?.architecture ?? ""), "OS": .string(node?.description?.os ?? ""),
+            "Architecture": .string(node?.facts.architecture ?? ""), "OS": .string(node?.facts.os ?? ""),
         ]
         return [
             "Service": [

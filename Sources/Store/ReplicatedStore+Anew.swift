@@ -78,6 +78,7 @@ extension ReplicatedStore {
         if let old = nodes[manager.id] {
             row.spec = old.spec
             row.description = old.description
+            row.accepted = old.accepted
             row.meta = old.meta
         }
         put(row, at, spec: true)

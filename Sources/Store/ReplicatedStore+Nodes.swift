@@ -45,7 +45,7 @@ extension ReplicatedStore {
 
     mutating func update(_ command: UpdateNode, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var node = nodes[command.id] else { throw Self.notFound("node", command.id) }
-        try Self.check(command.expected, node.meta?.specRevision ?? .zero, "node", node.name)
+        try Self.check(command.expected, node.meta?.specRevision ?? .zero, "node", shownName(node))
         if let spec = command.spec {
             try Names.check(labels: spec.labels)
             let wasManager = node.spec?.role == .manager
@@ -55,6 +55,7 @@ extension ReplicatedStore {
                 throw Failure(.conflict, "attempting to demote the last manager of the swarm")
             }
         }
+        if let accepted = command.accepted { node.accepted = accepted }
         if let address = command.address { node.address = address }
         var outcome = Self.done(node.id, at)
         switch command.role {
@@ -66,7 +67,7 @@ extension ReplicatedStore {
         case .worker where node.role != .worker:
             guard !counts(node.member) else {
                 throw Failure(
-                    .conflict, "node \(node.name) is a member of the raft cluster, and can't become a worker yet")
+                    .conflict, "node \(shownName(node)) is a member of the raft cluster, and can't become a worker yet")
             }
             node.role = .worker
             node.member = .none
@@ -123,6 +124,7 @@ extension ReplicatedStore {
             let before = node
             if let status = observation.status { node.status = status }
             if let description = observation.description { node.description = description }
+            if node.accepted == nil { node.accepted = observation.accepted }
             if node != before { put(node, at, spec: false) }
         }
         var outcome = Outcome()
@@ -133,10 +135,10 @@ extension ReplicatedStore {
     mutating func approve(_ command: ApproveMember, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var node = nodes[command.id] else { throw Self.notFound("node", command.id) }
         guard node.role == .manager, node.member != .none else {
-            throw Failure(.conflict, "node \(node.name) is not a manager")
+            throw Failure(.conflict, "node \(shownName(node)) is not a manager")
         }
         guard command.commitment.count == 32, command.commitment == cluster?.keyringCommitment else {
-            throw Failure(.denied, "node \(node.name) does not hold the cluster's keys")
+            throw Failure(.denied, "node \(shownName(node)) does not hold the cluster's keys")
         }
         node.memberState = .voter
         node.keyringCommitment = command.commitment

@@ -85,13 +85,30 @@ extension ReplicatedStore {
         return try find("service", reference, services)
     }
 
-    /// Names of nodes may repeat.
+    /// The rows of one name, without regard to case, by ID: a manager that joined again leaves its old row behind.
+    package func nodes(named name: String) -> [Node] {
+        indexes.nodesByName.seconds(of: name.folded, from: NodeID.none).compactMap { nodes[$0] }
+    }
+
+    /// A node's name in messages and beside tasks: `NAME#SHORTID` while another row has the same name.
+    package func shownName(_ node: Node) -> String {
+        let name = node.name.folded
+        var isShared = false
+        indexes.nodesByName.scan(from: Joint(name, .none)) { key, _ in
+            isShared = key.first == name && key.second != node.id
+            return key.second == node.id
+        }
+        return isShared ? "\(node.name)#\(node.id.short)" : node.name
+    }
+
+    /// By full ID; else by name, shown name or a prefix of the ID, which together must mean one node.
+    ///
+    /// A name does not win over a prefix: a joiner could call itself by another node's short ID, and get its labels.
     package func findNode(_ reference: String) throws(Failure) -> Node {
         if let id = NodeID(reference), let found = nodes[id] { return found }
-        let named = nodes.values.filter { $0.name.folded == reference.folded }
-        if named.count > 1 { throw Self.ambiguous("node", reference, named.count) }
-        if let found = named.first { return found }
-        return try find("node", reference, nodes)
+        let namesakes = nodes(named: String(reference.prefix { $0 != "#" }))
+        let named = nodes(named: reference) + namesakes.filter { reference.hasSuffix("#\($0.id.short)") }
+        return try find("node", reference, nodes, named: named.map(\.id))
     }
 
     /// A task's name is `web.1`, or `web.` and a node's ID: of several, the newest that has not ended, else the newest.
@@ -114,28 +131,33 @@ extension ReplicatedStore {
     /// Shorter names are many, and a missing one must not mean something else.
     private static let leastPrefix = 4
 
-    private static func ambiguous(_ kind: String, _ reference: String, _ count: Int) -> Failure {
-        Failure(.invalid, "\(kind) \(reference) is ambiguous (\(count) matches found)")
-    }
+    /// IDs that an error lists.
+    private static let mostListed = 10
 
+    /// The one object whose ID begins with `reference` or is among `named`.
     private func find<Kind, Object: Sendable>(
-        _ kind: String, _ prefix: String, _ shelf: Shelf<ID<Kind>, Object>
+        _ kind: String, _ reference: String, _ shelf: Shelf<ID<Kind>, Object>, named: [ID<Kind>] = []
     ) throws(Failure) -> Object {
-        let none = Failure(.notFound, "\(kind) \(prefix) not found")
-        let length = prefix.utf8.count
-        guard (Self.leastPrefix...25).contains(length),
-            let low = ID<Kind>(prefix + String(repeating: "0", count: 25 - length))
-        else {
-            throw none
+        var found = Set(named)
+        let length = reference.utf8.count
+        if (Self.leastPrefix...25).contains(length),
+            let low = ID<Kind>(reference + String(repeating: "0", count: 25 - length))
+        {
+            shelf.scan(from: low) { id, _ in
+                guard id.description.hasPrefix(reference) else { return false }
+                found.insert(id)
+                return true
+            }
         }
-        var found: [Object] = []
-        shelf.scan(from: low) { id, object in
-            guard id.description.hasPrefix(prefix) else { return false }
-            found.append(object)
-            return true
+        guard found.count <= 1 else {
+            let ids = found.sorted().prefix(Self.mostListed).map(\.description).joined(separator: ", ")
+            throw Failure(
+                .invalid, "\(kind) \(reference) is ambiguous (\(found.count) matches found)",
+                try: "one of these IDs: \(ids)" + (found.count > Self.mostListed ? ", …" : ""))
         }
-        guard let first = found.first else { throw none }
-        guard found.count == 1 else { throw Self.ambiguous(kind, prefix, found.count) }
-        return first
+        guard let id = found.first, let object = shelf[id] else {
+            throw Failure(.notFound, "\(kind) \(reference) not found")
+        }
+        return object
     }
 }

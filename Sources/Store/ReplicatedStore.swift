@@ -63,7 +63,11 @@ extension ReplicatedStore {
         object.meta = Self.meta(old?.meta, at, spec: spec)
         indexes.replace(old, object)
         nodes[object.id] = object
-        note(.node(object.id), old == nil ? .created : .updated, at, Self.look(object))
+        var look = Self.look(object)
+        if let known = old?.description, let claims = object.description?.claims(against: known) {
+            look.claims = claims.joined(separator: "; ").prefix(bytes: StoreLimits.claimsBytes)
+        }
+        note(.node(object.id), old == nil ? .created : .updated, at, look)
     }
 
     mutating func put(_ object: Secret, _ at: Circumstances, spec: Bool) {
@@ -147,6 +151,7 @@ extension ReplicatedStore {
     private struct Look {
         var name = ""
         var state = ""
+        var claims = ""
         var node = NodeID.none
         var service = ServiceID.none
 
@@ -173,7 +178,7 @@ extension ReplicatedStore {
         changes.append(
             Change(
                 index: at.index, object: object, action: action, node: look.node, service: look.service,
-                name: look.name, state: look.state,
+                name: look.name, state: look.state, claims: look.claims,
                 time: at.time, actor: at.actor))
     }
 

@@ -21,6 +21,6 @@ package struct SpreadLabel: Equatable, Sendable {
 
     /// Empty when the node does not have it.
     package func value(_ node: Node) -> String {
-        (isEngine ? node.description?.attributes[name] : node.spec?.labels[name]) ?? ""
+        (isEngine ? node.facts.attributes[name] : node.spec?.labels[name]) ?? ""
     }
 }

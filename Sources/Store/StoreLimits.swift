@@ -8,6 +8,12 @@ package enum StoreLimits {
     package static let serviceNameBytes = 63
     /// A node's name, as long as one of the DNS: it is in its identity's file, and in each version that was written there.
     package static let nodeNameBytes = 253
+    /// Rows of workers: above the 10,000 sessions that a manager is made for, and a token can't fill its memory.
+    package static let workers = 16_384
+    /// Rows of managers: `status` and the answer to each heartbeat name them all.
+    package static let managers = 64
+    /// A node's new claims in one event: thousands of events are remembered.
+    package static let claimsBytes = 512
     /// A node's address: such a name, and a port.
     package static let addressBytes = nodeNameBytes + 6
     /// A secret's value before it is sealed: less than this.

@@ -208,7 +208,8 @@ import Wire
         let id = try hand.store.findSecret("A").id
         #expect(try hand.store.findSecret(id.short).id == id)
         _ = hand.secret("b")
-        #expect(throws: Failure(.invalid, "secret \(id.short) is ambiguous (2 matches found)")) {
+        let ids = "one of these IDs: \(id), \(try hand.store.findSecret("b").id)"
+        #expect(throws: Failure(.invalid, "secret \(id.short) is ambiguous (2 matches found)", try: ids)) {
             try hand.store.findSecret(id.short)
         }
         #expect(throws: Failure(.notFound, "secret nope not found")) { try hand.store.findSecret("nope") }

@@ -1,4 +1,5 @@
 import Bytes
+import Dispatching
 import Glibc
 import Identity
 import Model
@@ -108,6 +109,12 @@ extension Manager {
     }
 
     private func add(_ node: Node, _ issuing: IssuingKey?, _ enrol: Enrol, _ peer: Peer) {
+        do throws(Failure) {
+            try Admission.check(node, among: store.allNodes + joiners) { leading?.dispatcher.channel(of: $0) != nil }
+        } catch {
+            return refuse(error, peer)
+        }
+        joiners.append(node)
         var command = AddNode()
         command.node = node
         command.issuingKey = issuing
@@ -120,6 +127,7 @@ extension Manager {
         proposal.command = .addNode(command)
         member.propose(proposal) { [weak self] result in
             guard let self else { return }
+            joiners.removeAll { $0.id == node.id }
             switch result {
             case .failure(let failure): refuse(failure, peer)
             case .success(let applied):
@@ -142,8 +150,7 @@ extension Manager {
         guard let token = store.cluster?.tokens.first(where: { $0.handle == handle }),
             (try? enrol.check(tokenKey: token.publicKey)) != nil
         else { throw Failure(.denied, "A valid join token is necessary to join this cluster") }
-        guard PublicKey(enrol.key) != nil, enrol.name.utf8.count <= StoreLimits.nodeNameBytes,
-            enrol.address.utf8.count <= StoreLimits.addressBytes,
+        guard PublicKey(enrol.key) != nil, enrol.address.utf8.count <= StoreLimits.addressBytes,
             enrol.description?.encodedSize ?? 0 <= StoreLimits.descriptionBytes
         else { throw Failure(.invalid, "the enrolment is incomplete") }
         var generator = environment.makeGenerator()
@@ -155,7 +162,8 @@ extension Manager {
         spec.role = token.role
         node.spec = spec
         node.role = token.role
-        node.description = enrol.description
+        node.description = enrol.description ?? NodeDescription()
+        node.description?.hostname = enrol.name
         node.incarnation = enrol.incarnation
         node.address = enrol.address
         node.key = enrol.key
@@ -187,7 +195,7 @@ extension Manager {
         }
         guard let other else { return }
         throw Failure(
-            .unavailable, "\(address) is the address of manager \(other.name), which runs",
+            .unavailable, "\(address) is the address of manager \(store.shownName(other)), which runs",
             try: "--advertise-addr with this host's own; if it is that manager's host, again in a minute")
     }
 

@@ -16,7 +16,7 @@ extension Manager {
             let row = store.node(of: one.id)
             shown.member = one.id
             shown.nodeID = row?.id ?? .none
-            shown.name = row?.name ?? ""
+            shown.name = row.map(store.shownName) ?? ""
             shown.address = row?.address ?? ""
             shown.voter = one.isVoter
             shown.leader = one.id == consensus.leader

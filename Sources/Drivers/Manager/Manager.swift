@@ -43,6 +43,8 @@ final class Manager {
     let requests = Requests()
     let relays = Relays()
     let watchers = EventWatchers()
+    /// Rows of joining nodes that are proposed and not yet applied: their names are taken.
+    var joiners: [Node] = []
     /// While this node is leaving.
     var resignation: OwnRequest?
     /// Backups that clients are being sent.

@@ -122,7 +122,7 @@ extension Relays {
         source.service = task.serviceName
         source.slot = task.slot
         source.nodeID = task.nodeID
-        source.node = manager?.store.node(task.nodeID)?.name ?? task.nodeID.short
+        source.node = manager.flatMap { $0.store.node(task.nodeID).map($0.store.shownName) } ?? task.nodeID.short
         reader.port?.send(.logsSource, stream: reader.stream, flags: .response, source.encoded())
         guard let worker = manager?.leading?.port(of: task.nodeID) else {
             return lose(task.id, reader, Failure(.unavailable, "its node can't be reached"))

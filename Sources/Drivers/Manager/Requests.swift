@@ -170,7 +170,7 @@ extension Requests {
                 actor.uid = credentials.uid
                 actor.gid = credentials.gid
             }
-            actor.host = manager.identity.name
+            actor.host = manager.ownRow.map(manager.store.shownName) ?? manager.identity.name
             request.actor = actor
             request.via = .none
             // By its ID it is executed once, also when this manager has to ask a second leader.
@@ -369,7 +369,7 @@ extension Requests {
             if let row = try? manager.store.findNode(delete.reference), row.id == asking, row.member != .none {
                 return pending.fail(
                     Failure(
-                        .conflict, "node \(row.name) is the manager that was asked, and can't remove itself",
+                        .conflict, "node \(manager.store.shownName(row)) is the manager that was asked, and can't remove itself",
                         try: manager.isLast
                             ? "join another manager first: the last one takes the cluster with it"
                             : "conclave swarm leave, or ask another manager"))

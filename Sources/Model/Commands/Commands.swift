@@ -201,6 +201,8 @@ public struct UpdateNode: Message {
     public var address: String?
     /// The role in force from now on; unspecified: unchanged.
     public var role = Role.unspecified
+    /// Becomes `Node.accepted`; absent: unchanged.
+    public var accepted: NodeDescription?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -213,6 +215,7 @@ public struct UpdateNode: Message {
         try coder.message(3, "spec", &spec)
         try coder.string(4, "address", &address)
         try coder.enumeration(5, "role", &role)
+        try coder.message(6, "accepted", &accepted)
         try coder.unknown(&unknown)
     }
 }
@@ -242,6 +245,8 @@ public struct NodeObservation: Message {
     public var status: NodeStatus?
     /// Absent: unchanged.
     public var description: NodeDescription?
+    /// Becomes `Node.accepted` of a row that has none.
+    public var accepted: NodeDescription?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -252,6 +257,7 @@ public struct NodeObservation: Message {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "status", &status)
         try coder.message(3, "description", &description)
+        try coder.message(4, "accepted", &accepted)
         try coder.unknown(&unknown)
     }
 }

@@ -39,6 +39,8 @@ public struct ClusterEvent: Message {
     public var actor: Actor?
     /// Of a node or task, in words: what it came to be.
     public var state = ""
+    /// Of a node, in words: what it claims of itself and did not before; at most 512 bytes.
+    public var claims = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -54,6 +56,7 @@ public struct ClusterEvent: Message {
         try coder.string(6, "name", &name)
         try coder.message(7, "actor", &actor)
         try coder.string(8, "state", &state)
+        try coder.string(9, "claims", &claims)
         try coder.unknown(&unknown)
     }
 }

@@ -293,6 +293,8 @@ public struct ChangeNode: Message {
     public var role = Role.unspecified
     public var labelsAdded = StringMap()
     public var labelsRemoved: [String] = []
+    /// The platform and attributes that the node claims now count from now on.
+    public var acceptClaims = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -306,6 +308,7 @@ public struct ChangeNode: Message {
         try coder.enumeration(4, "role", &role)
         try coder.map(5, "labels_added", &labelsAdded)
         try coder.strings(6, "labels_removed", &labelsRemoved)
+        try coder.bool(7, "accept_claims", &acceptClaims)
         try coder.unknown(&unknown)
     }
 }

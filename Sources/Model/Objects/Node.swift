@@ -114,6 +114,9 @@ public struct Node: Message {
     /// What it acknowledged of the cluster keys; 32 bytes.
     public var keyringCommitment = Bytes()
     public var engineVersion = ""
+    /// Its description as of joining, or as an operator accepted it since: platform and attributes count from here.
+    /// Absent: `description` is that one.
+    public var accepted: NodeDescription?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -141,6 +144,7 @@ public struct Node: Message {
         try coder.enumeration(18, "member_state", &memberState)
         try coder.bytes(19, "keyring_commitment", &keyringCommitment)
         try coder.string(20, "engine_version", &engineVersion)
+        try coder.message(21, "accepted", &accepted)
         try coder.unknown(&unknown)
     }
 }

@@ -109,6 +109,7 @@ private struct EventFormat {
     private static func line(_ event: ClusterEvent) -> String {
         var attributes = event.name.isEmpty ? [] : ["name=\(event.name)"]
         if !event.state.isEmpty { attributes.append("state=\(event.state)") }
+        if !event.claims.isEmpty { attributes.append("claims=\(JSON.string(event.claims).text)") }
         attributes.append("actor=\(actor(event))")
         attributes.append("index=\(event.index)")
         let words = [time(event), event.type, event.event, event.shownID, "(\(attributes.joined(separator: ", ")))"]
@@ -119,7 +120,7 @@ private struct EventFormat {
         .object([
             "Index": JSON(event.index.rawValue), "Time": .string(time(event)), "Type": .string(event.type),
             "Event": .string(event.event), "ID": .string(event.shownID), "Name": .string(event.name),
-            "State": .string(event.state), "Actor": .string(actor(event)),
+            "State": .string(event.state), "Actor": .string(actor(event)), "Claims": .string(event.claims),
         ])
     }
 

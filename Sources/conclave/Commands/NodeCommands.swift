@@ -38,6 +38,7 @@ enum NodeCommands {
                     "ManagerStatus": .string(managerStatus(shown)), "EngineVersion": .string(version(node)),
                     "Role": .string(word(node.role)), "Address": .string(node.address),
                     "Member": JSON(node.member.rawValue),
+                    "Claims": .string(node.unacceptedClaims.joined(separator: ",")),
                     "Labels": .string(Showing.line(node.spec?.labels.pairs ?? [])),
                     "Protection": .string(word(node.description?.protection)),
                 ], cells: ["ID": id + (isAsked ? " *" : "  ")])
@@ -88,7 +89,9 @@ enum NodeCommands {
                 "availability", nil, "string", "Whether the node takes tasks: \"active\", \"pause\" or \"drain\""),
             .text("role", nil, "string", "What the node is: \"worker\" or \"manager\""),
             .list("label-add", nil, "list", "Add or change a label, as key=value"),
-            .list("label-rm", nil, "list", "Remove a label by its key"), Flags.revision,
+            .list("label-rm", nil, "list", "Remove a label by its key"),
+            .truth("accept-claims", nil, "Let the platform and engine labels count that the node claims now"),
+            Flags.revision,
         ],
         arguments: [Argument("NODE")]
     ) { session throws(Failure) in
@@ -105,8 +108,9 @@ enum NodeCommands {
         }
         change.labelsAdded = session.labels(session.parsed.list("label-add"))
         change.labelsRemoved = session.parsed.list("label-rm")
+        change.acceptClaims = session.parsed.has("accept-claims")
         if change.availability == .unspecified, change.role == .unspecified, change.labelsAdded.isEmpty,
-            change.labelsRemoved.isEmpty
+            change.labelsRemoved.isEmpty, !change.acceptClaims
         {
             throw Failure(.invalid, "there is nothing to change", try: "conclave node update --help")
         }
@@ -189,12 +193,14 @@ enum NodeCommands {
         object["Role"] = .string(word(node.role))
         object["Description"] = [
             "Hostname": .string(node.name),
-            "Platform": ["Architecture": .string(description.architecture), "OS": .string(description.os)],
+            "Platform": ["Architecture": .string(node.facts.architecture), "OS": .string(node.facts.os)],
             "Resources": ["NanoCPUs": JSON(description.cpuNano), "MemoryBytes": JSON(description.memoryBytes)],
-            "Engine": ["EngineVersion": .string(version(node))], "Runners": Showing.strings(description.runners),
+            "Engine": ["EngineVersion": .string(version(node)), "Labels": Showing.object(node.facts.attributes.pairs)],
+            "Runners": Showing.strings(description.runners),
             "Protection": .string(word(description.protection)),
             "Attributes": Showing.object(description.attributes.pairs),
         ]
+        object["Claims"] = Showing.strings(node.unacceptedClaims)
         object["Status"] = [
             "State": .string(status(node).lowercased()), "Message": .string(node.status?.message ?? ""),
             "Addr": .string(node.status?.address ?? ""),
@@ -234,6 +240,7 @@ enum NodeCommands {
             ("Engine version", description["Engine"]?["EngineVersion"]?.string ?? ""),
             ("Certificate ends", object["CertificateEnd"]?.string ?? ""),
         ]
+        lines += (object["Claims"]?.array ?? []).map { ("Claims", $0.string ?? "") }
         return Showing.block(lines) + Showing.pretty(labels: object["Spec"]?["Labels"])
     }
 }

@@ -1,0 +1,30 @@
+import Wire
+
+extension Node {
+    /// The description whose platform and attributes constraints, placeholders and lists go by.
+    ///
+    /// A node that could change them by itself would choose its tasks, and with them their secrets.
+    package var facts: NodeDescription { accepted ?? description ?? NodeDescription() }
+
+    /// Where the node's latest description contradicts its row, as `KEY=VALUE` with the keys of constraints.
+    package var unacceptedClaims: [String] {
+        var known = facts
+        known.hostname = name
+        return description?.claims(against: known) ?? []
+    }
+}
+
+extension NodeDescription {
+    /// Host name, platform and attributes that differ from `known`, as `KEY=VALUE`; a dropped attribute has no value.
+    package func claims(against known: NodeDescription) -> [String] {
+        var claims: [String] = []
+        if hostname != known.hostname { claims.append("node.hostname=\(hostname)") }
+        if os != known.os { claims.append("node.platform.os=\(os)") }
+        if architecture != known.architecture { claims.append("node.platform.arch=\(architecture)") }
+        for (key, value) in attributes.pairs where known.attributes[key] != value {
+            claims.append("engine.labels.\(key)=\(value)")
+        }
+        for (key, _) in known.attributes.pairs where attributes[key] == nil { claims.append("engine.labels.\(key)=") }
+        return claims
+    }
+}

@@ -1,0 +1,54 @@
+import Bytes
+import Model
+
+/// Which joiners get a row. The leader asks before it proposes one: older logs hold rows that these rules refuse.
+package enum Admission {
+    /// A name ends up in paths, by `{{.Node.Hostname}}`, and people must be able to tell it from others.
+    ///
+    /// - Throws: `invalid` for anything but a host's name of at most `StoreLimits.nodeNameBytes`.
+    package static func check(name: String) throws(Failure) {
+        guard name.utf8.count <= StoreLimits.nodeNameBytes else {
+            throw Failure(
+                .invalid, "a node's name has at most \(StoreLimits.nodeNameBytes) bytes",
+                try: "--name with a shorter one")
+        }
+        guard Names.isVolume(name) else {
+            throw Failure(
+                .invalid, "invalid node name \"\(name)\"",
+                why: "a name begins with a letter or digit, and has only [a-zA-Z0-9-_.]",
+                try: "--name with another one")
+        }
+    }
+
+    /// A name decides which tasks and secrets a node gets, so a worker never takes one that a row has, even of a node that
+    /// is down. A manager is given all keys anyway, and may follow a node that is gone or whose address it has.
+    ///
+    /// - Parameters:
+    ///   - rows: the node table, and the rows that are proposed and not yet applied.
+    ///   - isConnected: whether a node has a channel to the leader.
+    /// - Throws: `conflict` for a name that is taken; `invalid` for a wrong name, or when the role has all its rows.
+    package static func check(_ joiner: Node, among rows: [Node], isConnected: (NodeID) -> Bool) throws(Failure) {
+        try check(name: joiner.name)
+        let isManager = joiner.role == .manager
+        let name = joiner.name.folded
+        var count = 0
+        // A row with the joiner's key is its own, from an attempt whose answer was lost.
+        for row in rows where row.key != joiner.key {
+            if row.role == joiner.role { count += 1 }
+            guard row.name.utf8.count == name.utf8.count, row.name.folded == name else { continue }
+            if isManager, row.address == joiner.address || !isConnected(row.id) { continue }
+            throw Failure(
+                .conflict, "the cluster has a node named \(row.name) already",
+                why: "tasks and their secrets are placed by a node's name",
+                try: "--name with another one; or, if this host takes that node's place, on a manager: "
+                    + "conclave node rm --force \(row.id)")
+        }
+        let most = isManager ? StoreLimits.managers : StoreLimits.workers
+        guard count < most else {
+            throw Failure(
+                .invalid, "a cluster has at most \(most) \(isManager ? "managers" : "workers")",
+                why: "nodes that are down count too",
+                try: "conclave node rm for those that are gone; conclave swarm join-token --rotate if strangers joined")
+        }
+    }
+}
