@@ -58,13 +58,4 @@ struct TaskSelection {
         default: nil
         }
     }
-
-    /// By service and position; the newest first where these are equal.
-    static func precedes(_ left: StoredTask, _ right: StoredTask) -> Bool {
-        if left.serviceName != right.serviceName { return left.serviceName.precedesNaturally(right.serviceName) }
-        if left.slot != right.slot { return left.slot < right.slot }
-        if left.boundNode != right.boundNode { return left.boundNode < right.boundNode }
-        let (leftMade, rightMade) = (left.meta?.created ?? .zero, right.meta?.created ?? .zero)
-        return leftMade == rightMade ? left.id > right.id : leftMade > rightMade
-    }
 }

@@ -101,6 +101,7 @@ public enum SerialKind {}
 public enum IncarnationKind {}
 public enum HandleKind {}
 public enum DeploymentKind {}
+public enum PageKind {}
 
 public typealias ClusterID = ID<ClusterKind>
 public typealias NodeID = ID<NodeKind>
@@ -120,3 +121,5 @@ public typealias Incarnation = ID<IncarnationKind>
 public typealias Handle = ID<HandleKind>
 /// Holds the pieces of a stack together until they are published; drawn by the client.
 public typealias DeploymentID = ID<DeploymentKind>
+/// Where a page of a list begins: at an object's ID or, of objects that are named, at a reference's number from 1.
+public typealias PageID = ID<PageKind>

@@ -70,8 +70,15 @@ struct Desk {
     }
 
     func read(_ operation: Operation, _ observed: Observations = Observations()) throws(Failure) -> Answer {
+        guard let answer = try page(.first, of: operation, observed).result else { fatalError("a list without rows") }
+        return answer
+    }
+
+    func page(_ page: PageID, of operation: Operation, _ observed: Observations = Observations()) throws(Failure)
+        -> Reply
+    {
         var request = Request()
-        request.operation = operation
+        (request.operation, request.page) = (operation, page)
         return try Gateway(store).read(request, observed, asked: NodeID(high: 1, low: 0))
     }
 }

@@ -133,4 +133,55 @@ import Wire
         #expect(services.services.map(\.running) == [1])
         #expect(services.services.map(\.desired) == [2])
     }
+
+    /// Ten objects of each kind, of which two fill a page.
+    private func heavyDesk() throws -> Desk {
+        var desk = Desk()
+        var labels = StringMap()
+        labels["ballast"] = String(repeating: "x", count: Page.bytes * 2 / 5)
+        for number in 5..<15 as Range<UInt64> {
+            let name = "x\(number)"
+            guard case .putSecret(var secret) = Operation.putSecret(name),
+                case .putConfig(var config) = Operation.putConfig(name),
+                case .putService(var service) = Operation.putService(name)
+            else { continue }
+            secret.spec?.labels = labels
+            config.spec?.labels = labels
+            service.spec?.labels = labels
+            for put in [Operation.putSecret(secret), .putConfig(config), .putService(service)] { try desk.run(put) }
+            var add = AddNode()
+            add.node = Desk.node(100 - number, name, .worker)
+            add.node?.spec = NodeSpec()
+            add.node?.spec?.labels = labels
+            desk.apply(.addNode(add))
+        }
+        return desk
+    }
+
+    @Test func `pages are cut by size, and joined are in the order of names or of references`() throws {
+        let desk = try heavyDesk()
+        let all = (5..<15).map { "x\($0)" }
+        var named = ListObjects()
+        named.references = all.reversed()
+        for kind in [Operation.listNodes, Operation.listSecrets, Operation.listConfigs, Operation.listServices] {
+            for (operation, expected) in [(kind(list("name", "x")), all), (kind(named), named.references)] {
+                var pages = [try desk.page(.first, of: operation)]
+                while let next = pages.last?.nextPage, next != .none {
+                    pages.append(try desk.page(next, of: operation))
+                }
+                #expect(pages.count == 5 && pages.allSatisfy { $0.encodedSize <= Page.bytes })
+                #expect(Reply(pages: pages, of: operation).result.map(names) == expected)
+                #expect(try desk.page(.none, of: operation).result.map(names) == expected)
+            }
+        }
+    }
+
+    @Test func `a list goes on when the object that its next page begins with is removed`() throws {
+        var desk = try heavyDesk()
+        let byID = desk.store.allSecrets.map(\.name)
+        let next = try desk.page(.first, of: .listSecrets(ListObjects())).nextPage
+        for name in byID[...2] { try desk.run(.deleteSecret(.named(name))) }
+        let page = try desk.page(next, of: .listSecrets(ListObjects()))
+        #expect(page.result.map(names)?.sorted() == byID[3...4].sorted())
+    }
 }

@@ -69,15 +69,14 @@ extension Manager {
         if case .watchEvents(let watch)? = pending.request.operation { return watchers.begin(watch, pending, self) }
         if case .createBackup(let create)? = pending.request.operation { return sendBackup(create, pending) }
         do throws(Failure) {
-            var reply = Reply()
-            reply.index = store.index
             if case .getJoinToken(let get)? = pending.request.operation {
+                var reply = Reply()
+                reply.index = store.index
                 reply.result = .token(try shownToken(get.role))
-            } else {
-                let asked = pending.isForwarded ? pending.request.via : identity.nodeID
-                reply.result = try Gateway(store).read(pending.request, observations(), asked: asked)
+                return pending.answer(reply)
             }
-            pending.answer(reply)
+            let asked = pending.isForwarded ? pending.request.via : identity.nodeID
+            requests.pass(try Gateway(store).read(pending.request, observations(), asked: asked), to: pending, self)
         } catch {
             pending.fail(error)
         }

@@ -23,7 +23,8 @@ final class Requests {
         var request: Request
         weak var port: Port?
         let stream: UInt32
-        let deadline: Moment
+        /// Each page of a list has the whole time anew.
+        var deadline: Moment
         /// Whether another manager sent it on.
         let isForwarded: Bool
         /// How often a leader, or this manager as one, was given it: then it may have been carried out.
@@ -173,6 +174,7 @@ extension Requests {
             actor.host = manager.ownRow.map(manager.store.shownName) ?? manager.identity.name
             request.actor = actor
             request.via = .none
+            request.page = request.isChange ? .none : .first
             // By its ID it is executed once, also when this manager has to ask a second leader.
             if request.isChange, request.id == .none {
                 var generator = manager.environment.makeGenerator()
@@ -183,14 +185,31 @@ extension Requests {
             // forgotten, the ID would be too old.
             if isKnownOwn { request.known = manager.store.index }
         }
-        let wanted: Duration =
-            request.timeoutMilliseconds == 0
-            ? Self.defaultTimeout : .milliseconds(min(request.timeoutMilliseconds, 600_000))
-        let timeout = isForwarded ? Self.forwardedTimeout : wanted
+        let timeout = isForwarded ? Self.forwardedTimeout : Self.timeout(of: request)
         let pending = Pending(
             request, port, stream, deadline: manager.environment.time.now + timeout, isForwarded: isForwarded)
         pending.isKnownOwn = isKnownOwn
         serve(pending, manager)
+    }
+
+    private static func timeout(of request: Request) -> Duration {
+        request.timeoutMilliseconds == 0 ? defaultTimeout : .milliseconds(min(request.timeoutMilliseconds, 600_000))
+    }
+
+    /// Answers with a reply that may be one page of several: then the client's own manager asks for the next one.
+    func pass(_ reply: Reply, to pending: Pending, _ manager: Manager) {
+        guard reply.nextPage != .none, !pending.isForwarded, reply.encodedSize <= Limits.messageBytes else {
+            return pending.answer(reply)
+        }
+        guard !pending.isDone, let port = pending.port, port.isOpen else { return }
+        port.send(.reply, stream: pending.stream, flags: .response, reply.encoded())
+        pending.request.page = reply.nextPage
+        pending.deadline = manager.environment.time.now + Self.timeout(of: pending.request)
+        wait(pending)
+        // In a later turn of the loop, so that consensus is served between two pages.
+        manager.environment.time.after(.milliseconds(1)) { [weak manager] in
+            if let manager { manager.requests.retry(manager) }
+        }
     }
 
     /// Answers what is not even looked at.
@@ -202,6 +221,10 @@ extension Requests {
 
     private func serve(_ pending: Pending, _ manager: Manager) {
         guard !pending.isDone, pending.port?.isOpen == true else { return }
+        if pending.request.page > .first, !pending.isForwarded, pending.port?.isFull == true {
+            pending.reason = Failure(.timedOut, "the list was not read in time", try: "--timeout with a longer one")
+            return wait(pending)
+        }
         pending.reason = nil
         let now = manager.environment.time.now
         switch Gateway.place(of: pending.request) {
@@ -312,7 +335,7 @@ extension Requests {
         }
         var own = reply
         if case .status(let status)? = reply.result { own.result = .status(manager.overlay(status)) }
-        pending.answer(own)
+        pass(own, to: pending, manager)
     }
 
     /// What was asked of a peer that is gone is asked again: the same ID is executed once.
@@ -369,7 +392,8 @@ extension Requests {
             if let row = try? manager.store.findNode(delete.reference), row.id == asking, row.member != .none {
                 return pending.fail(
                     Failure(
-                        .conflict, "node \(manager.store.shownName(row)) is the manager that was asked, and can't remove itself",
+                        .conflict,
+                        "node \(manager.store.shownName(row)) is the manager that was asked, and can't remove itself",
                         try: manager.isLast
                             ? "join another manager first: the last one takes the cluster with it"
                             : "conclave swarm leave, or ask another manager"))

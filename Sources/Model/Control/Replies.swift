@@ -13,6 +13,8 @@ public struct Reply: Message {
     public var id = Bytes()
     /// Of a secret.
     public var version: UInt64 = 0
+    /// Where the list goes on, for `Request.page`; 16 bytes. Absent: this is its last page.
+    public var nextPage = PageID.none
     /// What was asked for.
     public var result: Answer?
     public var unknown = UnknownFields()
@@ -26,6 +28,7 @@ public struct Reply: Message {
         try coder.uint64(2, "index", &index)
         try coder.bytes(3, "id", &id)
         try coder.uint64(4, "version", &version)
+        try coder.bytes(5, "next_page", &nextPage)
         try coder.oneof("result", &result)
         try coder.unknown(&unknown)
     }
@@ -273,7 +276,7 @@ public struct ShownSecret: Message {
     public var holding: UInt64 = 0
     /// Running tasks that use the secret.
     public var using: UInt64 = 0
-    /// That use it.
+    /// That use it; after 1000 names, one last text says how many more do.
     public var services: [String] = []
     public var unknown = UnknownFields()
 
@@ -311,7 +314,7 @@ public struct SecretList: Message {
 @frozen
 public struct ShownConfig: Message {
     public var config: Config?
-    /// That use it.
+    /// That use it; after 1000 names, one last text says how many more do.
     public var services: [String] = []
     public var unknown = UnknownFields()
 

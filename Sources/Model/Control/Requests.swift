@@ -15,6 +15,8 @@ public struct Request: Message {
     public var via = NodeID.none
     /// Keyed digest of the request as the client sent it; 16 bytes.
     public var digest = Bytes()
+    /// Between managers: the page of a list that is wanted; 16 bytes. Absent: the whole list in one reply.
+    public var page = PageID.none
     /// What is asked.
     public var operation: Operation?
     public var unknown = UnknownFields()
@@ -31,6 +33,7 @@ public struct Request: Message {
         try coder.message(5, "actor", &actor)
         try coder.bytes(6, "via", &via)
         try coder.bytes(7, "digest", &digest)
+        try coder.bytes(8, "page", &page)
         try coder.oneof("operation", &operation)
         try coder.unknown(&unknown)
     }

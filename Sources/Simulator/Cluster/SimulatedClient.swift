@@ -11,6 +11,7 @@ final class SimulatedClient: ConnectionEvents {
     private let process: SimulatedProcess
     private let request: Request
     private var connection: (any Connection)?
+    private var pages: [Reply] = []
     private var multiplexer: Multiplexer
     private var done: ((Answer) -> Void)?
     /// Keeps itself until it is answered.
@@ -76,7 +77,9 @@ final class SimulatedClient: ConnectionEvents {
         guard message.type == .reply, let reply = try? Reply.decode(wiping: message.body, elements: .max) else {
             return
         }
-        finish(reply.failure.map { .failure($0) } ?? .success(reply))
+        if let failure = reply.failure { return finish(.failure(failure)) }
+        pages.append(reply)
+        if reply.nextPage == .none { finish(.success(Reply(pages: pages, of: request.operation))) }
     }
 
     func receivedEnd() { finish(Self.unknown) }

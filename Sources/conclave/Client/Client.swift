@@ -100,16 +100,13 @@ final class Client: ConnectionEvents {
 // MARK: - Requests
 
 extension Client {
-    /// Asks and waits; lists that come in several frames are joined.
+    /// Asks and waits; the pages of a list are joined.
     ///
     /// - Throws: the failure in the reply, or that of the connection.
     func ask(_ operation: Operation, stale: Bool = false) throws(Failure) -> Reply {
-        var whole: Reply?
-        try replies(to: operation, stale: stale, until: answerIsDue) { reply throws(Failure) in
-            whole = whole.map { $0.joined(with: reply) } ?? reply
-        }
-        guard let whole else { throw Failure(.unspecified, "the daemon did not answer") }
-        return whole
+        var pages: [Reply] = []
+        try replies(to: operation, stale: stale, until: answerIsDue) { reply throws(Failure) in pages.append(reply) }
+        return Reply(pages: pages, of: operation)
     }
 
     /// The daemon gives up by itself; this end waits a little longer for it to say so.
@@ -127,15 +124,16 @@ extension Client {
 
     /// Asks and hands on each reply, until the last.
     ///
+    /// - Parameter deadline: for the next reply; evaluated anew for each.
     /// - Throws: the failure in a reply, that of the connection, or of `body`.
     func replies(
-        to operation: Operation, stale: Bool = false, until deadline: Moment? = nil,
+        to operation: Operation, stale: Bool = false, until deadline: @autoclosure () -> Moment? = nil,
         _ body: (Reply) throws(Failure) -> Void
     ) throws(Failure) {
         let stream = multiplexer.openStream()
         send(.request, stream: stream, flags: .end, makeRequest(operation, stale: stale).encodedForWiping())
         while true {
-            let message = try next(stream, until: deadline)
+            let message = try next(stream, until: deadline())
             if message.flags.contains(.error) {
                 throw (try? Failure.decode(message.body)) ?? Failure(.unspecified, "the daemon refused the request")
             }
@@ -146,32 +144,6 @@ extension Client {
             try body(reply)
             if message.isLast { return }
         }
-    }
-}
-
-extension Reply {
-    /// The same list, longer.
-    fileprivate func joined(with next: Reply) -> Reply {
-        var all = next
-        switch (result, next.result) {
-        case (.nodes(var list)?, .nodes(let more)?):
-            list.nodes += more.nodes
-            all.result = .nodes(list)
-        case (.secrets(var list)?, .secrets(let more)?):
-            list.secrets += more.secrets
-            all.result = .secrets(list)
-        case (.configs(var list)?, .configs(let more)?):
-            list.configs += more.configs
-            all.result = .configs(list)
-        case (.services(var list)?, .services(let more)?):
-            list.services += more.services
-            all.result = .services(list)
-        case (.tasks(var list)?, .tasks(let more)?):
-            list.tasks += more.tasks
-            all.result = .tasks(list)
-        default: break
-        }
-        return all
     }
 }
 

@@ -7,11 +7,18 @@ import Wire
 
 /// A connection to a daemon's control socket that never waits: many share one loop.
 package final class ControlConnection: ConnectionEvents {
+    /// A request under way, with the replies that have come.
+    private struct Asked {
+        let operation: Operation?
+        let done: (Result<Reply, Failure>) -> Void
+        var pages: [Reply] = []
+    }
+
     private let loop: Loop
     /// `nil`: it is being dialled, or closed.
     private var connection: (any Connection)?
     private var multiplexer: Multiplexer
-    private var asked: [UInt32: (Result<Reply, Failure>) -> Void] = [:]
+    private var asked: [UInt32: Asked] = [:]
     package private(set) var isOpen = true
 
     /// Dials; what is asked before it is connected is sent then.
@@ -53,7 +60,7 @@ package final class ControlConnection: ConnectionEvents {
     package func ask(_ request: Request, done: @escaping (Result<Reply, Failure>) -> Void) {
         guard isOpen else { return done(.failure(Failure(.unavailable, "the connection was lost"))) }
         let stream = multiplexer.openStream()
-        asked[stream] = done
+        asked[stream] = Asked(operation: request.operation, done: done)
         let body = request.encodedForWiping()
         multiplexer.send(.request, stream: stream, flags: .end, body)
         flush()
@@ -70,7 +77,9 @@ package final class ControlConnection: ConnectionEvents {
         connection = nil
         let all = asked
         asked = [:]
-        for stream in all.keys.sorted() { all[stream]?(.failure(Failure(.unavailable, "the connection was lost"))) }
+        for stream in all.keys.sorted() {
+            all[stream]?.done(.failure(Failure(.unavailable, "the connection was lost")))
+        }
     }
 
     private func flush() {
@@ -96,16 +105,19 @@ package final class ControlConnection: ConnectionEvents {
         }
     }
 
-    /// Lists in several frames are not joined: the first part answers.
+    /// The pages of a list are joined.
     private func take(_ message: Multiplexer.Incoming) {
-        guard message.stream != 0, let done = asked.removeValue(forKey: message.stream) else { return }
+        guard message.stream != 0, var request = asked.removeValue(forKey: message.stream) else { return }
         if message.flags.contains(.error) {
-            return done(.failure((try? Failure.decode(message.body)) ?? Failure(.unspecified, "refused")))
+            return request.done(.failure((try? Failure.decode(message.body)) ?? Failure(.unspecified, "refused")))
         }
         guard message.type == .reply, let reply = try? Reply.decode(wiping: message.body, elements: .max) else {
-            return done(.failure(Failure(.integrity, "an answer that can't be read")))
+            return request.done(.failure(Failure(.integrity, "an answer that can't be read")))
         }
-        done(reply.failure.map { .failure($0) } ?? .success(reply))
+        if let failure = reply.failure { return request.done(.failure(failure)) }
+        request.pages.append(reply)
+        if message.isLast { return request.done(.success(Reply(pages: request.pages, of: request.operation))) }
+        asked[message.stream] = request
     }
 
     package func receivedEnd() { close() }

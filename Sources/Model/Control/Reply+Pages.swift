@@ -1,0 +1,64 @@
+extension PageID {
+    /// Where every list begins.
+    package static var first: PageID { PageID(high: 0, low: 1) }
+}
+
+extension Reply {
+    /// The one reply that the pages of a list make, in the list's order; any other reply stays as it is.
+    ///
+    /// Lists are cut in the order of IDs, so that no page costs a manager the sorting of all objects. Objects that
+    /// `operation` names keep the order of its references.
+    package init(pages: [Reply], of operation: Operation?) {
+        self = pages.last ?? Reply()
+        let more = pages.dropFirst().map(\.result)
+        func sort<Row>(_ rows: inout [Row], by name: (Row) -> String?) {
+            guard operation?.namesObjects != true else { return }
+            let names = rows.map { name($0) ?? "" }
+            rows = names.indices.sorted { names[$0].precedesNaturally(names[$1]) }.map { rows[$0] }
+        }
+        switch pages.first?.result {
+        case .nodes(var list)?:
+            for case .nodes(let page)? in more { list.nodes += page.nodes }
+            sort(&list.nodes) { $0.node?.name }
+            result = .nodes(list)
+        case .secrets(var list)?:
+            for case .secrets(let page)? in more { list.secrets += page.secrets }
+            sort(&list.secrets) { $0.secret?.spec?.name }
+            result = .secrets(list)
+        case .configs(var list)?:
+            for case .configs(let page)? in more { list.configs += page.configs }
+            sort(&list.configs) { $0.config?.spec?.name }
+            result = .configs(list)
+        case .services(var list)?:
+            for case .services(let page)? in more { list.services += page.services }
+            sort(&list.services) { $0.service?.spec?.name }
+            result = .services(list)
+        case .tasks(var list)?:
+            for case .tasks(let page)? in more { list.tasks += page.tasks }
+            list.tasks.sort { StoredTask.precedes($0.task ?? StoredTask(), $1.task ?? StoredTask()) }
+            result = .tasks(list)
+        case .status?, .token?, .joined?, .events?, nil: break
+        }
+    }
+}
+
+extension Operation {
+    fileprivate var namesObjects: Bool {
+        switch self {
+        case .listNodes(let list), .listSecrets(let list), .listConfigs(let list), .listServices(let list):
+            !list.references.isEmpty
+        default: false
+        }
+    }
+}
+
+extension StoredTask {
+    /// By service and position; the newest first where these are equal.
+    fileprivate static func precedes(_ left: StoredTask, _ right: StoredTask) -> Bool {
+        if left.serviceName != right.serviceName { return left.serviceName.precedesNaturally(right.serviceName) }
+        if left.slot != right.slot { return left.slot < right.slot }
+        if left.boundNode != right.boundNode { return left.boundNode < right.boundNode }
+        let (leftMade, rightMade) = (left.meta?.created ?? .zero, right.meta?.created ?? .zero)
+        return leftMade == rightMade ? left.id > right.id : leftMade > rightMade
+    }
+}

@@ -1,0 +1,31 @@
+import Bytes
+import Model
+import Store
+import Testing
+import Wire
+
+@testable import Drivers
+
+@Suite struct PagesTests {
+    @Test func `the next page waits until the client has read`() throws {
+        let bench = try ManagerBench()
+        var create = CreateConfig()
+        create.id = ConfigID(high: 1, low: 1)
+        create.spec = ConfigSpec()
+        create.spec?.name = "large"
+        create.data = Bytes([UInt8](repeating: 65, count: 800_000))
+        try bench.commit(.createConfig(create))
+        var list = ListObjects()
+        list.references = ["large", "large", "large"]
+        var request = Request()
+        (request.operation, request.stale) = (.listConfigs(list), true)
+        let client = TestPort()
+        client.isUnread = true
+        bench.manager.requests.take(request, from: client, stream: 1, bench.manager)
+        bench.manager.requests.retry(bench.manager)
+        #expect(client.count(.reply) == 1)
+        client.isUnread = false
+        try #require(bench.wait { client.count(.reply) == 3 })
+        #expect(client.sent.map { $0.flags.contains(.end) } == [false, false, true])
+    }
+}
