@@ -58,6 +58,21 @@ extension String {
     }
 }
 
+extension JSON {
+    /// The value with every text and key in it printable.
+    var printable: JSON {
+        switch self {
+        case .null, .bool, .integer, .number: return self
+        case .string(let text): return .string(text.printable)
+        case .array(let values): return .array(values.map(\.printable))
+        case .object(let object):
+            var escaped = JSONObject()
+            for (key, value) in zip(object.keys, object.values) { escaped[key.printable] = value.printable }
+            return .object(escaped)
+        }
+    }
+}
+
 extension Unicode.Scalar {
     var isUnprintable: Bool {
         switch properties.generalCategory {

@@ -43,7 +43,7 @@ final class Session {
     func put(_ text: String) { Output.write(text, to: STDOUT_FILENO) }
 
     /// A line for the person in front of the screen.
-    func note(_ line: String) { Output.write(line + "\n", to: STDERR_FILENO) }
+    func note(_ line: String) { Output.write(line.printableText + "\n", to: STDERR_FILENO) }
 
     func report(_ failure: Failure) { Output.report(failure) }
 

@@ -69,3 +69,15 @@ func `a template is filled as Go fills it`(template: String, expected: String) t
 @Test func `the fields of a template are known for its headings`() throws {
     #expect(try Template("{{.ID}}\t{{upper .Name}}").fields == ["ID", "Name"])
 }
+
+@Test func `control characters of a value are escaped, and those of the template are not`() throws {
+    let value: JSON = ["Name": "a\n\u{1b}[2J\u{202e}", "List": ["x\ty", "z"], "Labels": ["k\r": "v\n"]]
+    for (template, expected) in [
+        ("{{.Name}}\t", #"a\n\x1b[2J\u{202e}"# + "\t"), (#"{{join .List "\n"}}"#, "x\\ty\nz"),
+        ("{{range .List}}{{.}}\n{{end}}", "x\\ty\nz\n"), ("{{.Labels}}", #"map[k\r:v\n]"#),
+        ("{{print (index .List 0)}}", #"x\ty"#), ("{{json .Name}}", #""a\n\u001b[2J\u202e""#),
+        ("{{.List | json | print .Labels}}", #"map[k\r:v\n]["x\ty","z"]"#),
+    ] {
+        #expect(try Template(template).fill(value) == expected)
+    }
+}

@@ -61,15 +61,18 @@ package struct Template: Sendable {
         }
     }
 
-    /// The text for `value`.
+    /// The text for `value`, to be printed: control characters of the value are escaped, those of the template are not.
+    /// So no value moves a cursor, or forges a line or a column. `json` gives a value exactly.
     ///
     /// - Throws: `TextError.template` when it asks for what is not there.
     package func fill(_ value: JSON) throws(TextError) -> String {
-        var left = Int.max
-        return try fill(value, within: &left)
+        var output = ""
+        var evaluation = Evaluation(root: value, left: .max, isPrinted: true)
+        try evaluation.run(nodes, value, &output)
+        return output
     }
 
-    /// The text for `value`, for templates that nobody trusts: each function may make much more of what the one before it
+    /// The text for `value`, unescaped, for templates that nobody trusts: each function may make much more of what the one before it
     /// made.
     ///
     /// - Parameter left: bytes that may still be made, about; what is made here is taken off.
@@ -108,12 +111,15 @@ private struct Evaluation {
     let root: JSON
     /// Bytes that may still be made.
     var left: Int
+    /// Whether fields are escaped on their way to the output.
+    var isPrinted = false
 
     mutating func run(_ nodes: [Template.Node], _ value: JSON, _ output: inout String) throws(TextError) {
         for node in nodes {
             switch node {
             case .text(let text): try put(text, &output)
-            case .output(let pipeline): try put(TemplateFunctions.show(try evaluate(pipeline, value)), &output)
+            case .output(let pipeline):
+                try put(TemplateFunctions.show(try evaluate(pipeline, value, escaping: isPrinted)), &output)
             case .choice(let condition, let then, let otherwise):
                 let holds = TemplateFunctions.isTrue(try evaluate(condition, value, lenient: true))
                 try run(holds ? then : otherwise, value, &output)
@@ -149,14 +155,17 @@ private struct Evaluation {
         }
     }
 
-    /// `lenient`: what is not there is null instead of an error.
+    /// `lenient`: what is not there is null instead of an error. `escaping`: fields are made printable.
     private mutating func evaluate(
-        _ pipeline: Template.Pipeline, _ value: JSON, lenient: Bool = false
+        _ pipeline: Template.Pipeline, _ value: JSON, lenient: Bool = false, escaping: Bool = false
     ) throws(TextError) -> JSON {
         var result: JSON?
-        for call in pipeline.calls {
+        // `json` escapes all that reaches it in its own way.
+        let lastJSON = pipeline.calls.lastIndex { $0.function == "json" } ?? -1
+        for (place, call) in pipeline.calls.enumerated() {
+            let escaping = escaping && place > lastJSON
             var arguments: [JSON] = []
-            for operand in call.operands { arguments.append(try evaluate(operand, value, lenient)) }
+            for operand in call.operands { arguments.append(try evaluate(operand, value, lenient, escaping)) }
             if let result { arguments.append(result) }
             if let function = call.function {
                 // Before it is made: a few dozen in a row could fill any memory.
@@ -170,13 +179,15 @@ private struct Evaluation {
     }
 
     private mutating func evaluate(
-        _ operand: Template.Operand, _ value: JSON, _ lenient: Bool
+        _ operand: Template.Operand, _ value: JSON, _ lenient: Bool, _ escaping: Bool
     ) throws(TextError) -> JSON {
         switch operand {
         case .literal(let literal): return literal
-        case .field(let isRoot, let path): return try follow(path, from: isRoot ? root : value, lenient)
+        case .field(let isRoot, let path):
+            let field = try follow(path, from: isRoot ? root : value, lenient)
+            return escaping ? field.printable : field
         case .pipeline(let pipeline, let path):
-            return try follow(path, from: try evaluate(pipeline, value, lenient: lenient), lenient)
+            return try follow(path, from: try evaluate(pipeline, value, lenient: lenient, escaping: escaping), lenient)
         }
     }
 
