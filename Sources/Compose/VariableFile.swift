@@ -35,9 +35,7 @@ struct VariableFile {
         guard let text = String(validating: text, as: UTF8.self) else {
             throw ComposeError(mark, "the text is not UTF-8")
         }
-        // Editors elsewhere begin a file with a mark of its encoding, and end lines with two bytes.
         rest = Substring(text).unicodeScalars
-        if rest.first == "\u{feff}" { rest.removeFirst() }
         try read()
     }
 
@@ -49,6 +47,8 @@ struct VariableFile {
             switch rest.first {
             case nil: return
             case "\n": next()
+            // Some editors begin a file with a mark of its encoding, and such files get concatenated.
+            case "\u{feff}": next()
             case "#": _ = restOfLine()
             default: try readVariable()
             }

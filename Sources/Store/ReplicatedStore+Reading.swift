@@ -128,19 +128,13 @@ extension ReplicatedStore {
         return try find("task", reference, tasks)
     }
 
-    /// Shorter names are many, and a missing one must not mean something else.
-    private static let leastPrefix = 4
-
-    /// IDs that an error lists.
-    private static let mostListed = 10
-
     /// The one object whose ID begins with `reference` or is among `named`.
     private func find<Kind, Object: Sendable>(
         _ kind: String, _ reference: String, _ shelf: Shelf<ID<Kind>, Object>, named: [ID<Kind>] = []
     ) throws(Failure) -> Object {
         var found = Set(named)
         let length = reference.utf8.count
-        if (Self.leastPrefix...25).contains(length),
+        if (leastIDPrefix...25).contains(length),
             let low = ID<Kind>(reference + String(repeating: "0", count: 25 - length))
         {
             shelf.scan(from: low) { id, _ in
@@ -150,10 +144,7 @@ extension ReplicatedStore {
             }
         }
         guard found.count <= 1 else {
-            let ids = found.sorted().prefix(Self.mostListed).map(\.description).joined(separator: ", ")
-            throw Failure(
-                .invalid, "\(kind) \(reference) is ambiguous (\(found.count) matches found)",
-                try: "one of these IDs: \(ids)" + (found.count > Self.mostListed ? ", …" : ""))
+            throw Failure(ambiguous: kind, reference, ids: found.sorted().map(\.description))
         }
         guard let id = found.first, let object = shelf[id] else {
             throw Failure(.notFound, "\(kind) \(reference) not found")

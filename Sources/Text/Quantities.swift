@@ -26,7 +26,14 @@ package enum Quantities {
         return bytes
     }
 
-    /// Permission bits as Go and YAML read them: `0440` is octal, `288` decimal, `0x120` hexadecimal.
+    /// Usual modes whose decimal digits could be read as octal, and would then give others more than the owner.
+    private static let decimalModes: Set<UInt32> = [0o400, 0o500, 0o550, 0o555, 0o640, 0o644, 0o660, 0o664, 0o1777]
+
+    /// Permission bits, octal as for `chmod`: `440`, `0440`, `0o440`; or `0x120`.
+    ///
+    /// `docker stack config` writes modes in decimal, so a number that makes no sense as octal is read so: `288`, `256`.
+    ///
+    /// - Throws: `TextError.invalid` for another text, or more than 07777.
     package static func read(mode text: String) throws(TextError) -> UInt32 {
         let mode: UInt32? =
             if text.hasPrefix("0x") {
@@ -35,8 +42,10 @@ package enum Quantities {
                 UInt32(text.dropFirst(2), radix: 8)
             } else if text.hasPrefix("0"), text.count > 1 {
                 UInt32(text.dropFirst(), radix: 8)
+            } else if let decimal = UInt32(text), Self.decimalModes.contains(decimal) {
+                decimal
             } else {
-                UInt32(text)
+                UInt32(text, radix: 8) ?? UInt32(text)
             }
         guard let mode, !text.contains("+") else {
             throw .invalid(

@@ -61,3 +61,11 @@ func `a wrong size is refused`(text: String) {
     #expect(Quantities.bytes(512 << 20) == "512MiB")
     #expect(Quantities.bytes(25_275_876_147) == "23.54GiB")
 }
+
+@Test func `a mode is octal, unless it makes sense only as decimal`() throws {
+    let modes: [String: UInt32] = [
+        "400": 0o400, "440": 0o440, "644": 0o644, "1777": 0o1777, "0256": 0o256, "288": 0o440, "256": 0o400,
+        "420": 0o644,
+    ]
+    for (text, mode) in modes { #expect(try Quantities.read(mode: text) == mode, "\(text)") }
+}

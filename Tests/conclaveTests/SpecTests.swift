@@ -198,3 +198,23 @@ private func complaint(_ body: () throws -> Void) -> String {
         #expect(throws: Failure.self) { try ShellWords.split(text, of: "args") }
     }
 }
+
+@Test func `a secret or config is taken from a service by ID, prefix, or name in any case`() throws {
+    var spec = try created("--secret", "db", "--secret", "key", "--config", "page", "centos")
+    let (db, key) = (SecretID(high: 1 << 60, low: 0), SecretID(high: 1 << 60 + 1 << 20, low: 0))
+    spec.task?.program?.secrets[0].secretID = db
+    spec.task?.program?.secrets[1].secretID = key
+    for text in ["DB", db.description, db.short] {
+        #expect(try changed(spec, "--secret-rm", text).task?.program?.secrets.map(\.secretName) == ["key"])
+    }
+    #expect(try changed(spec, "--config-rm", "Page").task?.program?.configs == [])
+    #expect(complaint { _ = try changed(spec, "--secret-rm", String(db.short.prefix(4))) }.contains("ambiguous"))
+    #expect(complaint { _ = try changed(spec, "--secret-rm", String(db.short.prefix(3))) }.contains("does not use"))
+}
+
+@Test func `any line of --env-file may begin with a byte order mark`() throws {
+    let file = FileManager.default.temporaryDirectory.appending(path: "conclave-test-env-\(UUID())")
+    try Data("\u{feff}A=1\r\n\u{feff}# a remark\n\u{feff}B=2\n".utf8).write(to: file)
+    defer { try? FileManager.default.removeItem(at: file) }
+    #expect(try created("--env-file", file.path, "centos").task?.program?.environment == ["A=1", "B=2"])
+}

@@ -94,7 +94,8 @@ enum ValueInput {
         }
     }
 
-    /// The lines of a small text file, such as one of `--env-file`, without a mark of its encoding.
+    /// The lines of a small text file, such as one of `--env-file`, without marks of its encoding: in concatenated
+    /// files any line may begin with one.
     static func lines(_ path: String) throws(Failure) -> [String] {
         try withDescriptor(path) { (descriptor) throws(Failure) in
             var buffer = [UInt8](repeating: 0, count: configBytes)
@@ -103,8 +104,7 @@ enum ValueInput {
                 throw Failure(.invalid, "\(path.printable) is not a text of less than \(configBytes) bytes")
             }
             // With the ends of Windows' lines, which are one character.
-            let lines = text.split { $0 == "\n" || $0 == "\r\n" }.map(String.init)
-            return lines.first?.first == "\u{feff}" ? [String(lines[0].dropFirst())] + lines.dropFirst() : lines
+            return text.split { $0 == "\n" || $0 == "\r\n" }.map { String($0.drop { $0 == "\u{feff}" }) }
         }
     }
 

@@ -78,22 +78,33 @@ enum SpecChange {
 
     private static func changeFiles(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
         let parsed = session.parsed
-        for name in parsed.list("secret-rm") {
-            guard program.secrets.contains(where: { $0.secretName == name }) else { throw absent("secret", name) }
-            program.secrets.removeAll { $0.secretName == name }
-        }
+        try remove(from: &program.secrets, "secret", id: \.secretID.description, name: \.secretName, session)
         // What has the same target is replaced, so that one update can move a service from a secret to another.
         for added in try FileReference.all(parsed.list("secret-add"), kind: "secret") {
             program.secrets.removeAll { $0.target?.name == added.target.name }
             program.secrets.append(added.secret)
         }
-        for name in parsed.list("config-rm") {
-            guard program.configs.contains(where: { $0.configName == name }) else { throw absent("config", name) }
-            program.configs.removeAll { $0.configName == name }
-        }
+        try remove(from: &program.configs, "config", id: \.configID.description, name: \.configName, session)
         for added in try FileReference.all(parsed.list("config-add"), kind: "config") {
             program.configs.removeAll { $0.target?.name == added.target.name }
             program.configs.append(added.config)
+        }
+    }
+
+    /// Removes the references that `--KIND-rm` means: by whole ID, else by name in any case, else by a prefix of the ID.
+    private static func remove<Reference>(
+        from references: inout [Reference], _ kind: String, id: (Reference) -> String, name: (Reference) -> String,
+        _ session: Session
+    ) throws(Failure) {
+        let all = references
+        for text in session.parsed.list("\(kind)-rm") {
+            var meant = all.filter { id($0) == text }
+            if meant.isEmpty { meant = all.filter { name($0).lowercased() == text.lowercased() } }
+            if meant.isEmpty, text.count >= leastIDPrefix { meant = all.filter { id($0).hasPrefix(text) } }
+            guard let first = meant.first else { throw absent(kind, text) }
+            let ids = Set(meant.map(id)).sorted()
+            guard ids.count == 1 else { throw Failure(ambiguous: kind, text, ids: ids) }
+            references.removeAll { id($0) == id(first) && name($0) == name(first) }
         }
     }
 
