@@ -67,14 +67,23 @@ extension ReplicatedStore {
         // Secrets and configs first: the services name them.
         for piece in deployment.pieces {
             switch piece.content {
-            case .secret(let secret): try publish(secret, piece.sealed, command.stack, at)
-            case .config(let config): try publish(config, command.stack, at)
+            case .secret(let secret):
+                try naming(piece: "secret \(secret.spec?.name ?? "")") { () throws(Failure) in
+                    try publish(secret, piece.sealed, command.stack, at)
+                }
+            case .config(let config):
+                try naming(piece: "config \(config.spec?.name ?? "")") { () throws(Failure) in
+                    try publish(config, command.stack, at)
+                }
             case .service: break
             }
         }
         for piece in deployment.pieces {
             guard case .service(let service) = piece.content else { continue }
-            named.insert(try publish(service, command.stack, at))
+            let id = try naming(piece: "service \(service.spec?.name ?? "")") { () throws(Failure) in
+                try publish(service, command.stack, at)
+            }
+            named.insert(id)
         }
         if command.prune { try prune(command.stack, keeping: named, at) }
     }

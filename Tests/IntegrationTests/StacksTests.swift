@@ -88,7 +88,9 @@ struct StacksTests {
         try stack.write("shop.yml", bad)
         let first = try stack.deploy()
         #expect(first.code == 3, "\(first.all)")
-        #expect(first.errors.contains("stack shop was not deployed: secret not found: missing"), "\(first.all)")
+        #expect(
+            first.errors.contains("stack shop was not deployed: service shop_bad: secret not found: missing"),
+            "\(first.all)")
         for list in ["service", "secret", "config"] { #expect(try cluster.must("m1", list, "ls", "-q") == "") }
 
         try stack.write("shop.yml", Self.processes)

@@ -86,7 +86,7 @@ import Wire
         Self.stage(&hand, service: "shop_web", secrets: ["shop_key"])
         Self.stage(&hand, service: "shop_db", secrets: ["not-there"])
         let outcome = Self.publish(&hand, pieces: 3)
-        #expect(outcome.failure?.message == "secret not found: not-there")
+        #expect(outcome.failure?.message == "service shop_db: secret not found: not-there")
         #expect(hand.store.services.isEmpty && hand.store.secrets.count == 1)
         #expect(hand.store.weight == weight)
         #expect(hand.store.deployments.isEmpty)

@@ -67,3 +67,14 @@ public struct DeployStack: Message {
         try coder.unknown(&unknown)
     }
 }
+
+/// Runs `body` for one piece of a stack, such as `service shop_web`.
+///
+/// - Throws: the failure of `body`, with a message that begins with the piece.
+package func naming<Value>(piece: String, _ body: () throws(Failure) -> Value) throws(Failure) -> Value {
+    do throws(Failure) { return try body() } catch {
+        var failure = error
+        if !failure.message.hasPrefix("\(piece) ") { failure.message = "\(piece): \(failure.message)" }
+        throw failure
+    }
+}

@@ -63,8 +63,10 @@ struct StackDeployment {
             spec.name = item.name
             for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
             put.spec = spec
-            put.value = try value(item)
-            try self.put(.secret(put))
+            try naming(piece: "secret \(item.name)") { () throws(Failure) in
+                put.value = try value(item)
+                try self.put(.secret(put))
+            }
         }
         for item in definition.configs where item.source != .external {
             var put = PutConfig()
@@ -72,13 +74,17 @@ struct StackDeployment {
             spec.name = item.name
             for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
             put.spec = spec
-            put.data = try data(item)
-            try self.put(.config(put))
+            try naming(piece: "config \(item.name)") { () throws(Failure) in
+                put.data = try data(item)
+                try self.put(.config(put))
+            }
         }
         for service in try withLogins() {
             var put = PutService()
             put.spec = service
-            try self.put(.service(put))
+            try naming(piece: "service \(service.name)") { () throws(Failure) in
+                try self.put(.service(put))
+            }
         }
     }
 
@@ -136,7 +142,7 @@ struct StackDeployment {
         spec.labels[StackLabel.namespace] = stack
         put.spec = spec
         put.value = login
-        try self.put(.secret(put))
+        try naming(piece: "secret \(name)") { () throws(Failure) in try self.put(.secret(put)) }
         return RegistryAuth.reference(name)
     }
 
