@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Text
 import Wire
 
 extension ReplicatedStore {
@@ -51,7 +52,7 @@ extension ReplicatedStore {
 
     mutating func remove(_ command: RemoveSecret, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
-        try checkUnused("secret", secret.name, by: users(of: secret.id))
+        try checkUnused("secret", secret.name, by: users(of: secret.id), tasks(using: secret.id), at)
         remove(.secret(secret.id), at)
         spoilPrevious(at) { $0.task.secretIDs.contains(secret.id) }
         return Self.done(secret.id, at)
@@ -78,7 +79,7 @@ extension ReplicatedStore {
 
     mutating func remove(_ command: RemoveConfig, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let config = configs[command.id] else { throw Self.notFound("config", command.id) }
-        try checkUnused("config", config.name, by: users(of: config.id))
+        try checkUnused("config", config.name, by: users(of: config.id), tasks(using: config.id), at)
         remove(.config(config.id), at)
         spoilPrevious(at) { $0.task.configIDs.contains(config.id) }
         return Self.done(config.id, at)
@@ -203,12 +204,27 @@ extension ReplicatedStore {
         return Set(names).sorted()
     }
 
-    private func checkUnused(_ kind: String, _ name: String, by users: [String]) throws(Failure) {
+    private func checkUnused(
+        _ kind: String, _ name: String, by users: [String], _ tasks: [StoredTask], _ at: Circumstances
+    ) throws(Failure) {
         guard !users.isEmpty else { return }
-        throw Failure(
+        var failure = Failure(
             .conflict,
             "\(kind) '\(name)' is in use by the following service\(users.count == 1 ? "" : "s"): "
                 + users.joined(separator: ", "))
+        if let last = tasks.filter({ $0.desired >= .shutdown }).max(by: { $0.graceEnd < $1.graceEnd }) {
+            let task = "task \(last.name)" + (services[last.serviceID] == nil ? ", whose service was removed," : "")
+            let end = Moments.timestamp(Int64(clamping: last.graceEnd.rawValue))
+            if at.time <= last.graceEnd {
+                failure.why = "\(task) is being stopped, and has until \(end) to end"
+                failure.advice = "again after that time"
+            } else {
+                let node = nodes[last.nodeID].map(shownName) ?? last.nodeID.description
+                failure.why = "\(task) had until \(end) to end, and node \(node) has not reported its end"
+                failure.advice = "again in a moment; if that node is lost for good: conclave node rm \(node)"
+            }
+        }
+        throw failure
     }
 
     /// Marks the previous specs that name what was just removed: a rollback to them would destroy the service.
@@ -220,5 +236,14 @@ extension ReplicatedStore {
             service.previousUnusable = true
             put(service, at, spec: false)
         }
+    }
+}
+
+extension StoredTask {
+    /// When a task is killed whose last change was the request to stop; rounded up to a second.
+    fileprivate var graceEnd: Timestamp {
+        let grace = spec?.program?.stopGraceMilliseconds ?? 10_000
+        let seconds = (meta?.updated ?? .zero).rawValue / 1_000_000_000 + grace / 1000 + 1
+        return Timestamp(seconds: min(seconds, .max / 1_000_000_000))
     }
 }

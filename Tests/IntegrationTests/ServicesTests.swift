@@ -211,4 +211,17 @@ struct ServicesTests {
         #expect(finished.errors.contains("Operation continuing in background."), "\(finished.all)")
         try cluster.waitRunning("m1", "web", 1)
     }
+
+    @Test func `secret rm waits for the tasks of a removed service`() throws {
+        let cluster = try TestCluster("leftover")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        try cluster.must("m1", "secret", "create", "db", "-", input: "v")
+        try cluster.must(
+            "m1", "service", "create", "--detach", "--name", "web", "--secret", "db", "--stop-signal", "SIGCONT",
+            "--stop-grace-period", "2s", "--process", "--", "/bin/sleep", "1000")
+        try cluster.waitRunning("m1", "web", 1)
+        try cluster.must("m1", "service", "rm", "web")
+        #expect(try cluster.must("m1", "secret", "rm", "db") == "db")
+    }
 }

@@ -92,6 +92,11 @@ import Wire
         #expect(hand.store.tasks(on: NodeID(high: 1, low: 0)).map(\.id) == [id])
         #expect(hand.removeService("web").failure == nil)
         #expect(hand.removeSecret("db").failure?.message == "secret 'db' is in use by the following service: web")
+        #expect(
+            hand.removeSecret("db").failure?.why.contains(
+                "was removed, is being stopped, and has until 1970-01-01T00:16:55") == true)
+        for _ in 0..<10 { _ = hand.removeSecret("db") }
+        #expect(hand.removeSecret("db").failure?.why.hasSuffix("node m1 has not reported its end") == true)
         hand.change { change in
             change.id = id
             var status = TaskStatus()

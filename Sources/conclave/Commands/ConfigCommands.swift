@@ -77,8 +77,9 @@ enum ConfigCommands {
     private static let remove: Verb = Verb(
         "rm", aliases: ["remove"], "Remove configs", arguments: [Argument("CONFIG", .several)]
     ) { session throws(Failure) in
-        session.each(session.parsed.arguments) { (reference) throws(Failure) in
-            _ = try session.ask(.deleteConfig(.named(reference)))
+        let limit = try session.removalLimit()
+        return session.each(session.parsed.arguments) { (reference) throws(Failure) in
+            try session.remove(.deleteConfig(.named(reference)), until: limit)
             session.print(reference)
         }
     }

@@ -142,12 +142,14 @@ enum SecretCommands {
         discussion: """
             Remove secrets.
 
-            A secret that a service or a task uses is not removed. Prints each name as it was given.
+            A secret that a service or a task uses is not removed. The command waits for tasks of removed services to \
+            end, at most for --timeout. Prints each name as it was given.
             """,
         arguments: [Argument("SECRET", .several)]
     ) { session throws(Failure) in
-        session.each(session.parsed.arguments) { (reference) throws(Failure) in
-            _ = try session.ask(.deleteSecret(.named(reference)))
+        let limit = try session.removalLimit()
+        return session.each(session.parsed.arguments) { (reference) throws(Failure) in
+            try session.remove(.deleteSecret(.named(reference)), until: limit)
             session.print(reference)
         }
     }

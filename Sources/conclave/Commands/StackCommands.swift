@@ -1,7 +1,6 @@
 import Bytes
 import CommandLine
 import Compose
-import Glibc
 import Model
 import Text
 import Wire
@@ -160,7 +159,7 @@ enum StackCommands {
             objects.append(Removable(kind: "config", name: config.spec?.name ?? "", operation: operation))
         }
         if objects.isEmpty { session.note("Nothing found in stack: \(stack.printable)") }
-        let limit = ContinuousClock.now + (try session.duration("timeout") ?? .seconds(30))
+        let limit = session.parsed.has("detach") ? .now : try session.removalLimit()
         return session.each(objects) { (object) throws(Failure) in try object.remove(until: limit, session) }
     }
 
@@ -170,21 +169,14 @@ enum StackCommands {
         let name: String
         let operation: Operation
 
-        /// Tries until the last task that uses the object has ended, or the time is over.
+        /// Waits until the last task that uses the object has ended, or the time is over.
         func remove(until limit: ContinuousClock.Instant, _ session: Session) throws(Failure) {
             session.note("Removing \(kind) \(name)")
-            while true {
-                do throws(Failure) {
-                    _ = try session.ask(operation)
-                    return
-                } catch {
-                    guard error.code == .conflict else { throw error }
-                    if session.parsed.has("detach") {
-                        return session.note("\(kind) \(name) is in use and stays: \(error.message)")
-                    }
-                    guard ContinuousClock.now < limit else { throw error }
-                    usleep(100_000)
-                }
+            do throws(Failure) {
+                try session.remove(operation, until: limit)
+            } catch {
+                guard error.code == .conflict, session.parsed.has("detach") else { throw error }
+                session.note("\(kind) \(name) is in use and stays: \(error.message)")
             }
         }
     }

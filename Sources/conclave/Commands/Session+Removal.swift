@@ -1,0 +1,46 @@
+import Glibc
+import Model
+
+extension Session {
+    /// Until when a command waits for tasks of removed services: for `--timeout` from now.
+    func removalLimit() throws(Failure) -> ContinuousClock.Instant {
+        ContinuousClock.now + (try duration("timeout") ?? .seconds(30))
+    }
+
+    /// Asks for a removal. While only tasks of removed services keep a secret or config, waits for their end.
+    ///
+    /// - Throws: the daemon's refusal: at once when a service that exists uses the object, else at `limit`.
+    func remove(_ operation: Operation, until limit: ContinuousClock.Instant) throws(Failure) {
+        do throws(Failure) {
+            _ = try ask(operation)
+        } catch {
+            guard error.code == .conflict else { throw error }
+            var isTold = false
+            // By reading: each refused removal would be an entry of the log.
+            while ContinuousClock.now < limit, case let users = try users(operation), !users.isEmpty {
+                if users.contains(where: { (try? ServiceCommands.find($0, self)) != nil }) { throw error }
+                if !isTold { note("Waiting for the tasks of \(users.joined(separator: ", ")) to end") }
+                isTold = true
+                usleep(100_000)
+            }
+            _ = try ask(operation)
+        }
+    }
+
+    /// The names of the services that use what `operation` removes.
+    private func users(_ operation: Operation) throws(Failure) -> [String] {
+        switch operation {
+        case .deleteSecret(let delete):
+            guard case .secrets(let list)? = try ask(.listSecrets(named(delete.reference))).result else {
+                throw .unexpected
+            }
+            return list.secrets.flatMap(\.services)
+        case .deleteConfig(let delete):
+            guard case .configs(let list)? = try ask(.listConfigs(named(delete.reference))).result else {
+                throw .unexpected
+            }
+            return list.configs.flatMap(\.services)
+        default: return []
+        }
+    }
+}
