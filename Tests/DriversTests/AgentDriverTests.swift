@@ -286,4 +286,17 @@ import Wire
         #expect(register?.description?.runners == [])
         #expect(register?.description?.attributes["fake-unavailable"] == "the engine went away")
     }
+
+    @Test func `the next agent knows since when a task runs that had only just started`() throws {
+        let bench = AgentBench()
+        #expect(bench.register())
+        let task = AgentBench.task(1)
+        bench.assign(1, task, value: (1, "first"))
+        #expect(bench.wait { bench.state(task.id) == .running })
+        let since = try #require(bench.link.last(.reportTasks, ReportTasks.self)?.tasks.last?.status?.since)
+        bench.replaceAgent()
+        bench.fake.adopted[task.id] = .started(pid: 77)
+        #expect(bench.register())
+        #expect(bench.link.last(.register, Register.self)?.tasks.first?.status?.since == since)
+    }
 }

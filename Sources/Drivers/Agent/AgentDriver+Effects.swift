@@ -208,6 +208,8 @@ extension AgentDriver {
         let isKnown =
             note.isOver == (held.phase == .cleaning) && note.shown.isEmpty == held.shown.isEmpty
             && note.task?.status?.containerID ?? "" == held.status.containerID
+            // Only the note keeps since when a task runs.
+            && (held.status.state != .running || note.task?.status?.state == .running)
         guard isKnown else { return write(noteOf: held, done: done) }
         let isCurrent =
             note.shown == held.shown && note.isHealthy == held.isHealthy
@@ -216,7 +218,7 @@ extension AgentDriver {
         done()
     }
 
-    /// A note in which only the versions shown, the health and since when it runs are out of date can wait: an agent that
+    /// A note in which only the versions shown, the health or a state before running are out of date can wait: an agent that
     /// does not know of the last version is sent it once more. So the disk has no part in bringing one to many tasks.
     private func writeLater(noteOf id: TaskID) {
         lateNotes.insert(id)
