@@ -37,8 +37,7 @@ final class TaskRecords {
         let folder = options.tasksFolder
         let logs = options.logsFolder
         environment.work.job {
-            Self.make(folder, files)
-            Self.make(logs, files)
+            for path in [folder, logs] { try? Self.make(path, files) }
             var found: [(id: TaskID, note: TaskNote?)] = []
             for name in (try? files.list(folder)) ?? [] {
                 guard let id = TaskID(name) else { continue }
@@ -63,8 +62,8 @@ final class TaskRecords {
             id,
             (
                 work: {
-                    Self.make(folder, files)
                     do throws(SystemError) {
+                        try Self.make(folder, files)
                         try files.replace("\(folder)/task", with: note.encoded(), mode: 0o600)
                         return nil
                     } catch {
@@ -98,9 +97,10 @@ final class TaskRecords {
             ))
     }
 
-    private static func make(_ folder: String, _ files: any Files) {
-        // What is there already is right; any other failure shows itself in the write that follows.
-        try? files.makeDirectory(folder, mode: 0o700)
+    private static func make(_ folder: String, _ files: any Files) throws(SystemError) {
+        do { try files.makeDirectory(folder, mode: 0o700) } catch {
+            guard error.code == EEXIST else { throw error }
+        }
     }
 
     private func enqueue(_ id: TaskID, _ step: Step) {

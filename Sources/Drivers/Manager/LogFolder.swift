@@ -18,14 +18,19 @@ package final class LogFolder: SegmentFiles, @unchecked Sendable {
     /// The same folder without the files that are open here: one that was removed or replaced meanwhile shows as such.
     var reopened: LogFolder { LogFolder(files, folder) }
 
-    /// Makes the folder again, if somebody has removed it; an empty parent is a disk that is no longer mounted. A failure
-    /// shows at the next file.
-    func remake() {
+    /// Makes the folder again, if somebody has removed it; an empty parent is a disk that is no longer mounted.
+    ///
+    /// - Throws: when it can't be made, as on a full disk; the next file would only say that it is missing.
+    func remake() throws(LogError) {
         let parent = String(folder[..<(folder.lastIndex(of: "/") ?? folder.startIndex)])
         guard let names = try? files.list(parent), !names.isEmpty,
             !names.contains(where: { "\(parent)/\($0)" == folder })
         else { return }
-        try? files.makeDirectory(folder, mode: 0o700)
+        do throws(FileError) {
+            try Self.world { () throws(SystemError) in try files.makeDirectory(folder, mode: 0o700) }
+        } catch {
+            throw LogError(error, folder)
+        }
         try? files.syncDirectory(parent)
     }
 

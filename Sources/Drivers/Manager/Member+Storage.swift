@@ -320,7 +320,7 @@ private final class SnapshotWriting: @unchecked Sendable {
 
     private func begun() throws(LogError) -> SnapshotWriter {
         if let writer { return writer }
-        files.remake()
+        try files.remake()
         let writer = try SnapshotWriter(files, identity: identity, keys: keys, head: head, random: random)
         self.writer = writer
         return writer

@@ -42,7 +42,7 @@ final class SnapshotReceiver: @unchecked Sendable {
 
     private func begun() throws(LogError) -> SnapshotWriter {
         if let writer { return writer }
-        files.remake()
+        try files.remake()
         let writer = try SnapshotWriter(files, identity: identity, keys: keys, head: mark, random: random)
         self.writer = writer
         return writer
