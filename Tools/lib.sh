@@ -32,10 +32,10 @@ need_swift() {
 }
 
 # g++ for its library: a program that has Swift's runtime in it is linked to that.
-BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev pkg-config g++ libc6-dev"
+BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libseccomp-dev pkg-config g++ libc6-dev"
 RUN_PACKAGES="bubblewrap"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
-TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git"
+TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client"
 # Those of the container engines that Tools/engine runs, by the program that tells whether they are there. Debian only
 # recommends to Podman the one that is a container's first process with `init: true`. Its service of names is left out:
 # all Podmans of a machine would share it.

@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/resource.h>
@@ -441,6 +442,22 @@ int cl_spawn(const struct cl_spawn_arguments *request, int *pidfd, int *step) {
     }
     *pidfd = fd;
     return (int)pid;
+}
+
+int cl_seal_program(const char *name, const void *bytes, size_t count) {
+    int file = memfd_create(name, MFD_CLOEXEC | MFD_ALLOW_SEALING | 0x10u /* MFD_EXEC, since Linux 6.3 */);
+    if (file < 0 && errno == EINVAL) file = memfd_create(name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    if (file < 0) return -errno;
+    int result = -1;
+    errno = ENOMEM;  // A short write sets none.
+    // With this mode the owner needs a capability to execute the file. A task of user 0 could otherwise get hold of it by
+    // naming /proc/self/exe as its program, and change the mode.
+    if (write(file, bytes, count) == (ssize_t)count && fchmod(file, S_IXOTH) == 0 &&
+        fcntl(file, F_ADD_SEALS, F_SEAL_WRITE | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) == 0)
+        result = fcntl(file, F_DUPFD_CLOEXEC, 100);
+    if (result < 0) result = -errno;
+    close(file);
+    return result;
 }
 
 int cl_pidfd_open(int pid) {

@@ -43,6 +43,12 @@ extension Loop: Processes {
         }
     }
 
+    package func sealProgram(_ bytes: [UInt8], name: String) throws(SystemError) -> String {
+        let file = unsafe cl_seal_program(name, bytes, bytes.count)
+        guard file >= 0 else { throw SystemError("keep in memory the program", name, code: file) }
+        return "/proc/self/fd/\(file)"
+    }
+
     package func adopt(pid: Int32, startTime: UInt64?) throws(SystemError) -> any ProcessHandle {
         let pidfd = cl_pidfd_open(pid)
         guard pidfd >= 0 else { throw SystemError("find process", "\(pid)", code: pidfd) }

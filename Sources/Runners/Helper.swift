@@ -1,3 +1,6 @@
+import Seams
+import Synchronization
+
 /// The helper's bytes: a small static program that is the last step of a task's start. `Helper/helper.c`.
 package enum Helper {
     /// The program as an executable file has it.
@@ -5,12 +8,17 @@ package enum Helper {
         stride(from: 0, to: digits.count, by: 2).map { unsafe value(digits[$0]) << 4 | value(digits[$0 + 1]) }
     }
 
-    /// Writes it into `folder`, which must allow execution.
-    static func install(in folder: String) throws(RunnerError) {
-        try SmallFile.replace(path(in: folder), bytes, mode: 0o555)
-    }
+    private static let sealed = Mutex<String?>(nil)
 
-    static func path(in folder: String) -> String { "\(folder)/helper" }
+    /// The path to spawn it by. The program is in memory: a full disk can't keep it away, and no task can change it.
+    ///
+    /// - Throws: when the kernel refuses; the next call tries again.
+    static func path(on host: any Host) throws(SystemError) -> String {
+        if let path = sealed.withLock({ $0 }) { return path }
+        let path = try host.processes.sealProgram(bytes, name: "conclave-helper")
+        sealed.withLock { $0 = path }
+        return path
+    }
 
     private static func value(_ digit: UInt8) -> UInt8 {
         digit < UInt8(ascii: "a") ? digit - UInt8(ascii: "0") : digit - UInt8(ascii: "a") + 10

@@ -18,10 +18,10 @@ final class Watchdog {
     /// Starts one that waits for the end of `process`, which ends all that reads the files.
     ///
     /// - Returns: `nil` if there are no files, or it can't be started.
-    static func start(
-        for launch: TaskLaunch, endingWith process: any ProcessHandle, helper: String, _ host: any Host
-    ) -> Watchdog? {
-        guard let folder = launch.memoryFolder, MemoryMount.isMounted(at: folder) else { return nil }
+    static func start(for launch: TaskLaunch, endingWith process: any ProcessHandle, _ host: any Host) -> Watchdog? {
+        guard let folder = launch.memoryFolder, MemoryMount.isMounted(at: folder),
+            let helper = try? Helper.path(on: host)
+        else { return nil }
         var request = SpawnRequest(
             program: helper, arguments: ["conclave-watchdog", "watch", "task=3", "folder=\(folder)"], environment: [])
         request.directory = "/"

@@ -61,6 +61,10 @@ package protocol Processes: AnyObject {
     ///
     /// - Throws: the errno of the step that failed in the child, "execute" among them.
     func spawn(_ request: SpawnRequest) throws(SystemError) -> any ProcessHandle
+    /// Keeps an executable in memory, where nobody can change it, until this process ends.
+    ///
+    /// - Returns: its path for `spawn` and `openFile`, which means nothing to another process.
+    func sealProgram(_ bytes: [UInt8], name: String) throws(SystemError) -> String
     /// A handle for a process that someone else started.
     ///
     /// - Parameter startTime: as `ProcessHandle.startTime` said; another one means the number was used again.

@@ -140,7 +140,7 @@ struct WatchdogTests {
         // A second one, without the patience of the first.
         let reaper = try node.host.processes.adopt(pid: try #require(record.reaper).pid, startTime: nil)
         var request = SpawnRequest(
-            program: node.runner.helperPath,
+            program: try Helper.path(on: node.host),
             arguments: ["watchdog", "watch", "task=3", "patience=0", "folder=\(folder)"], environment: [])
         request.descriptors = [(child: 3, ours: reaper.pidfd)]
         let watchdog = try node.host.processes.spawn(request)

@@ -133,7 +133,7 @@ struct ProcessRunnerTests {
         // The mount of the neighbour is absent, not only covered.
         #expect(log.contains("\n0\n"), "\(log)")
         #expect(log.contains("Read-only file system"))
-        // bwrap's number 1, the shell, and its pipe.
+        // Number 1, the shell, and its pipe.
         #expect(Int(log.split(separator: "\n").last ?? "").map { $0 <= 5 } == true, "\(log)")
         node.runner.kill(neighbour.task)
         #expect(node.end(neighbour) == .ended(code: 137, reason: ""))
@@ -234,6 +234,21 @@ struct ProcessRunnerTests {
         #expect(ran.end == .ended(code: 0) && ran.output.hasSuffix("last\r\n"), "\(ran.output.suffix(100))")
         node.runner.kill(task.task)
         _ = node.end(task)
+        #expect(node.finish(task) == [])
+    }
+
+    @Test func `a task ends while nobody reads the terminal of a program inside`() throws {
+        let node = try TestNode()
+        let task = try node.launch("until [ -e /tmp/full ]; do sleep 0.05; done; exit 4")
+        try node.start(task)
+        node.wait { node.isRunning(task) }
+        var launch = ExecLaunch("while timeout 0.3 head -c 4096 /dev/zero; do :; done; touch /tmp/full; sleep 600")
+        launch.terminal = WindowSize(rows: 30, columns: 90)
+        _ = node.exec(task, launch) {
+            $0.pauseOutput()
+            #expect(node.end(task) == .ended(code: 4, reason: ""))
+            $0.resumeOutput()
+        }
         #expect(node.finish(task) == [])
     }
 

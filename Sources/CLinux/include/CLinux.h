@@ -69,6 +69,8 @@ char *const *cl_arguments(void);
 int cl_harden(void);
 // At most 15 bytes.
 void cl_name_thread(unsigned long thread, const char *name);
+// A file in memory that nobody can change; its descriptor is above those that `cl_spawn` gives to a child.
+int cl_seal_program(const char *name, const void *bytes, size_t count);
 // Read end, write end.
 int cl_pipe(int *ends);
 // The name in a `struct dirent`, valid as long as that is.

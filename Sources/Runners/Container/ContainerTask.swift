@@ -249,8 +249,7 @@ final class ContainerTask: KeptTask {
         program = handle
         state = .running
         if watchdog == nil {
-            watchdog = Watchdog.start(
-                for: launch, endingWith: handle, helper: Helper.path(in: runner.options.stateDirectory), host)
+            watchdog = Watchdog.start(for: launch, endingWith: handle, host)
             record?.watchdog = watchdog?.noted
             save()
         }

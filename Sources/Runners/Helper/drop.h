@@ -14,7 +14,6 @@ struct drop {
     int limit_kinds[MOST_LIMITS];
     struct resource_limit limits[MOST_LIMITS];
     int limit_count;
-    int output;       // Becomes standard output and error. -1: they are right already.
     int report;       // Where a failure's reason goes; closed by a successful exec. -1: none.
     int environment;  // A file of `NAME=value` words, each ended by a zero byte. -1: keep what there is.
     const char *directory;
@@ -51,7 +50,6 @@ __attribute__((noreturn)) static void fail(const struct drop *drop, const char *
 
 static void drop_defaults(struct drop *drop) {
     memset(drop, 0, sizeof *drop);
-    drop->output = -1;
     drop->report = -1;
     drop->environment = -1;
 }
@@ -92,10 +90,6 @@ static int drop_option(struct drop *drop, const char *option) {
     }
     if ((value = after(option, "report="))) {
         drop->report = (int)number(&value, &ok);
-        return ok && *value == 0;
-    }
-    if ((value = after(option, "output="))) {
-        drop->output = (int)number(&value, &ok);
         return ok && *value == 0;
     }
     if ((value = after(option, "environment="))) {
@@ -152,6 +146,29 @@ static void reset_process(void) {
     CALL1(umask, 022);
 }
 
+/// Until it executes the program, the helper holds descriptors of the host, which no process of the task may get at.
+static void forbid_tracing(const struct drop *drop) {
+    long result = CALL5(prctl, PR_SET_DUMPABLE, 0, 0, 0, 0);
+    if (result < 0) fail(drop, "cannot forbid tracing", result, 125);
+}
+
+/// Leaves the session keyring of whoever started the daemon: file systems use its keys without a call that a filter sees.
+static void leave_keyring(const struct drop *drop) {
+    long result = CALL2(keyctl, 1 /* KEYCTL_JOIN_SESSION_KEYRING */, 0);
+    // The kernel may have no keyrings, or the daemon may run in a container that keeps it from them.
+    if (result < 0 && result != -ENOSYS && result != -EPERM) fail(drop, "cannot leave the session keyring", result, 125);
+}
+
+/// Loads the filter of `filter.c`, whose instructions have 8 bytes each.
+static void filter_system_calls(const struct drop *drop) {
+    static const byte instructions[] = {
+#include FILTER_BYTES
+    };
+    struct { unsigned short count; const byte *first; } filter = {sizeof instructions / 8, instructions};
+    long result = CALL3(seccomp, 1 /* SECCOMP_SET_MODE_FILTER */, 0, &filter);
+    if (result < 0) fail(drop, "cannot filter system calls", result, 125);
+}
+
 /// After this the process has one user, one group, no capability and no way to get one.
 static void give_up_privileges(const struct drop *drop) {
     long result;
@@ -173,6 +190,8 @@ static void give_up_privileges(const struct drop *drop) {
         fail(drop, "cannot change the group", result, 125);
     if ((result = CALL3(setresuid, drop->uid, drop->uid, drop->uid)) < 0)
         fail(drop, "cannot change the user", result, 125);
+    // A change of the user resets this flag to `fs.suid_dumpable`; user 0 was protected by its capabilities so far.
+    forbid_tracing(drop);
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
     struct __user_cap_data_struct none[2], held[2];
     memset(none, 0, sizeof none);
@@ -228,9 +247,6 @@ __attribute__((noreturn)) static void execute(const struct drop *drop, char **en
 __attribute__((noreturn)) static void drop_and_execute(const struct drop *drop, char **inherited) {
     long result;
     char **environment = read_environment(drop, inherited);
-    for (int each = 1; drop->output >= 0 && each < 3; each++) {
-        if ((result = CALL3(dup3, drop->output, each, 0)) < 0) fail(drop, "cannot open the log", result, 125);
-    }
     for (int at = 0; at < drop->cgroup_count; at++) {
         if ((result = CALL3(write, drop->cgroups[at], "0\n", 2)) < 0)
             fail(drop, "cannot join the task's cgroup", result, 125);
@@ -244,7 +260,9 @@ __attribute__((noreturn)) static void drop_and_execute(const struct drop *drop, 
     if (CALL3(close_range, 3, ~0u, 4 /* CLOSE_RANGE_CLOEXEC */) < 0) {
         for (int each = 3; each < 4096; each++) CALL3(fcntl, each, F_SETFD, FD_CLOEXEC);
     }
+    leave_keyring(drop);
     give_up_privileges(drop);
+    filter_system_calls(drop);
     // As the user that it is for: a folder that only root may enter is refused here.
     if (drop->directory != 0 && (result = CALL1(chdir, drop->directory)) < 0)
         fail(drop, "cannot enter the working directory", result, 125);
@@ -253,12 +271,8 @@ __attribute__((noreturn)) static void drop_and_execute(const struct drop *drop, 
     execute(drop, environment);
 }
 
-__attribute__((noreturn)) static void drop_main(char **words, char **environment) {
-    struct drop drop;
-    drop_defaults(&drop);
-    for (; *words != 0 && !same(*words, "--"); words++)
-        if (!drop_option(&drop, *words)) fail(&drop, "an option of the helper is wrong", 0, 125);
-    if (*words == 0 || words[1] == 0 || drop.has_user != 3) fail(&drop, "user or command is missing", 0, 125);
-    drop.command = words + 1;
-    drop_and_execute(&drop, environment);
+/// Ends with a child's code as a shell tells it.
+__attribute__((noreturn)) static void leave_like(int status) {
+    int signal = status & 0x7f;
+    leave(signal == 0 ? (status >> 8) & 0xff : 128 + signal);
 }

@@ -24,7 +24,6 @@ struct window { unsigned short rows, columns, x, y; };
 static int open_terminal(const struct drop *drop, int *slave) {
     int unlock = 0;
     long master = CALL4(openat, AT_FDCWD, "/dev/pts/ptmx", O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC, 0);
-    if (master < 0) master = CALL4(openat, AT_FDCWD, "/dev/ptmx", O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC, 0);
     if (master < 0) fail(drop, "the task has no terminals", master, 125);
     long result = CALL3(ioctl, master, TIOCSPTLCK, &unlock);
     if (result < 0) fail(drop, "cannot unlock a terminal", result, 125);
@@ -81,6 +80,8 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
     inward.to = master;
     outward.from = master;
     outward.to = 1;
+    // A reader who pauses must not keep the child from being reaped: the sandbox can't end before that.
+    if (master >= 0) CALL3(fcntl, 1, F_SETFL, O_NONBLOCK);
     for (;;) {
         struct pollfd wishes[4] = {
             {(int)handle, POLLIN, 0}, {control, POLLIN, 0}, pump_wish(&inward), pump_wish(&outward)};
@@ -105,6 +106,7 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
         long ended = wishes[0].revents == 0 ? 0 : CALL4(wait4, child, &status, WNOHANG, 0);
         if (ended == child) break;
     }
+    if (master >= 0) CALL3(fcntl, 1, F_SETFL, 0);
     // What the program wrote before its end still comes; a daemon of its own that keeps the terminal doesn't count.
     for (int round = 0; master >= 0 && round < DRAIN_ROUNDS && outward.to >= 0; round++) {
         struct pollfd wish = pump_wish(&outward);
@@ -114,8 +116,7 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
         if (CALL5(ppoll, &wish, 1, wish.events == POLLOUT ? 0 : &none, 0, 0) <= 0) break;
         pump_turn(&outward, wish);
     }
-    int signal = status & 0x7f;
-    leave(signal == 0 ? (status >> 8) & 0xff : 128 + signal);
+    leave_like(status);
 }
 
 __attribute__((noreturn)) static void enter_main(char **words, char **environment) {

@@ -18,8 +18,8 @@ __attribute__((noreturn)) static void start_main(char **words, char **environmen
     if (*words == 0 || words[1] == 0 || words[2] == 0 || (tasks == 0) != (keep == 0))
         fail(&drop, "the sandbox's program is missing", 0, 125);
     if ((result = CALL1(unshare, CLONE_NEWNS)) < 0) fail(&drop, "cannot make a mount namespace", result, 125);
-    // What is unmounted here stays mounted on the host.
-    result = CALL5(mount, 0, "/", 0, 0x4000 | 0x80000 /* MS_REC | MS_SLAVE */, 0);
+    // What is unmounted here stays mounted on the host. A later mount of the host stays out: it would arrive writable.
+    result = CALL5(mount, 0, "/", 0, MS_REC | MS_PRIVATE, 0);
     if (result < 0) fail(&drop, "cannot part from the host's mounts", result, 125);
     if (tasks != 0) {
         if ((result = CALL1(chdir, tasks)) < 0) fail(&drop, "cannot enter the tasks' folder", result, 125);

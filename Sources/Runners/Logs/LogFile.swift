@@ -3,13 +3,14 @@ import Glibc
 import Model
 import Seams
 
-/// The output of a task: a file that the task's processes append to by themselves.
+/// The output of a task: a file that process 1 of its sandbox appends to.
 ///
 /// The daemon is not between a task and its log, or its death would block the task on a full pipe. So size and times
 /// are kept from outside: every second, and before each read, `look` notes how long the file is and when it was last
 /// written, and gives the oldest bytes of one that is too long back to the disk. They become a hole: the file goes on
 /// at its end, no byte of the task is lost by it, and how fast a task writes changes nothing but what it writes between
-/// two looks. A limit of the process (`RLIMIT_FSIZE`) would kill it instead.
+/// two looks. A limit of the process (`RLIMIT_FSIZE`) would kill it instead. When the daemon is late or dead, process 1
+/// makes the hole, `slackBytes` further back.
 ///
 /// So a line's time is exact when it is the last one before a look, else that of the last one, at most a second later;
 /// of lines that no daemon was there to see, the time of the last one. A position counts the bytes that the task has
@@ -24,6 +25,8 @@ struct LogFile: Hashable, Sendable {
 
     /// What is kept of a task, twice.
     static let usualBytes = 8 << 20
+    /// How far a log may grow beyond twice `most` before its writer gives the oldest bytes back.
+    static let slackBytes = 8 << 20
     /// A longer line is told in pieces of this size, as Docker does.
     static let lineBytes = 16 * 1024
     /// What is read at once, as it will be encoded: a frame of a worker has room for it.
@@ -77,7 +80,12 @@ struct LogFile: Hashable, Sendable {
     func read(from position: UInt64, isOver: Bool) -> Piece {
         guard var opened = Opened(self) else { return Piece(next: position) }
         opened.look()
-        return opened.read(from: position, isOver: isOver)
+        while true {
+            let (piece, end) = (opened.read(from: position, isOver: isOver), opened.end)
+            opened.look()
+            // After more than this, the writer's hole may have reached the bytes that were read.
+            if opened.end <= end + UInt64(Self.slackBytes) { return piece }
+        }
     }
 }
 
@@ -118,7 +126,7 @@ private struct Opened: ~Copyable {
         var status = stat()
         guard unsafe fstat(file, &status) == 0 else { return false }
         size = UInt64(status.st_size)
-        // The task has cut it.
+        // The writer has cut it.
         if end < times.last.end { times.begin(at: times.last.end) }
         // The file of times was damaged.
         if !(times.base...end).contains(oldest) { times.forget(before: times.base) }

@@ -24,7 +24,7 @@ struct LogTimes: ~Copyable {
     private static let errorBit: UInt64 = 1 << 63
     /// One mebibyte, nine hours of a task that writes all the time.
     static let most = 65_536
-    /// No task writes so much; but one may set its file's length, and a damaged file says anything.
+    /// No task writes so much; but a damaged file says anything.
     private static let furthest: UInt64 = 1 << 60
 
     init?(_ path: String) {

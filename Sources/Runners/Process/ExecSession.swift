@@ -75,6 +75,7 @@ final class ExecSession: Execution {
             words += ["uid=\(uid)", "gid=\(gid)", "report=\(Child.report)"]
             // Another user has groups of its own, or none.
             if launch.uid == nil { words += task.record.groups.map { "group=\($0)" } }
+            words += ResourceLimits.options(task.launch.spec.program?.ulimits ?? []) ?? []
             if let size = launch.terminal { words.append("terminal=\(size.rows)x\(size.columns)") }
             if let directory = launch.directory ?? task.launch.directory { words.append("directory=\(directory)") }
             for (offset, file) in task.groupFiles.enumerated() {
@@ -85,9 +86,9 @@ final class ExecSession: Execution {
                 words.append("cgroup=\(child)")
             }
             var request = SpawnRequest(
-                program: runner.helperPath, arguments: words + ["--"] + launch.arguments,
+                program: try Helper.path(on: runner.host), arguments: words + ["--"] + launch.arguments,
                 // The helper is static: no word of the environment can steer it.
-                environment: Self.environment(launch, task.launch))
+                environment: TaskAccount(uid: uid, gid: gid).addingHome(to: Self.environment(launch, task.launch)))
             request.directory = "/"
             request.descriptors = descriptors
             let spawned = try processes.spawn(request)

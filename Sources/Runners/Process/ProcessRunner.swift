@@ -6,15 +6,15 @@ import Seams
 /// Runs programs of the host in bubblewrap's sandbox.
 ///
 ///     daemon ── monitor (bwrap, root, outside; writes the exit code to a file)
-///                 └─ reaper (bwrap, number 1 inside; its death is the death of all inside)
-///                      └─ program (helper's `drop`, then the task's own)
+///                 └─ reaper (the helper's `init`, number 1 inside; writes the log; all inside dies with it)
+///                      └─ program (without privileges, behind a filter of system calls)
 ///
 /// No process needs the daemon: when it dies the task goes on, and the next daemon finds it by the record and the
 /// exit code in the status file. Only the program is in the task's control group, so that limits count and kill
 /// what is the task's, and the exit code is told by processes that no limit reaches.
 package final class ProcessRunner: Runner, TaskKeeper {
     package struct Options {
-        /// A folder of the daemon's that allows execution, 0700; the helper is written there.
+        /// Of the daemon; hidden from every task.
         package var stateDirectory: String
         /// Whether a task may run as user 0.
         package var allowsRoot = false
@@ -32,7 +32,6 @@ package final class ProcessRunner: Runner, TaskKeeper {
     package let unavailable: String?
     let host: any Host
     let options: Options
-    let helperPath: String
     private let bubblewrapPath: String
     var tasks: [TaskID: SandboxedTask] = [:]
     /// Those that wait for their start, in order, and how many are on their way.
@@ -48,21 +47,15 @@ package final class ProcessRunner: Runner, TaskKeeper {
     /// would take the processor from the daemon until its lease is over.
     private static let mostStarting = 4
 
-    /// Writes the helper, and finds out whether tasks can be run.
+    /// Finds out whether tasks can be run.
     package init(host: any Host, options: Options) {
         self.host = host
         self.options = options
-        helperPath = Helper.path(in: options.stateDirectory)
         let found = options.bubblewrap.first { unsafe access($0, X_OK) == 0 }
         bubblewrapPath = found ?? ""
         var reason: String?
         if geteuid() != 0 { reason = "tasks need a daemon that runs as root" }
         if found == nil { reason = "bubblewrap (bwrap) is not installed" }
-        do {
-            try Helper.install(in: options.stateDirectory)
-        } catch {
-            reason = "\(error)"
-        }
         unavailable = reason
     }
 

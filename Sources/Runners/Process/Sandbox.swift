@@ -3,7 +3,7 @@ import Model
 /// The command line of `bwrap` for one task: which namespaces it has, and what of the host it sees.
 ///
 /// The host's root is there, read-only. Private are `/tmp`, `/run`, `/dev`, `/proc` and the paths of `masks`.
-/// bwrap runs as root and keeps all capabilities, so the last word is always the helper's `drop`.
+/// bwrap runs as root and keeps all capabilities, so its program is always the helper's `init`.
 struct Sandbox: Equatable {
     var hostname = ""
     /// Folders and files of daemons: each is covered, and so is every other path that leads to it.
@@ -12,22 +12,22 @@ struct Sandbox: Equatable {
     var runPaths: [String] = []
     var secrets: String?
     var configs: String?
-    /// What the task sees at `/etc/hosts`; `nil`: the host's own.
-    var hosts: String?
+    /// The paths of files that the task sees in place of the host's, by their name in `/etc`.
+    var ownFiles: [String: String] = [:]
     /// Folders and files of the host, and memory; checked before.
     var mounts: [Mount] = []
     /// The child's descriptor that bwrap writes its status to.
     var statusDescriptor: Int32
     /// The helper's descriptor, which is inherited.
     var helperDescriptor: Int32
-    /// The helper's options for `drop`.
+    /// The helper's options for `init`.
     var drop: [String] = []
     /// The program first.
     var command: [String] = []
 
     /// All words after `bwrap` itself.
     func arguments() -> [String] {
-        var words = ["--unshare-pid", "--unshare-ipc", "--unshare-uts"]
+        var words = ["--unshare-pid", "--as-pid-1", "--unshare-ipc", "--unshare-uts"]
         if !hostname.isEmpty { words += ["--hostname", hostname] }
         words += ["--ro-bind", "/", "/"]
         // Before /tmp and /run, so that what these cover anyway does not show up in them.
@@ -41,11 +41,17 @@ struct Sandbox: Equatable {
         for path in runPaths { words += ["--ro-bind", path, path] }
         if let secrets { words += ["--ro-bind", secrets, "/run/secrets"] }
         if let configs { words += ["--ro-bind", configs, "/run/configs"] }
-        if let hosts { words += ["--ro-bind", hosts, "/etc/hosts"] }
+        // The helper mounts these in /etc, again whenever the host replaces its file. A mount of the spec goes first.
+        var covers: [String] = []
+        for (name, path) in ownFiles.sorted(by: { $0.key < $1.key })
+        where !mounts.contains(where: { MountTable.rest(of: "/etc/\(name)", below: $0.target) != nil }) {
+            words += ["--ro-bind", path, "/dev/.\(name)"]
+            covers += ["cover=/etc/\(name)", "with=/dev/.\(name)"]
+        }
         for mount in mounts { words += Self.words(for: mount) }
         words += ["--chdir", "/", "--json-status-fd", String(statusDescriptor), "--"]
-        // By descriptor: it needs no place in the sandbox, and nothing of it stays there.
-        words += ["/proc/self/fd/\(helperDescriptor)", "drop"] + drop + ["--"] + command
+        // By descriptor: it needs no place in the sandbox.
+        words += ["/proc/self/fd/\(helperDescriptor)", "init"] + covers + drop + ["--"] + command
         return words
     }
 

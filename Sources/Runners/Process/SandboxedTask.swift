@@ -19,7 +19,7 @@ final class SandboxedTask: KeptTask {
         static let helper: Descriptor = 4
         static let environment: Descriptor = 5
         static let report: Descriptor = 6
-        static let output: Descriptor = 7
+        static let log: Descriptor = 7
         static let alive: Descriptor = 8
         static let firstGroup: Descriptor = 9
         static let mostGroups = 6
@@ -56,7 +56,6 @@ final class SandboxedTask: KeptTask {
     private var reportPath: String { "\(launch.stateDirectory)/report" }
     private var recordPath: String { "\(launch.stateDirectory)/record" }
     private var environmentPath: String { "\(launch.stateDirectory)/environment" }
-    private var hostsPath: String { "\(launch.stateDirectory)/hosts" }
     /// Of the program and its children; without a control group nothing is known.
     var usage: TaskUsage { group?.usage() ?? TaskUsage() }
     /// The control groups' lists of members, for the helper to join.
@@ -79,7 +78,9 @@ final class SandboxedTask: KeptTask {
         let processes = host.processes
         group = host.cgroups.find(ProcessRunner.groupName(launch.task))
         for path in [statusPath, reportPath, recordPath] { _ = unsafe unlink(path) }
-        try replace(environmentPath, launch.environment.flatMap { Array($0.utf8) + [0] })
+        let helper = try Helper.path(on: host)
+        let account = TaskAccount(uid: launch.uid, gid: launch.gid)
+        try replace(environmentPath, account.addingHome(to: launch.environment).flatMap { Array($0.utf8) + [0] })
         var opened: [Descriptor] = []
         var descriptors: [(child: Descriptor, ours: Descriptor)] = []
         defer { for each in opened { processes.closeDescriptor(each) } }
@@ -93,15 +94,16 @@ final class SandboxedTask: KeptTask {
         // What bwrap has to complain about, and the helper, tells why the task did not start.
         try pass(reportPath, append: true, as: 2)
         try pass(statusPath, append: true, as: Child.status)
-        try pass(runner.helperPath, append: false, as: Child.helper)
+        try pass(helper, append: false, as: Child.helper)
         try pass(environmentPath, append: false, as: Child.environment)
         try pass(reportPath, append: true, as: Child.report)
-        try pass(launch.logPath ?? "/dev/null", append: true, as: Child.output)
+        try pass(launch.logPath ?? "/dev/null", append: true, as: Child.log)
         let pipe = try processes.openPipe()
         opened.append(pipe.write)
         descriptors.append((child: Child.alive, ours: pipe.write))
         var drop = self.drop(report: Child.report)
-        drop += ["environment=\(Child.environment)", "output=\(Child.output)"]
+        drop += ["environment=\(Child.environment)", "log=\(Child.log)"]
+        drop.append("kept=\(2 * runner.options.logBytes + LogFile.slackBytes)")
         do throws(SystemError) {
             let files = groupFiles
             guard files.count <= Child.mostGroups else {
@@ -112,9 +114,9 @@ final class SandboxedTask: KeptTask {
                 try pass(file, append: true, as: child)
                 drop.append("cgroup=\(child)")
             }
-            let sandbox = try sandbox(drop: drop)
+            let sandbox = try sandbox(account, drop: drop)
             var request = SpawnRequest(
-                program: runner.helperPath,
+                program: helper,
                 arguments: ["conclave-start", "start"] + hiding + ["--", bubblewrap, "bwrap"] + sandbox.arguments(),
                 // Never the task's: it would steer bwrap's own libraries, as root.
                 environment: ["PATH=/usr/bin:/bin", "LANG=C"])
@@ -147,20 +149,21 @@ final class SandboxedTask: KeptTask {
         startOver()
     }
 
-    private func sandbox(drop: [String]) throws(SystemError) -> Sandbox {
+    private func sandbox(_ account: TaskAccount, drop: [String]) throws(SystemError) -> Sandbox {
         var sandbox = Sandbox(statusDescriptor: Child.status, helperDescriptor: Child.helper)
         sandbox.hostname = launch.hostname
         sandbox.masks = runner.masks(launch)
         let program = launch.spec.program ?? ProgramSpec()
         // As it is now: since the task was prepared, a path may have come to lead elsewhere.
         sandbox.mounts = try ProcessRules(masks: sandbox.masks).checked(program.mounts)
+        var files = account.tables
         if !program.hosts.isEmpty {
-            let own = SmallFile.text("/etc/hosts") ?? ""
-            let lines = program.hosts.joined(separator: "\n") + "\n"
-            try replace(
-                hostsPath, Array((own.isEmpty || own.hasSuffix("\n") ? own : own + "\n").utf8) + lines.utf8, mode: 0o444
-            )
-            sandbox.hosts = hostsPath
+            files.append(("hosts", (SmallFile.text("/etc/hosts") ?? "").appending(lines: program.hosts)))
+        }
+        for (name, text) in files {
+            let path = "\(launch.stateDirectory)/\(name)"
+            try replace(path, Array(text.utf8), mode: 0o444)
+            sandbox.ownFiles[name] = path
         }
         sandbox.runPaths = NameResolution.paths()
         sandbox.secrets = launch.secretsDirectory
@@ -223,7 +226,7 @@ final class SandboxedTask: KeptTask {
     /// Its files are wiped after its end, whatever becomes of the daemon.
     private func watch() {
         guard watchdog == nil, let reaper else { return }
-        watchdog = Watchdog.start(for: launch, endingWith: reaper, helper: runner.helperPath, host)
+        watchdog = Watchdog.start(for: launch, endingWith: reaper, host)
         record.watchdog = watchdog?.noted
         save()
     }
@@ -288,8 +291,15 @@ final class SandboxedTask: KeptTask {
         if reaper == nil { findInside() }
         try? group?.kill()
         // bwrap's monitor alone is never killed: its child would live on, without a handle.
-        _ = try? reaper?.signal(SIGKILL)
+        guard let program else { return killReaper() }
+        // The reaper ends by itself once the program's last output is in the log.
+        _ = try? program.signal(SIGKILL)
+        host.time.after(Self.drainPatience) { [weak self] in self?.killReaper() }
     }
+
+    private static let drainPatience = Duration.seconds(2)
+
+    private func killReaper() { _ = try? reaper?.signal(SIGKILL) }
 
     // MARK: - End
 
@@ -306,11 +316,9 @@ final class SandboxedTask: KeptTask {
         guard state != .over else { return }
         let status = TaskStatus(parsing: SmallFile.text(statusPath) ?? "")
         let report = SmallFile.text(reportPath) ?? ""
-        // The monitor was killed from outside: what is inside must not go on unseen.
-        if status.exitCode == nil {
-            findInside()
-            _ = try? reaper?.signal(SIGKILL)
-        }
+        // The monitor may have been killed from outside: the processes inside must not go on unseen.
+        if status.exitCode == nil { findInside() }
+        killReaper()
         if state == .starting {
             if !report.isEmpty || status.reaper == nil {
                 return fail(
@@ -358,7 +366,8 @@ final class SandboxedTask: KeptTask {
         }
         group = nil
         watchdog?.end()
-        for path in [statusPath, reportPath, recordPath, environmentPath, hostsPath] { _ = unsafe unlink(path) }
+        for path in [statusPath, reportPath, recordPath, environmentPath] { _ = unsafe unlink(path) }
+        for name in ["hosts", "passwd", "group"] { _ = unsafe unlink("\(launch.stateDirectory)/\(name)") }
         later { _ in done(.success(())) }
     }
 

@@ -3,7 +3,7 @@
 /// A text file `record` in the task's state directory, one `name number…` a line, beside bwrap's own `status`:
 ///
 ///     boot 5f0c…            the host's boot; numbers of another boot name nothing
-///     user 200000 200000
+///     user 1000 1000
 ///     groups 4 24           beside the user's; no line: none
 ///     monitor 4711 998877   bwrap outside; writes the exit code
 ///     reaper 4712 998878    number 1 inside
