@@ -19,9 +19,7 @@ struct DaemonOptions: Equatable, Sendable {
     var runDirectory = "/run/conclave"
     /// Of the node; empty: the host name.
     var name = ""
-    /// User IDs of services that name no user.
-    var taskUIDs: ClosedRange<UInt32> = 200_000...265_535
-    var allowRootTasks = false
+    var taskUsers = TaskUsers()
     /// Socket of the container engine, or `none`; empty: looked for where Docker and Podman have theirs.
     var engine = ""
     /// `debug`, `info`, `warning` or `error`.
@@ -84,8 +82,9 @@ extension DaemonOptions {
             .text("name", nil, "string", "Name of the node (default the host name)"),
             .text(
                 "task-uids", nil, "range", "User IDs of services that name no user",
-                standard: "\(standard.taskUIDs.lowerBound)-\(standard.taskUIDs.upperBound)"),
-            .truth("allow-root-tasks", nil, "Let services run as user 0"),
+                standard: "\(standard.taskUsers.range.lowerBound)-\(standard.taskUsers.range.upperBound)"),
+            .truth("allow-root-tasks", nil, "Let services run as user 0, and with any group"),
+            .list("allow-task-group", nil, "group", "Let services have this group of the host"),
             .text(
                 "engine", nil, "address", "Socket of the container engine, or none (default Docker's or Podman's own)"),
             .choice(
@@ -110,8 +109,9 @@ extension DaemonOptions {
         stateDirectory = try Self.path(parsed, "state-dir")
         runDirectory = try Self.path(parsed, "run-dir")
         name = parsed.text("name") ?? ""
-        taskUIDs = try Self.range(parsed)
-        allowRootTasks = parsed.has("allow-root-tasks")
+        taskUsers.range = try Self.range(parsed)
+        taskUsers.groups = parsed.list("allow-task-group")
+        taskUsers.allowsRoot = parsed.has("allow-root-tasks")
         engine = try Self.engine(parsed)
         logLevel = parsed.text("log-level") ?? logLevel
         backups = try Self.backups(parsed)
@@ -184,7 +184,7 @@ extension DaemonOptions {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count == 2, let first = UInt32(parts[0]), let last = UInt32(parts[1]), first > 0, first <= last,
             last < UInt32.max
-        else { throw parsed.failure(text, of: "task-uids", "two numbers above 0 are needed, such as 200000-265535") }
+        else { throw parsed.failure(text, of: "task-uids", "two numbers above 0 are needed, as FIRST-LAST") }
         return first...last
     }
 }

@@ -85,6 +85,7 @@ private final class Running {
         guard let listen = SocketAddress(options.listen) else {
             throw Failure(.invalid, "\(options.listen) is no address", try: "--listen host:port")
         }
+        try options.taskUsers.checkRange(in: environment.files)
         try makeFolders()
         let settings = DaemonSettings(
             listen: listen, advertise: options.advertise, socket: options.socket, socketGroup: try group(),
@@ -151,7 +152,7 @@ private final class Running {
         let folder = "/" + parts.joined(separator: "/")
         if parts.count > 1 { return [folder] }
         let isHidden = ["/run", "/tmp", options.runDirectory, options.stateDirectory].contains(folder)
-        if options.allowRootTasks, !isHidden {
+        if options.taskUsers.allowsRoot, !isHidden {
             logger.warning("tasks of user 0 can reach the control socket in \(folder); give it a folder of its own")
         }
         return []
@@ -159,7 +160,7 @@ private final class Running {
 
     private func parts() -> NodeParts {
         var runnerOptions = ProcessRunner.Options(stateDirectory: options.stateDirectory)
-        runnerOptions.allowsRoot = options.allowRootTasks
+        runnerOptions.allowsRoot = options.taskUsers.allowsRoot
         let runner = ProcessRunner(host: environment, options: runnerOptions)
         if let why = runner.unavailable { logger.warning("programs can't be run here: \(why)") }
         var containers = ContainerRunner.Options(stateDirectory: options.stateDirectory)
@@ -173,9 +174,7 @@ private final class Running {
         }
         var agent = AgentDriver.Options(stateDirectory: options.stateDirectory, runDirectory: options.runDirectory)
         agent.maskedPaths = registry.paths()
-        agent.firstTaskUser = options.taskUIDs.lowerBound
-        agent.taskUsers = options.taskUIDs.upperBound - options.taskUIDs.lowerBound + 1
-        agent.allowsRootTasks = options.allowRootTasks
+        agent.users = options.taskUsers
         return NodeParts(
             environment: environment,
             runners: [runner, ContainerRunner(host: environment, options: containers)], taskFiles: files,

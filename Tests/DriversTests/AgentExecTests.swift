@@ -109,13 +109,13 @@ import Wire
 
     @Test func `signals and sizes reach the program, as the user asked for`() throws {
         let (bench, program) = try begin {
-            $0.user = "1000:1001"
+            $0.user = "1000:54321"
             $0.terminal = true
             $0.rows = 24
             $0.columns = 80
         }
         #expect(program.launch.uid == 1000)
-        #expect(program.launch.gid == 1001)
+        #expect(program.launch.gid == 54321)
         #expect(program.launch.terminal == WindowSize(rows: 24, columns: 80))
         var signal = ExecSignal()
         signal.number = 2

@@ -9,7 +9,7 @@ import Testing
         let user = try UserTable.resolve(text, in: LinuxFiles())
         return [user.uid, user.gid]
     }
-    #expect(try resolve("5") == [5, 5])
+    #expect(try resolve("54321") == [54321, 54321])
     #expect(try resolve("5:6") == [5, 6])
     #expect(try resolve("root") == [0, 0])
     #expect(try resolve("root:7") == [0, 7])

@@ -21,7 +21,7 @@ private func options(_ words: String...) throws -> DaemonOptions {
     let given = try options(
         "--name", "m1", "--listen", "127.0.0.1:17377", "--advertise", "[::1]:17377", "--state-dir", "/s", "--run-dir",
         "/r", "--socket", "/c", "--socket-group", "ops", "--task-uids", "300000-300999", "--allow-root-tasks",
-        "--log-level", "debug")
+        "--allow-task-group", "video", "--allow-task-group", "29", "--log-level", "debug")
     var expected = DaemonOptions()
     expected.name = "m1"
     expected.listen = "127.0.0.1:17377"
@@ -30,8 +30,9 @@ private func options(_ words: String...) throws -> DaemonOptions {
     expected.runDirectory = "/r"
     expected.socket = "/c"
     expected.socketGroup = "ops"
-    expected.taskUIDs = 300_000...300_999
-    expected.allowRootTasks = true
+    expected.taskUsers.range = 300_000...300_999
+    expected.taskUsers.groups = ["video", "29"]
+    expected.taskUsers.allowsRoot = true
     expected.logLevel = "debug"
     #expect(given == expected)
 }

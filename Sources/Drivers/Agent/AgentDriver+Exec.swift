@@ -71,10 +71,12 @@ extension AgentDriver {
         // The users of a container are its own.
         let isContained = launches[start.taskID]?.spec.container != nil
         guard !start.user.isEmpty, !isContained else { return run(start, as: nil, relay) }
-        let plan = plan
+        let users = plan.options.users
         let files = environment.files
         environment.work.job {
-            Result { () throws(SystemError) in try plan.allowed(UserTable.resolve(start.user, in: files)) }
+            Result { () throws(SystemError) in
+                try users.allowed(UserTable.resolve(start.user, in: files), in: files)
+            }
         } done: { [self] result in
             guard !relay.isKilled else { return }
             switch result {

@@ -16,10 +16,7 @@ package final class AgentDriver {
         package var runDirectory: String
         /// Hidden from every task, with the two above.
         package var maskedPaths: [String] = []
-        /// Where the range of the services' own users begins, and how many there are.
-        package var firstTaskUser: UInt32 = 200_000
-        package var taskUsers: UInt32 = 65_536
-        package var allowsRootTasks = false
+        package var users = TaskUsers()
 
         package init(stateDirectory: String, runDirectory: String) {
             self.stateDirectory = stateDirectory
@@ -97,7 +94,6 @@ package final class AgentDriver {
         options: Options, description: NodeDescription, sealKey: Bytes, link: any AgentLink
     ) {
         precondition(sealKey.count == 32, "a key to seal to has 32 bytes, not \(sealKey.count)")
-        precondition(options.taskUsers > 0, "no user IDs for tasks")
         precondition(!runners.isEmpty, "no way to run tasks")
         self.environment = environment
         self.runners = runners

@@ -12,31 +12,22 @@ struct LaunchPlan: Sendable {
 
     /// The task's user: the one that its service names, else its service's own of the node's range.
     ///
-    /// - Throws: when the named user is not there, or is 0 and that is not allowed.
+    /// - Throws: when a named user or group is not there, or is not allowed.
     func user(of task: StoredTask, in files: any Files) throws(SystemError) -> UserTable.User {
         // A container's users are its own; its files belong to its user 0, as Swarm has it.
         if task.spec?.container != nil { return UserTable.User(uid: 0, gid: 0) }
         let named = task.spec?.program?.user ?? ""
-        let own = options.firstTaskUser + task.userOrdinal % max(options.taskUsers, 1)
-        var user = named.isEmpty ? UserTable.User(uid: own, gid: own) : try UserTable.resolve(named, in: files)
+        let own = options.users.user(ordinal: task.userOrdinal)
+        guard readsUserTable(task) else { return own }
+        var user = named.isEmpty ? own : try UserTable.resolve(named, in: files)
         for group in task.spec?.program?.groups ?? [] { user.groups.append(try UserTable.group(group, in: files)) }
-        return try allowed(user)
+        return try options.users.allowed(user, in: files)
     }
 
     /// Whether `user` has files to read, which takes a while.
     func readsUserTable(_ task: StoredTask) -> Bool {
         guard task.spec?.container == nil, let program = task.spec?.program else { return false }
         return !program.user.isEmpty || !program.groups.isEmpty
-    }
-
-    func allowed(_ user: UserTable.User) throws(SystemError) -> UserTable.User {
-        guard user.uid != 0 || options.allowsRootTasks else {
-            throw SystemError("start a task", detail: "user 0 is not allowed on this node (--allow-root-tasks)")
-        }
-        guard !user.groups.contains(0) || options.allowsRootTasks else {
-            throw SystemError("start a task", detail: "group 0 is not allowed on this node (--allow-root-tasks)")
-        }
-        return user
     }
 
     /// - Throws: for a stop signal that there is not.

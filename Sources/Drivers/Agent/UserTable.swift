@@ -1,4 +1,5 @@
 import Bytes
+import Glibc
 import Seams
 
 /// Users and groups by name, as `/etc/passwd` and `/etc/group` tell. From any thread.
@@ -14,14 +15,15 @@ enum UserTable {
     private static let mostBytes = 4 << 20
 
     /// The user of `uid`, `uid:gid`, or a name with or without `:gid` or `:group`. A number without a group gets the
-    /// group of the same number.
+    /// group of its account, and without an account the group of the same number.
     ///
     /// - Throws: naming what there is not.
     static func resolve(_ text: String, in files: any Files) throws(SystemError) -> User {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map { String($0) }
         var uid = number(parts[0])
         var gid = uid
-        if uid == nil, let line = line(of: parts[0], in: "/etc/passwd", files), line.count >= 4 {
+        if let uid { gid = try primaryGroup(of: uid, in: files) ?? uid }
+        if uid == nil, let line = try line(of: parts[0], in: "/etc/passwd", files), line.count >= 4 {
             uid = number(line[2])
             gid = number(line[3])
         }
@@ -38,7 +40,7 @@ enum UserTable {
     /// - Throws: when there is none.
     static func group(_ text: String, in files: any Files) throws(SystemError) -> UInt32 {
         if let number = number(text) { return number }
-        guard let line = line(of: text, in: "/etc/group", files), line.count >= 3, let number = number(line[2]) else {
+        guard let line = try line(of: text, in: "/etc/group", files), let number = number(line[2]) else {
             throw SystemError("find the group", text, detail: "there is none on this node")
         }
         return number
@@ -52,11 +54,26 @@ enum UserTable {
         return UInt32(text).flatMap { $0 == .max ? nil : $0 }
     }
 
-    private static func line(of name: String, in path: String, _ files: any Files) -> [String]? {
-        guard !name.isEmpty, let text = (try? files.read(path, limit: mostBytes))?.text else { return nil }
-        for line in text.split(separator: "\n") where line.hasPrefix("\(name):") {
-            return line.split(separator: ":", omittingEmptySubsequences: false).map { String($0) }
+    /// The group of the account `uid`; `nil`: there is no such account.
+    static func primaryGroup(of uid: UInt32, in files: any Files) throws(SystemError) -> UInt32? {
+        try rows(of: "/etc/passwd", in: files).first { $0.count >= 4 && number($0[2]) == uid }.flatMap { number($0[3]) }
+    }
+
+    /// The lines of a table that have three fields or more; none when there is no such file.
+    ///
+    /// - Throws: when the file can't be read: an unreadable table must not pass for an empty one.
+    static func rows(of path: String, in files: any Files) throws(SystemError) -> [[String]] {
+        let bytes: Bytes
+        do { bytes = try files.read(path, limit: mostBytes) } catch {
+            guard error.code == ENOENT else { throw error }
+            return []
         }
-        return nil
+        return String(decoding: bytes, as: UTF8.self).split(separator: "\n").filter { !$0.hasPrefix("#") }
+            .map { $0.split(separator: ":", omittingEmptySubsequences: false).map { String($0) } }
+            .filter { $0.count >= 3 }
+    }
+
+    private static func line(of name: String, in path: String, _ files: any Files) throws(SystemError) -> [String]? {
+        try rows(of: path, in: files).first { !name.isEmpty && $0[0] == name }
     }
 }

@@ -50,8 +50,7 @@ final class SimulatedNode: SimulatedLife {
         let settings = DaemonSettings(
             listen: .tcp(host: host.address, port: 7377), advertise: "", socket: Self.socket, socketGroup: nil,
             stateDirectory: Self.state, name: host.name)
-        var options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
-        options.taskUsers = 1000
+        let options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
         let daemon = Daemon(
             settings: settings, environment: process, logger: logger, version: "simulated",
             parts: { [host, logSizes] in

@@ -65,7 +65,9 @@ final class TestCluster: @unchecked Sendable {
     var flags: [String] = []
 
     /// Starts a daemon and waits until its socket answers.
-    func start(_ node: String, _ extra: [String] = []) throws {
+    ///
+    /// - Parameter launcher: a command that changes the daemon's surroundings and then executes its further arguments.
+    func start(_ node: String, _ extra: [String] = [], through launcher: [String] = []) throws {
         try FileManager.default.createDirectory(at: folder(node), withIntermediateDirectories: true)
         let shell =
             "exec \"$0\" \"$@\" >>\(folder(node).appending(path: "log").path) 2>&1"
@@ -76,7 +78,8 @@ final class TestCluster: @unchecked Sendable {
                 address(node), "--advertise", address(node), "--state-dir", folder(node).appending(path: "state").path,
                 "--run-dir", folder(node).appending(path: "run").path, "--socket", socket(node),
             ] + flags + extra)
-        daemons[node] = try Running(program, arguments)
+        let words = launcher + [program] + arguments
+        daemons[node] = try Running(words[0], Array(words.dropFirst()))
         // One that has ended will not come up.
         let isUp = try eventually { try !isAlive(node) || conclave(node, "status").code != 6 }
         if !isUp || !isAlive(node) { throw Trouble("\(node) did not come up:\n\(log(node))") }

@@ -1,0 +1,75 @@
+import Model
+import Seams
+
+/// Which users and groups a node gives to programs of the host, as its operator has decided.
+package struct TaskUsers: Hashable, Sendable {
+    /// The user and group IDs of services that name no user. The default lies above what Debian gives out in
+    /// `/etc/subuid` (to 600,100,000) and systemd to containers (to 1,879,048,191), and below 2³¹.
+    package var range: ClosedRange<UInt32> = 1_900_000_000...1_900_065_535
+    /// Whether a task may have user 0, and any group.
+    package var allowsRoot = false
+    /// Groups of the host that any task may have, by name or number.
+    package var groups: [String] = []
+
+    package init() {}
+
+    /// Makes sure that nobody on the host can become a user of `range`, who could read the secrets of its tasks.
+    ///
+    /// - Throws: naming the file and the account that reaches into the range, or the file that can't be read.
+    package func checkRange(in files: any Files) throws(Failure) {
+        let refusal = "the IDs \(range.lowerBound)-\(range.upperBound) can't be given to tasks"
+        for path in ["/etc/passwd", "/etc/group", "/etc/subuid", "/etc/subgid"] {
+            let rows: [[String]]
+            do { rows = try UserTable.rows(of: path, in: files) } catch {
+                throw Failure(.unspecified, refusal, why: "\(error)")
+            }
+            for row in rows where Self.ids(of: row, in: path).contains(where: { $0.overlaps(wideRange) }) {
+                throw Failure(
+                    .invalid, refusal,
+                    why: "\(path) gives some of them to \(row[0]), who could read the tasks' secrets",
+                    try: "--task-uids with a range that no account, group, /etc/subuid or /etc/subgid uses")
+            }
+        }
+    }
+
+    /// The user of the service with this ordinal.
+    func user(ordinal: UInt32) -> UserTable.User {
+        let id = range.lowerBound + UInt32(Int(ordinal) % range.count)
+        return UserTable.User(uid: id, gid: id)
+    }
+
+    /// Checks a user that a service or `exec` has named. Groups such as `shadow`, `disk` and `docker` are as good as root,
+    /// and differ from host to host; so of the host's groups a user has only its account's own, and those of `groups`.
+    ///
+    /// - Throws: naming the user or group, and the flag that allows it.
+    func allowed(_ user: UserTable.User, in files: any Files) throws(SystemError) -> UserTable.User {
+        guard !allowsRoot else { return user }
+        let asked = [user.gid] + user.groups
+        guard user.uid != 0 else { throw Self.refusal("user 0", flag: "--allow-root-tasks") }
+        guard !asked.contains(0) else { throw Self.refusal("group 0", flag: "--allow-root-tasks") }
+        let own = try UserTable.primaryGroup(of: user.uid, in: files)
+        let known = try UserTable.rows(of: "/etc/group", in: files)
+        for group in asked where group != own && !groups.contains(String(group)) {
+            let names = known.filter { UserTable.number($0[2]) == group }.map { $0[0] }
+            guard let name = names.first, !names.contains(where: groups.contains) else { continue }
+            throw Self.refusal("group \(group)", flag: "--allow-task-group \(name)")
+        }
+        return user
+    }
+
+    private static func refusal(_ what: String, flag: String) -> SystemError {
+        SystemError("start a task", detail: "\(what) is not allowed on this node (\(flag))")
+    }
+
+    private var wideRange: Range<Int> { Int(range.lowerBound)..<Int(range.upperBound) + 1 }
+
+    /// The IDs that a row gives out: `name:first:count`, `name:x:uid:gid:…` or `name:x:gid:…`.
+    private static func ids(of row: [String], in path: String) -> [Range<Int>] {
+        let numbers = row.map { UInt64($0).map { Int(min($0, 1 << 32)) } }
+        guard path.hasPrefix("/etc/sub") else {
+            return numbers.dropFirst(2).prefix(path == "/etc/passwd" ? 2 : 1).compactMap(\.self).map { $0..<$0 + 1 }
+        }
+        guard let first = numbers[1], let count = numbers[2] else { return [] }
+        return [first..<first + count]
+    }
+}

@@ -1,0 +1,178 @@
+import Foundation
+import Testing
+
+/// What a task can get of its host: disk, keys, mounts, groups, the kernel's calls.
+@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
+struct SandboxTests {
+    private static let sleep = ["--process", "--", "/bin/sleep", "1000000"]
+
+    /// Starts a daemon as a login does that has a key in its session keyring.
+    private static let login = [
+        "/usr/bin/python3", "-c",
+        """
+        import ctypes, os, sys
+        call, number = ctypes.CDLL(None).syscall, ctypes.CDLL("libseccomp.so.2").seccomp_syscall_resolve_name
+        call(number(b"keyctl"), 1, None)
+        call(number(b"add_key"), b"user", b"of-the-login", b"x", ctypes.c_long(1), -3)
+        os.execv(sys.argv[1], sys.argv[1:])
+        """,
+    ]
+
+    private func shell(_ script: String, in cluster: TestCluster) throws {
+        let ran = try run("/bin/sh", ["-ec", "cd \(cluster.base.path); \(script)"])
+        try #require(ran.code == 0, "\(ran.all)")
+    }
+
+    private func create(_ name: String, _ words: [String], in cluster: TestCluster) throws {
+        let made = try cluster.conclave("m1", arguments: ["service", "create", "--detach", "--name", name] + words)
+        try #require(made.code == 0, "\(made.all)")
+    }
+
+    /// Waits until a task of `service` runs or has failed, and returns what `service ps` says then.
+    private func outcome(of service: String, in cluster: TestCluster) throws -> String {
+        var shown = ""
+        _ = try eventually {
+            shown = try cluster.must(
+                "m1", "service", "ps", "--no-trunc", "--format", "{{.CurrentState}} {{.Error}}", service)
+            return ["Running", "Rejected", "Failed"].contains { shown.contains($0) }
+        }
+        return shown
+    }
+
+    /// Makes the folder `etc` with a few accounts, and returns a launcher for which that folder is `/etc`.
+    private func makeAccounts(in cluster: TestCluster) throws -> [String] {
+        try shell(
+            #"""
+            umask 022; mkdir etc; cp /etc/ld.so.cache etc; touch etc/hosts
+            printf 'root:x:0:0::/root:\nann:x:1000:100:Ann\351:/home/ann:\nhalt:x:7:0::/:' >etc/passwd
+            printf 'root:x:0:\nshadow:x:42:ann\nvideo:x:44:\nusers:x:100:\n' >etc/group
+            printf 'ann:100000:65536\nbob:165536:65536\n' >etc/subuid
+            printf 'eve:500000:10\n' >etc/subgid
+            """#, in: cluster)
+        return [
+            "/usr/bin/unshare", "-m", "sh", "-c", "mount --bind \(cluster.base.path)/etc /etc && exec \"$@\"", "sh",
+        ]
+    }
+
+    @Test(arguments: [[], ["--user", "0"]])
+    func `no way out is open to a task, its health check or exec`(user: [String]) throws {
+        let cluster = try TestCluster("doors", below: "/var/tmp")
+        defer { cluster.tearDown() }
+        try shell("mkdir srv; mount -t tmpfs srv srv; mount --make-shared srv; mkdir srv/late", in: cluster)
+        try sandboxProbe.write(to: cluster.base.appending(path: "probe"), atomically: false, encoding: .utf8)
+        try cluster.start("m1", ["--allow-root-tasks"], through: Self.login)
+        try cluster.form(managers: ["m1"])
+        func probe(_ report: String) -> String {
+            "/usr/bin/python3 \(cluster.base.path)/probe /tmp/\(report) \(cluster.base.path)/srv/late"
+        }
+        let health = ["--health-interval", "300ms", "--health-cmd", "[ ! -e /tmp/go ] || \(probe("health"))"]
+        try create(
+            "web", user + health + ["--process", "--", "sh", "-c", "\(probe("task")); sleep 1000000"], in: cluster)
+        try cluster.waitRunning("m1", "web", 1)
+        try shell("mount -t tmpfs late srv/late; touch srv/late/file", in: cluster)
+        try cluster.must("m1", "exec", "web.1", "sh", "-c", "touch /tmp/go; \(probe("exec"))")
+        for report in ["task", "health", "exec"] {
+            var lines: [String] = []
+            _ = try eventually(within: 60) {
+                lines = try cluster.conclave("m1", "exec", "web.1", "cat", "/tmp/\(report)").lines
+                return lines.last == "done"
+            }
+            #expect(lines == ["done"], "\(report)")
+        }
+        // The helper's owner could change it, if it ran as the task's own program.
+        #expect(try cluster.conclave("m1", "exec", "--user", "0", "web.1", "/proc/self/exe").code == 126)
+    }
+
+    @Test func `a task's log stays within its bound while the daemon is dead`() throws {
+        let cluster = try TestCluster("flood", below: "/var/tmp")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        let script = """
+            until [ -e \(cluster.base.path)/go ]; do sleep 0.05; done
+            yes 123456789 | head -c 60000000; echo last; sleep 1000000
+            """
+        try create("web", ["--process", "--", "sh", "-c", script], in: cluster)
+        try cluster.waitRunning("m1", "web", 1)
+        let task = try cluster.must("m1", "service", "ps", "-q", "--no-trunc", "web")
+        cluster.kill("m1")
+        try shell("touch go", in: cluster)
+        let log = cluster.folder("m1").appending(path: "state/logs/\(task).log").path
+        var facts = stat()
+        let isWritten = eventually(within: 60) { unsafe stat(log, &facts) == 0 && facts.st_size == 60_000_005 }
+        #expect(isWritten && facts.st_blocks * 512 < 26 << 20)
+        try cluster.start("m1")
+        let isRead = try eventually {
+            try cluster.conclave("m1", "service", "logs", "--raw", "--tail", "2", "web").lines == ["123456789", "last"]
+        }
+        #expect(isRead)
+    }
+
+    @Test func `a group of the host is refused unless it is the account's own or the node allows it`() throws {
+        let cluster = try TestCluster("groups")
+        defer { cluster.tearDown() }
+        try cluster.start("m1", ["--allow-task-group", "video"], through: makeAccounts(in: cluster))
+        try cluster.form(managers: ["m1"])
+        try create("web", ["--group", "44"] + Self.sleep, in: cluster)
+        try cluster.waitRunning("m1", "web", 1)
+        for user in ["1000:0", "1000:42", "ann:shadow", "42", "halt", "5000:100"] {
+            let tried = try cluster.conclave("m1", "exec", "--user", user, "web.1", "id")
+            #expect(tried.errors.contains("is not allowed on this node (--allow-"), "\(user): \(tried.all)")
+        }
+        for (user, group) in [("ann", "100"), ("1000", "100"), ("ann:video", "44"), ("5000:5001", "5001")] {
+            #expect(try cluster.must("m1", "exec", "--user", user, "web.1", "id", "-G") == group)
+        }
+        for (number, words) in [["--user", "1000:0"], ["--user", "1000:42"], ["--group", "shadow"]].enumerated() {
+            try create("s\(number)", words + Self.sleep, in: cluster)
+            #expect(try outcome(of: "s\(number)", in: cluster).contains("is not allowed on this node"), "\(words)")
+        }
+    }
+
+    @Test(arguments: [
+        ("200000-265535", "/etc/subuid gives some of them to bob"), ("500009-600000", "/etc/subgid"),
+        ("900-1000", "/etc/passwd"), ("44-44", "/etc/group"),
+    ])
+    func `a daemon does not start with IDs for tasks that somebody else has`(range: String, reason: String) throws {
+        let cluster = try TestCluster("range")
+        defer { cluster.tearDown() }
+        let launcher = try makeAccounts(in: cluster)
+        try #require(throws: Trouble.self) { try cluster.start("m1", ["--task-uids", range], through: launcher) }
+        #expect(try cluster.end("m1") == 2)
+        #expect(cluster.log("m1").contains(reason))
+    }
+
+    @Test func `a task keeps its account and its hosts when the host replaces its own files`() throws {
+        let cluster = try TestCluster("accounts")
+        defer { cluster.tearDown() }
+        try cluster.start("m1", through: makeAccounts(in: cluster))
+        try cluster.form(managers: ["m1"])
+        try create("web", ["--add-host", "db:10.0.0.1"] + Self.sleep, in: cluster)
+        try cluster.waitRunning("m1", "web", 1)
+        #expect(try Int(cluster.must("m1", "exec", "web.1", "id", "-u")) ?? 0 >= 1_900_000_000)
+        #expect(try cluster.conclave("m1", "exec", "--user", "ann", "web.1", "printenv", "HOME").lines == ["/home/ann"])
+        func shown() throws -> [String] {
+            try cluster.conclave("m1", "exec", "web.1", "sh", "-c", "id -un; id -gn; echo $HOME; cat /etc/hosts").lines
+        }
+        let expected = ["conclave-task", "conclave-task", "/tmp", "10.0.0.1 db"]
+        try #require(try shown() == expected)
+        try shell("cd etc; for file in passwd group hosts; do cp $file new; mv new $file; done", in: cluster)
+        #expect(try eventually { try shown() == expected })
+    }
+
+    @Test func `a worker that starts with a full disk says so, and runs programs once there is room`() throws {
+        let cluster = try TestCluster("full")
+        defer { cluster.tearDown() }
+        try shell("mkdir -p w1/state; mount -t tmpfs -o size=1m,nr_inodes=100,mode=700 state w1/state", in: cluster)
+        try cluster.form(managers: ["m1"], workers: ["w1"])
+        cluster.stop("w1")
+        // Without inodes no folder can be made, as on a disk without blocks.
+        try shell(
+            "cd w1/state; mkdir fill; ! cat /dev/zero >fill/0; cd fill; touch $(seq 100) || true",
+            in: cluster)
+        try cluster.start("w1")
+        try create("web", ["--constraint", "node.role==worker", "--restart-delay", "200ms"] + Self.sleep, in: cluster)
+        let shown = try outcome(of: "web", in: cluster)
+        #expect(shown.contains("No space left on device"))
+        try shell("rm -r w1/state/fill", in: cluster)
+        try cluster.waitRunning("m1", "web", 1)
+    }
+}
