@@ -194,7 +194,8 @@ extension Multiplexer {
     /// - Throws: `LinkError.silent`, `.unread`.
     package mutating func tick(at now: Moment) throws(LinkError) {
         if isUnread { throw .unread }
-        idleSince = streams.isEmpty ? idleSince ?? now : nil
+        idleSince = streams.isEmpty ? (streams.wasUsed ? now : idleSince ?? now) : nil
+        streams.wasUsed = false
         let silence = now - heardAt
         if silence >= Self.dead { throw .silent }
         if silence >= Self.quiet, pingedAt == nil {
@@ -206,6 +207,9 @@ extension Multiplexer {
         }
     }
 
-    /// For how long no stream has been open, as far as the ticks saw.
-    package func idle(at now: Moment) -> Duration { idleSince.map { now - $0 } ?? .zero }
+    /// For how long no stream has been open, counted from the first tick without one.
+    package func idle(at now: Moment) -> Duration { streams.wasUsed ? .zero : idleSince.map { now - $0 } ?? .zero }
+
+    /// Counts the idle time anew: a stream is about to be opened.
+    package mutating func resetIdle() { idleSince = nil }
 }

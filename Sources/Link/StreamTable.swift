@@ -22,6 +22,8 @@ struct StreamTable: Sendable {
     }
 
     var isEmpty: Bool { streams.isEmpty }
+    /// Whether a stream was opened since the last tick; the multiplexer clears it.
+    var wasUsed = false
     func isOpen(_ stream: UInt32) -> Bool { streams[stream] != nil }
 
     private let isDialler: Bool
@@ -43,6 +45,7 @@ struct StreamTable: Sendable {
     mutating func open() -> UInt32 {
         precondition(next < .max - 2, "a channel has no more streams")
         defer { next += 2 }
+        wasUsed = true
         streams[next] = Stream(isRequest: false)
         return next
     }
@@ -62,6 +65,7 @@ struct StreamTable: Sendable {
             if let snapshot { close(snapshot) }
             snapshot = stream
         }
+        wasUsed = true
         streams[stream] = Stream(isRequest: isRequest)
         return .open
     }

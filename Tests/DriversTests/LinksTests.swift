@@ -311,6 +311,11 @@ private struct World {
         var own: Port?
         worker?.bulk { own = $0 }
         #expect(own === near)
+        // An end that takes it for stale asks the dialler, which keeps it: the open stream is not lost.
+        far.staleLimit = .zero
+        manager?.bulk { got.append($0) }
+        must(world.wait { got.count == 4 })
+        #expect(got[3] === far && far.isOpen && near.isOpen)
         // While a stream is open nothing is idle.
         near.idleLimit = .milliseconds(1)
         near.send(.execExit, stream: stream, flags: [.end, .response], ExecExit().encoded())

@@ -61,6 +61,23 @@ import Wire
         #expect(client.sent.last?.flags == [.response, .end])
     }
 
+    @Test func `a silent node is given up, but not one that waits for a slow reader or is followed`() throws {
+        let ports = [try bench.worker(), try bench.worker()]
+        let tasks = try bench.run(ports)
+        bench.manager.relays.logsSilence = .milliseconds(20)
+        let (follower, _) = try read(ports, follow: true)
+        let (client, streams) = try read(ports)
+        client.held[1] = Relays.heldBytes
+        bench.receive(.logsChunk, stream: streams[1], flags: .response, from: ports[1], chunk(tasks[1]))
+        try #require(bench.wait { client.count(.logsEnd) > 0 })
+        let end = try #require(client.last(.logsEnd, LogsEnd.self))
+        #expect(end.taskID == tasks[0] && end.failure?.message == "its node does not answer")
+        #expect(client.count(.logsEnd) == 1 && ports[0].closed.contains(streams[0]))
+        client.held[1] = 0
+        #expect(bench.wait { client.sent.last?.flags == [.response, .end] })
+        #expect(follower.count(.logsEnd) == 0)
+    }
+
     @Test func `no node is heard in another's name, and its own task is not read on`() throws {
         let ports = [try bench.worker(), try bench.worker()]
         let tasks = try bench.run(ports)

@@ -128,14 +128,14 @@ import Wire
 
     @Test func `each type travels on its own connection, and on the other one ends it`() throws {
         let control: [FrameType] = [
-            .welcome, .enrolAnswer, .clusterKeys, .clusterKeysStored, .dialBulk, .raft, .register, .assignment,
+            .welcome, .enrolAnswer, .clusterKeys, .clusterKeysStored, .raft, .register, .assignment,
             .reportTasksAnswer, .request, .reply,
         ]
         let bulk: [FrameType] = [
             .snapshotOffer, .snapshotChunk, .execStart, .execInput, .execOutput, .execExit, .logsStart,
             .logsSource, .logsChunk, .logsEnd, .getUsage, .taskUsage,
         ]
-        let both: [FrameType] = [.goodbye, .pong, .failure, FrameType(rawValue: 999)]
+        let both: [FrameType] = [.dialBulk, .goodbye, .pong, .failure, FrameType(rawValue: 999)]
         for (lane, taken, refused) in [(FrameType.Lane.control, control, bulk), (.bulk, bulk, control)] {
             for type in taken + both {
                 var end = Multiplexer(.acceptor, lane: lane, frameBytes: Limits.frameBytes, at: .zero)
@@ -148,6 +148,16 @@ import Wire
                 }
             }
         }
+    }
+
+    @Test func `a stream between two ticks ends the idle time`() throws {
+        var end = Multiplexer(.dialler, lane: .bulk, frameBytes: Limits.frameBytes, at: .zero)
+        try end.tick(at: .zero)
+        let stream = end.openStream()
+        #expect(end.idle(at: Moment(milliseconds: 500)) == .zero)
+        end.closeStream(stream)
+        try end.tick(at: Moment(milliseconds: 1000))
+        #expect(end.idle(at: Moment(milliseconds: 3000)) == .seconds(2))
     }
 
     @Test func `a channel is idle from the tick that finds no stream`() throws {

@@ -47,6 +47,8 @@ final class Peer: Port, ConnectionEvents {
     var weight = 0
     /// A bulk connection without a stream for so long is closed by its dialler.
     var idleLimit = Duration.seconds(30)
+    /// On a bulk connection without a stream for so long the other end begins none before it has asked the dialler.
+    var staleLimit = Duration.seconds(20)
     /// The bulk connection beside this one.
     var beside = BulkConnection()
     /// Whether this end dialled.
@@ -205,7 +207,7 @@ extension Peer {
                     connection.close()
                     finish()
                 case .welcome: break
-                case .dialBulk: if isDialler { authority?.dialBulk(beside: self) }
+                case .dialBulk: receivedDialBulk()
                 default: onMessage?(message)
                 }
             }

@@ -27,6 +27,8 @@ final class LogReaders {
     var open: [Relays.Key: TaskID] = [:]
     /// Connections that are being opened.
     var opening = 0
+    /// Ports, by number, that were asked or heard since the last look for silent nodes.
+    var heard: Set<UInt64> = []
 
     init(_ start: LogsStart, _ port: Port, _ stream: UInt32, service: ServiceID?, first: [StoredTask]) {
         self.start = start
@@ -89,7 +91,7 @@ extension Relays {
         // What has ended makes room again.
         add(tasks.filter(\.hasEnded) + live, to: reader)
         advance(reader)
-        if start.follow { lookAgain(reader) }
+        if start.follow { lookAgain(reader) } else { watchSilence(reader) }
     }
 
     private func add(_ tasks: [StoredTask], to reader: LogReaders) {
@@ -141,6 +143,7 @@ extension Relays {
             if let other {
                 let stream = join(port, reader.stream, to: other, .logs(inner))
                 reader.open[Key(port: other.number, stream: stream)] = task.id
+                reader.heard.insert(other.number)
             } else {
                 lose(task.id, reader, Failure(.unavailable, "no connection to its node could be opened"))
             }
@@ -170,6 +173,23 @@ extension Relays {
             add(Array(new.prefix(max(0, room))), to: reader)
             advance(reader)
             lookAgain(reader)
+        }
+    }
+
+    /// Gives up the tasks of a node that keeps its connection alive and sends no output: the reader would wait for ever.
+    private func watchSilence(_ reader: LogReaders) {
+        manager?.environment.time.after(logsSilence) { [weak self, weak reader] in
+            guard let self, let reader, let own = reader.key, readers[own] === reader else { return }
+            let keys = reader.open.keys.sorted { ($0.port, $0.stream) < ($1.port, $1.stream) }
+            // A node that waits for a slow reader's credit is not silent, and gets a whole period once it has credit.
+            let held = Set(keys.filter { self.others[$0]?.first?.isHeld == true }.map(\.port))
+            for key in keys where !reader.heard.contains(key.port) && !held.contains(key.port) {
+                guard let end = others[key]?.first, let node = end.sender else { continue }
+                giveUp(key.stream, of: node, .logs)
+                _ = readLost(key, end, Failure(.unavailable, "its node does not answer", try: "conclave node ls"))
+            }
+            reader.heard = held
+            watchSilence(reader)
         }
     }
 
@@ -248,6 +268,7 @@ extension Relays {
         guard let task = reader.open[key], var place = try? LogsPosition.decode(chunk), place.taskID == task else {
             return false
         }
+        reader.heard.insert(key.port)
         guard reader.start.follow else { return true }
         // The lines.
         place.unknown = UnknownFields()

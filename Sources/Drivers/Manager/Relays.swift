@@ -50,6 +50,8 @@ final class Relays {
     /// Whose senders wait for room, with the stream that they send on.
     private var held: [(key: Key, end: End)] = []
     private var isSettling = false
+    /// A node that sends nothing for so long, or up to twice that, is given up by a reader of logs who does not follow.
+    var logsSilence = Duration.seconds(15)
 
     /// Beyond this the sender waits.
     static let heldBytes = 128 * 1024
@@ -296,7 +298,7 @@ final class Relays {
     }
 
     /// Nobody hears a task any more: the program is ended, and nothing more is read.
-    private func giveUp(_ stream: UInt32, of task: Port, _ kind: Kind) {
+    func giveUp(_ stream: UInt32, of task: Port, _ kind: Kind) {
         task.closeStream(stream)
         if let (type, body) = kind.givingUp { task.send(type, stream: stream, flags: .end, body) }
     }

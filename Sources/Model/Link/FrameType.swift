@@ -75,7 +75,7 @@ public struct FrameType: RawRepresentable, Hashable, Sendable {
     @inlinable
     public var lane: Lane? {
         switch rawValue {
-        case 1, 7...16, 32...41, 64...65: .control
+        case 1, 7...9, 11...16, 32...41, 64...65: .control
         case 17...19, 48...60: .bulk
         default: nil
         }

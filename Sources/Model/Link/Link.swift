@@ -163,7 +163,8 @@ public struct Pong: Message {
     }
 }
 
-/// The end that dialled a link is asked for its bulk connection. Type 10. `DialBulk` in `proto/link.proto`.
+/// Asks the end that dialled a link for its bulk connection; on that connection, answers that it stays. Type 10.
+/// `DialBulk` in `proto/link.proto`.
 @frozen
 public struct DialBulk: Message {
     @inlinable
