@@ -37,7 +37,9 @@ struct Orchestrator {
         pin(service)
         var places = occupied(service, supervisor.spec)
         for place in places.values.sorted(by: { $0.position < $1.position }) {
-            for task in TaskReaper.surplus(place, keeping: history, and: supervisor.first(place)) {
+            for task in TaskReaper.surplus(
+                place, keeping: history, and: supervisor.first(place), isCurrent: supervisor.isCurrent)
+            {
                 guard !plan.isFull else { return false }
                 plan.edit(task.id) { $0.remove = true }
             }
@@ -198,7 +200,9 @@ extension Orchestrator {
     /// Gives a position that has no task its next one, when the policy wants it.
     private mutating func fill(_ place: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
         guard place.isVacant else { return }
-        guard let last = place.tasks.last, supervisor.isCurrent(last) else { return create(service, &place) }
+        guard let last = place.tasks.decisiveTask(isCurrent: supervisor.isCurrent), supervisor.isCurrent(last) else {
+            return create(service, &place)
+        }
         follow(last, &place, service, supervisor)
     }
 

@@ -12,7 +12,7 @@ enum RestartSupervisor {
         case create(after: Timestamp, failures: UInt32)
     }
 
-    /// What follows `last`, the newest task of a position, which has ended or was given up before it had a node.
+    /// What follows `last`, the decisive task of a position, which has ended or was given up before it had a node.
     static func next(after last: StoredTask, _ policy: RestartPolicy, at time: Timestamp) -> Next {
         guard endedByItself(last) else { return .create(after: .zero, failures: last.failures) }
         switch policy.condition {

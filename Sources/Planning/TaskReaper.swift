@@ -6,9 +6,17 @@ enum TaskReaper {
     /// The ended tasks of a position that are to be forgotten.
     ///
     /// - Parameter first: one that an update counts from, and that stays as long as it does.
-    static func surplus(_ place: Occupied, keeping history: Int, and first: TaskID? = nil) -> [StoredTask] {
-        let past = place.tasks.filter { !$0.isAlive }
+    static func surplus(
+        _ place: Occupied, keeping history: Int, and first: TaskID? = nil, isCurrent: (StoredTask) -> Bool
+    ) -> [StoredTask] {
+        var past = place.tasks.filter { !$0.isAlive }
         let excess = max(0, past.count - history)
+        // The restart policy judges by the decisive task, so that one goes last.
+        if excess > 0, let decisive = place.tasks.decisiveTask(isCurrent: isCurrent),
+            let index = past.firstIndex(where: { $0.id == decisive.id })
+        {
+            past.append(past.remove(at: index))
+        }
         return past.enumerated().filter { offset, task in
             offset < excess && task.id != first || task.desired == .remove
         }.map(\.element)

@@ -111,7 +111,8 @@ extension ReplicatedStore {
         return try find("node", reference, nodes, named: named.map(\.id))
     }
 
-    /// A task's name is `web.1`, or `web.` and a node's ID: of several, the newest that has not ended, else the newest.
+    /// A task's name is `web.1`, or `web.` and a node's ID. Of several it means the oldest active one, which serves
+    /// until a start-first update stops it; else the one that is stopping; else the one that tells how the position ended.
     package func findTask(_ reference: String) throws(Failure) -> StoredTask {
         if let id = TaskID(reference), let found = tasks[id] { return found }
         if let dot = reference.lastIndex(of: "."), let service = indexes.serviceNames[reference[..<dot].folded] {
@@ -119,10 +120,10 @@ extension ReplicatedStore {
             let named = tasks(of: service).filter { task in
                 task.slot > 0 ? UInt64(place) == task.slot : task.boundNode.description == place
             }
-            let best = named.max { left, right in
-                if left.isAlive != right.isAlive { return right.isAlive }
-                return (left.meta?.specRevision ?? .zero, left.id) < (right.meta?.specRevision ?? .zero, right.id)
-            }
+            .sorted { ($0.meta?.specRevision ?? .zero, $0.id) < ($1.meta?.specRevision ?? .zero, $1.id) }
+            let best =
+                named.first(where: \.isActive) ?? named.last(where: \.isAlive)
+                ?? named.decisiveTask { services[service]?.isRun(by: $0, $0.status) ?? false }
             if let best { return best }
         }
         return try find("task", reference, tasks)

@@ -22,7 +22,7 @@ import Testing
     }
 
     private func surplus(_ place: Occupied, keeping history: Int) -> [UInt64] {
-        TaskReaper.surplus(place, keeping: history).map(\.id.low)
+        TaskReaper.surplus(place, keeping: history) { _ in true }.map(\.id.low)
     }
 
     @Test func `of a position so many ended tasks are kept, the newest`() {
@@ -32,7 +32,7 @@ import Testing
         #expect(surplus(place, keeping: 5) == [])
         #expect(surplus(place, keeping: 2) == [0])
         #expect(surplus(place, keeping: 0) == [0, 1, 2])
-        #expect(TaskReaper.surplus(place, keeping: 0, and: place.tasks[0].id).map(\.id.low) == [1, 2])
+        #expect(TaskReaper.surplus(place, keeping: 0, and: place.tasks[0].id) { _ in true }.map(\.id.low) == [1, 2])
     }
 
     @Test func `what runs still is never forgotten`() {

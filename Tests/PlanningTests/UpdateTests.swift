@@ -302,6 +302,19 @@ import Wire
         #expect(Set(world.running.map(\.id)) == before)
     }
 
+    @Test func `a task that outlived a failed update is judged by its restart policy`() {
+        var spec = World.spec(replicas: 1, update: World.config(action: .rollback, order: .startFirst))
+        spec.task?.restart = RestartPolicy()
+        spec.task?.restart?.condition = RestartCondition.none
+        var world = settled(spec)
+        world.update(changed(spec) { $0.task?.program?.command = ["rejected"] })
+        #expect(world.settle(within: 300) { $0.status?.state == .rollbackCompleted })
+        world.fails = true
+        world.settle(100)
+        #expect(world.running.isEmpty)
+        #expect(world.store.allTasks.count == 2)
+    }
+
     @Test func `only what changes tasks restarts them`() {
         let spec = World.spec(replicas: 2)
         var world = settled(spec)

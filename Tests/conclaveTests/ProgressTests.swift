@@ -33,6 +33,7 @@ private struct Shown {
         revision: Index = Index(7)
     ) {
         var task = StoredTask()
+        task.id = TaskID(high: 1, low: UInt64(tasks.count))
         task.serviceName = "web"
         task.slot = slot
         task.spec = TaskSpec()
@@ -67,6 +68,23 @@ private struct Shown {
     shown.tasks.removeLast()
     shown.add(2, .running, revision: Index(3))
     #expect(shown.progress().outcome == .underWay)
+}
+
+@Test func `a task that outlived a newer one counts, and is listed first`() {
+    var shown = Shown(replicas: 1, update: .rollbackCompleted, message: "rollback completed")
+    shown.add(1, .failed, desired: .shutdown, revision: Index(3))
+    shown.add(1, .running)
+    #expect(shown.progress().outcome == .rolledBack("rollback completed"))
+    #expect(TaskListing.activeFirst(shown.tasks).map(\.task?.status?.state) == [.running, .failed])
+}
+
+@Test(arguments: [0, 3] as [UInt64])
+func `a task that ended for good ends the waiting in a global service and behind a gap in the slots`(slot: UInt64) {
+    var shown = Shown(replicas: 1)
+    shown.service.service?.spec?.task?.restart = RestartPolicy()
+    shown.service.service?.spec?.task?.restart?.condition = .onFailure
+    shown.add(slot, .complete, desired: .shutdown)
+    #expect(shown.progress().outcome == .running(verifyMilliseconds: 5000))
 }
 
 @Test func `only the newest task of a slot counts, and none of a slot that was scaled away`() {

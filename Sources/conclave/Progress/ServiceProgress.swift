@@ -1,4 +1,5 @@
 import Model
+import Store
 
 /// How far a service has come on its way to what its spec asks for.
 struct ServiceProgress {
@@ -34,7 +35,7 @@ struct ServiceProgress {
     init(_ shown: ShownService, _ tasks: [ShownTask], wasAsked: Bool) {
         let service = shown.service ?? Service()
         total = Int(clamping: shown.desired)
-        let current = Self.newest(tasks, service)
+        let current = Self.decisive(tasks, service, total: total)
         for task in current {
             let state = task.task?.status?.state ?? .unspecified
             if Self.hasArrived(task.task, service) { done += 1 }
@@ -70,14 +71,21 @@ struct ServiceProgress {
 
     // MARK: - Tasks
 
-    /// The task of each position that counts: the newest, unless its slot was scaled away.
-    private static func newest(_ tasks: [ShownTask], _ service: Service) -> [ShownTask] {
-        let replicas = service.spec?.replicated?.replicas ?? 0
-        var seen: Set<String> = []
+    /// The task that counts of each position that is not on its way out.
+    private static func decisive(_ tasks: [ShownTask], _ service: Service, total: Int) -> [ShownTask] {
+        let positions = Dictionary(grouping: tasks.compactMap(\.task).reversed(), by: \.name)
+        let decisive = positions.compactMapValues { $0.decisiveTask { isCurrent($0, service) } }
+        // Slots have gaps after scaling down, so a slot's number does not tell whether it is still wanted.
+        var room = total - decisive.values.count { $0.desired <= .running }
         return tasks.filter { shown in
-            guard let task = shown.task, seen.insert(TaskListing.name(task)).inserted else { return false }
-            if task.desired.rawValue <= TaskState.running.rawValue { return true }
-            return task.desired != .remove && task.slot > 0 && task.slot <= replicas
+            guard let task = shown.task, decisive[task.name]?.id == task.id else { return false }
+            if task.desired <= .running { return true }
+            // A task of a global service that was stopped may be on a node that gets no other.
+            let isWanted =
+                task.slot > 0 || [.complete, .failed, .rejected].contains(task.state) && isCurrent(task, service)
+            guard task.desired != .remove, isWanted, room > 0 else { return false }
+            room -= 1
+            return true
         }
     }
 

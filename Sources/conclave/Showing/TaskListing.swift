@@ -1,5 +1,6 @@
 import CommandLine
 import Model
+import Store
 import Text
 import Wire
 
@@ -39,7 +40,7 @@ enum TaskListing {
         let isFull = session.parsed.has("no-trunc")
         let isBare = session.parsed.has("no-resolve")
         var previous = ""
-        for shown in tasks {
+        for shown in activeFirst(tasks) {
             let task = shown.task ?? StoredTask()
             let status = task.status ?? TaskStatus()
             let name = isBare ? "\(task.serviceID).\(position(task))" : name(task)
@@ -69,6 +70,18 @@ enum TaskListing {
             previous = name
         }
         try listing.show(session)
+    }
+
+    /// Moves the active tasks of each position before its others: a failed start-first update leaves newer ones that ended.
+    static func activeFirst(_ tasks: [ShownTask]) -> [ShownTask] {
+        var ordered: [ShownTask] = []
+        var rest = tasks[...]
+        while let first = rest.first {
+            let position = rest.prefix { $0.task?.name == first.task?.name }
+            ordered += position.filter { $0.task?.isActive == true } + position.filter { $0.task?.isActive != true }
+            rest = rest.dropFirst(position.count)
+        }
+        return ordered
     }
 
     /// `web.1`; of a global service `web.` and the node's ID.
