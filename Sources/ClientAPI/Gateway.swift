@@ -129,6 +129,7 @@ extension Gateway {
             command.id = try store.findConfig(delete.reference).id
             return Planned(command: .removeConfig(command))
         case .putService(let put):
+            try Targets.admit(put.spec)
             var command = CreateService()
             command.id = ServiceID(random: &generator)
             command.spec = try store.resolved(put.spec)
@@ -202,6 +203,7 @@ extension Gateway {
             command.spec = spec
             if command.expected == .zero { command.expected = service.meta?.specRevision ?? .zero }
         } else {
+            try Targets.admit(replace.spec)
             command.spec = try store.resolved(replace.spec)
         }
         return Planned(command: .updateService(command))
@@ -232,6 +234,7 @@ extension Gateway {
             staged.data = config.data
             command.piece = .config(staged)
         case .service(let service):
+            try Targets.admit(service.spec)
             var staged = StagedService()
             staged.id = ServiceID(random: &generator)
             staged.spec = service.spec

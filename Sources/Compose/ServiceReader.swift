@@ -34,6 +34,7 @@ struct ServiceReader {
         }
         readProgram(&program)
         readFiles(&program)
+        if !isProcess { program.configs = program.configs.map(\.inContainer) }
         program.mounts = readMounts()
         task.program = program
         readPolicies(&task)

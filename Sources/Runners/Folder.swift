@@ -41,7 +41,7 @@ struct Folder: ~Copyable {
 
     /// Points the link `name` at `target` in one step, whatever it was before.
     func link(_ name: String, to target: String) throws(RunnerError) {
-        let temporary = "..new-\(name)"
+        let temporary = "..new"
         _ = unsafe unlinkat(descriptor, temporary, 0)
         guard unsafe symlinkat(target, descriptor, temporary) == 0 else { throw .system("link \(name)", errno) }
         guard unsafe renameat(descriptor, temporary, descriptor, name) == 0 else {

@@ -154,6 +154,10 @@ package protocol Runner: AnyObject {
     /// Finds a task that an earlier agent started; says `started`, or `ended` when it ended meanwhile, or `failed`
     /// when there is no trace of it.
     func adopt(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
+    /// The task's folders have a new generation: replaces the files that are mounted into it one by one.
+    ///
+    /// `done` is called once, when the task sees them or has ended; inside the call if there is nothing to replace.
+    func refreshFiles(of task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void)
     /// Asks the task to end, and kills it when `grace` is over. The end comes as an event.
     func stop(_ task: TaskID, grace: Duration)
     /// Kills the task with all its processes.
@@ -169,6 +173,10 @@ package protocol Runner: AnyObject {
 }
 
 extension Runner {
+    package func refreshFiles(of task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
+        done(.success(()))
+    }
+
     package func logs(
         _ launch: TaskLaunch, _ query: LogQuery, events: @escaping (LogEvent) -> Void
     ) -> (any LogReading)? { nil }

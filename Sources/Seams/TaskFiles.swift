@@ -9,12 +9,9 @@ package struct TaskFile: Sendable {
         case config(Bytes)
     }
 
-    /// Below the task's folder of secrets or of configs: `NAME` or `sub/dir/NAME`; normalised, at most 1024 bytes.
+    /// As a `FilePlace` has them: `NAME` or `sub/dir/NAME`, normalised, below the folder of `tree`.
     package var path: String
-
-    /// Where below that folder the files are whose target is an absolute path elsewhere.
-    package static let absoluteFolder = ".root"
-
+    package var tree: FileTree
     package var content: Content
     /// The owner, by number, as inside the task.
     package var uid: UInt32
@@ -22,8 +19,9 @@ package struct TaskFile: Sendable {
     /// Permission bits, such as 0o400; at most 0o777.
     package var mode: UInt32
 
-    package init(path: String, content: Content, uid: UInt32, gid: UInt32, mode: UInt32) {
+    package init(path: String, in tree: FileTree = .secrets, content: Content, uid: UInt32, gid: UInt32, mode: UInt32) {
         self.path = path
+        self.tree = tree
         self.content = content
         self.uid = uid
         self.gid = gid

@@ -2,12 +2,13 @@ import Model
 
 /// Where a task sees its secrets and configs: paths below one directory of each; in a container also elsewhere, as an
 /// absolute path.
-enum Targets {
+package enum Targets {
     enum Kind: String {
         case secret
         case config
 
-        var directory: String { "/run/\(rawValue)s" }
+        var tree: FileTree { self == .secret ? .secrets : .configs }
+        var directory: String { tree.folder }
     }
 
     /// The path below the kind's directory that `name` means: `.`, doubled and trailing slashes taken out.

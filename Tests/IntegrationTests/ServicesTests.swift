@@ -41,6 +41,39 @@ struct ServicesTests {
         #expect(try cluster.must("m1", "service", "inspect", "--pretty", "web").contains(" Args:\t\t1000000 \n"))
     }
 
+    @Test func `commands return after a start-first update was rolled back, and mean the task that runs`() throws {
+        let cluster = try TestCluster("first")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        try cluster.must(
+            "m1", "service", "create", "--name", "web", "--update-order", "start-first", "--update-failure-action",
+            "rollback", "--update-monitor", "100ms", "--health-cmd", "exit 0", "--health-interval", "100ms",
+            "--health-retries", "1", "--process", "--", "/bin/sleep", "1000000")
+        let first = try cluster.must("m1", "service", "ps", "web", "-q")
+        let updated = try cluster.conclave(
+            "m1", "service", "update", "--timeout", "30s", "--health-cmd", "exit 1", "web")
+        try #require(updated.code == 11, "\(updated.all)")
+        try cluster.must("m1", "service", "update", "--label-add", "a=b", "web")
+        try cluster.must("m1", "service", "scale", "web=2")
+        #expect(try cluster.must("m1", "service", "ps", "web", "-q").hasPrefix(first))
+
+        // A new task that never gets healthy stands beside the old one.
+        try cluster.must(
+            "m1", "service", "update", "--detach", "--health-cmd", "exit 1", "--health-start-period", "1h", "web")
+        #expect(try eventually { try cluster.must("m1", "service", "ps", "web").contains("Starting") })
+        try cluster.must("m1", "exec", "web.1", "/bin/true")
+    }
+
+    @Test func `a config can be the program of a task`() throws {
+        let cluster = try TestCluster("script")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"])
+        try cluster.must("m1", "config", "create", "app", "-", input: "#!/bin/sh\nexec sleep 1000000\n")
+        try cluster.must(
+            "m1", "service", "create", "--name", "web", "--restart-condition", "none", "--update-monitor", "100ms",
+            "--config", "source=app,mode=0555", "--process", "--", "/run/configs/app")
+    }
+
     @Test func `a service that does not come to run ends the waiting at its time limit, with the reason`() throws {
         let cluster = try TestCluster("late")
         defer { cluster.tearDown() }

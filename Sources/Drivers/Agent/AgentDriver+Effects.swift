@@ -159,14 +159,33 @@ extension AgentDriver {
         guard let newest = unshown[id], newest.generation == generation, let launch = launches[id] else { return }
         do throws(SystemError) {
             try taskFiles.publish(id, try plan.files(newest.files, of: launch.spec, uid: launch.uid, gid: launch.gid))
-            unshown[id] = nil
-            deliver(.runner(id, .published(generation: generation)))
+            refreshMounts(id, generation)
         } catch {
             let isLate = error.code != ENOSPC || tries >= Self.patience
             if isLate, !isTold { deliver(.runner(id, .publishFailed(generation: generation, "\(error)"))) }
             let pause = min(60, max(1, tries - Self.patience))
             environment.time.after(.seconds(pause)) { [weak self] in
                 self?.publish(id, generation, tries: tries + 1, isTold: isTold || isLate)
+            }
+        }
+    }
+
+    /// A generation is shown once the files that are mounted one by one are replaced too. A failure is told once, and
+    /// tried again until there are newer files.
+    private func refreshMounts(_ id: TaskID, _ generation: UInt64, tries: Int = 0) {
+        guard unshown[id]?.generation == generation else { return }
+        runner(of: id).refreshFiles(of: id) { [weak self] result in
+            guard let self, unshown[id]?.generation == generation else { return }
+            guard case .failure(let error) = result else {
+                unshown[id] = nil
+                return deliver(.runner(id, .published(generation: generation)))
+            }
+            if tries == 0 {
+                notice("task \(id) lacks a new file: \(error)")
+                deliver(.runner(id, .publishFailed(generation: generation, "\(error)")))
+            }
+            environment.time.after(.seconds(min(60, tries + 1))) { [weak self] in
+                self?.refreshMounts(id, generation, tries: tries + 1)
             }
         }
     }

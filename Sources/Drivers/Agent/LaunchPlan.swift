@@ -107,18 +107,16 @@ struct LaunchPlan: Sendable {
                 case .config(let bytes): .config(bytes)
                 }
             let mode = file.target.mode == 0 ? usualMode : file.target.mode
-            files.append(
-                TaskFile(
-                    path: Self.path(file.target.name, below: file.isSecret ? "/run/secrets/" : "/run/configs/"),
-                    content: content, uid: try Self.owner(file.target.uid, else: uid),
-                    gid: try Self.owner(file.target.gid, else: gid), mode: mode))
+            for place in FilePlace.all(of: file.target.name, in: file.isSecret ? .secrets : .configs) {
+                files.append(
+                    TaskFile(
+                        path: place.path, in: place.tree, content: content,
+                        uid: try Self.owner(file.target.uid, else: uid),
+                        gid: try Self.owner(file.target.gid, else: gid),
+                        mode: mode))
+            }
         }
         return files
-    }
-
-    private static func path(_ name: String, below folder: String) -> String {
-        if name.hasPrefix(folder) { return String(name.dropFirst(folder.utf8.count)) }
-        return name.hasPrefix("/") ? TaskFile.absoluteFolder + name : name
     }
 
     private static func owner(_ text: String, else own: UInt32) throws(SystemError) -> UInt32 {

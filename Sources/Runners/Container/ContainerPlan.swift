@@ -31,20 +31,6 @@ struct ContainerPlan {
     /// The first network is joined as the container is made, the others before it starts.
     var mode: String { launch.spec.networks.first?.network ?? "bridge" }
 
-    // MARK: - Files
-
-    /// Files whose target is not below `/run/secrets` or `/run/configs`: a link leads there from the container's own
-    /// root, since a mounted file would never see a change.
-    var links: [(path: String, target: String)] {
-        program.secrets.compactMap { Self.link($0.target, "/run/secrets") }
-            + program.configs.compactMap { Self.link($0.target, "/run/configs") }
-    }
-
-    private static func link(_ target: FileTarget?, _ folder: String) -> (path: String, target: String)? {
-        guard let path = target?.name, path.hasPrefix("/"), !path.hasPrefix(folder + "/") else { return nil }
-        return (path, "\(folder)/\(TaskFile.absoluteFolder)\(path)")
-    }
-
     // MARK: - The container
 
     /// The body of `containers/create`.
@@ -116,12 +102,11 @@ struct ContainerPlan {
 
     // MARK: - Mounts
 
-    /// Only folders are bound: a mounted file would never see a rename.
+    /// The service's mounts and the task's own files. Engines mount shorter targets first, whatever the order here.
     private var mounts: [JSON] {
         var mounts = program.mounts.map { Self.mount($0) }
-        for (source, target) in [
-            (launch.secretsDirectory, "/run/secrets"), (launch.configsDirectory, "/run/configs"),
-        ] {
+        let folders = [(launch.secretsDirectory, "/run/secrets"), (launch.configsDirectory, "/run/configs")]
+        for (source, target) in folders + MountedFile.all(of: launch).map({ ($0.source, $0.target) }) {
             guard let source else { continue }
             mounts.append(
                 ["Type": "bind", "Source": JSON(source), "Target": JSON(target), "ReadOnly": true])

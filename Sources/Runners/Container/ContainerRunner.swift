@@ -19,6 +19,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
             .map { .unix(path: $0) }
         /// Of the daemon; names it among the daemons that share an engine.
         package var stateDirectory: String
+        /// `false`: mounted files are replaced as on a kernel before 6.5, so that tests reach that way on any kernel.
+        var mountsBeneath = true
 
         package init(stateDirectory: String) {
             self.stateDirectory = stateDirectory
@@ -87,6 +89,11 @@ package final class ContainerRunner: Runner, TaskKeeper {
         let task = ContainerTask(launch, runner: self)
         tasks[launch.task] = task
         task.adopt(events)
+    }
+
+    package func refreshFiles(of task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
+        guard let task = tasks[task] else { return done(.success(())) }
+        task.mountedFiles.refresh(done: done)
     }
 
     package func stop(_ task: TaskID, grace: Duration) { tasks[task]?.stop(grace: grace) }

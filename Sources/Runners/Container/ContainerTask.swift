@@ -17,6 +17,7 @@ final class ContainerTask: KeptTask {
     }
 
     let launch: TaskLaunch
+    let mountedFiles: MountedFiles
     /// The engine's ID of the container; `nil`: it is not known to be there.
     var id: String? { record?.id }
     private unowned let runner: ContainerRunner
@@ -45,6 +46,7 @@ final class ContainerTask: KeptTask {
         self.launch = launch
         self.runner = runner
         stopSignal = launch.stopSignal
+        mountedFiles = MountedFiles(launch, host: runner.host, options: runner.options)
     }
 
     private var host: any Host { runner.host }
@@ -79,6 +81,7 @@ final class ContainerTask: KeptTask {
             if let unavailable = runner.unavailable { throw Self.error(unavailable) }
             try Self.check(credentials)
             guard !plan.container.image.isEmpty else { throw Self.error("there is no image") }
+            do throws(RunnerError) { try mountedFiles.prepareSources() } catch { throw Self.error("\(error)") }
         } catch {
             host.time.atEndOfTurn { done(.failure(error)) }
             return
@@ -172,7 +175,7 @@ final class ContainerTask: KeptTask {
                 self.save()
                 var prepared = prepared
                 prepared.containerID = id
-                self.furnish(id, plan, engine) { result in
+                self.join(plan.networks.filter { $0.network != plan.mode }[...], id, engine) { result in
                     if case .success = result { self.state = .ready }
                     done(result.map { prepared }.mapError { Self.error("\($0)") })
                 }
@@ -181,26 +184,6 @@ final class ContainerTask: KeptTask {
                 engine.remove(plan.name) { _ in self.create(plan, engine, prepared, done, isAgain: true) }
             case .failure(let error): done(.failure(Self.error("\(error)")))
             }
-        }
-    }
-
-    /// Links to the files with absolute targets, and further networks.
-    private func furnish(
-        _ id: String, _ plan: ContainerPlan, _ engine: Engine, done: @escaping Engine.Answer<Void>
-    ) {
-        let others = plan.networks.filter { $0.network != plan.mode }[...]
-        guard !plan.links.isEmpty else { return join(others, id, engine, done: done) }
-        guard !plan.program.readOnly else {
-            let path = plan.links[0].path
-            return done(.failure(.refused(status: 400, "there can be no file at \(path): the root is read-only")))
-        }
-        do {
-            engine.unpack(try LinkArchive.bytes(plan.links), in: id) { result in
-                guard case .success = result else { return done(result) }
-                self.join(others, id, engine, done: done)
-            }
-        } catch {
-            done(.failure(.refused(status: 400, "\(error)")))
         }
     }
 
@@ -220,11 +203,18 @@ final class ContainerTask: KeptTask {
         self.events = events
         state = .starting
         guard let id, let engine = runner.engine else { preconditionFailure("task \(launch.task) is not ready") }
+        do {
+            // New values may have come while the image was fetched, and many programs read them only once.
+            try mountedFiles.prepareSources()
+        } catch {
+            host.time.atEndOfTurn { self.fail("\(error)") }
+            return
+        }
         engine.start(id) { result in
             switch result {
             // An engine that did not answer may have started it.
             case .success, .failure(.unreachable): self.conclude(since: self.host.time.now)
-            case .failure(let error): self.fail("\(error)")
+            case .failure(let error): self.fail(self.mountedFiles.explain(startFailure: "\(error)"))
             }
         }
     }
@@ -254,6 +244,7 @@ final class ContainerTask: KeptTask {
             save()
         }
         handle.onExit { [weak self] _ in self?.exited() }
+        mountedFiles.follow(handle)
         events(.started(pid: handle.pid))
         if isKilled { kill() }
     }
@@ -404,6 +395,7 @@ final class ContainerTask: KeptTask {
     func cleanUp(done: @escaping (Result<Void, SystemError>) -> Void) {
         state = .over
         graceTimer?.cancel()
+        mountedFiles.close()
         guard record != nil else { return leave(done) }
         _ = try? program?.signal(SIGKILL)
         guard let engine = runner.engine else {

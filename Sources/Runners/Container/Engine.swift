@@ -41,6 +41,13 @@ package final class Engine {
         Self.ask(request, at: socket, prefix: prefix, network, time, silence: silence, done: done)
     }
 
+    /// Asks for an action whose status tells all. The body of a success is not read: Podman's may be a plain `OK`.
+    private func order(_ request: HTTPRequest, done: @escaping Answer<Void>) {
+        Self.ask(request, at: socket, prefix: prefix, network, time, silence: Self.silence, readsBody: false) {
+            done($0.map { _ in })
+        }
+    }
+
     /// Asks for a stream.
     private func open(
         _ request: HTTPRequest, silence: Duration?, events: @escaping (EngineCall.Event) -> Void
@@ -70,7 +77,7 @@ package final class Engine {
 
     private static func ask(
         _ request: HTTPRequest, at socket: SocketAddress, prefix: String, _ network: any Network, _ time: any Time,
-        silence: Duration, done: @escaping Answer<JSON>
+        silence: Duration, readsBody: Bool = true, done: @escaping Answer<JSON>
     ) {
         var head = HTTPHead()
         var body: [UInt8] = []
@@ -79,6 +86,7 @@ package final class Engine {
             event in
             switch event {
             case .head(let said): head = said
+            case .body where head.isGood && !readsBody: break
             case .body(let bytes):
                 guard body.count + bytes.count <= mostBytes else {
                     call?.cancel()
@@ -175,19 +183,12 @@ extension Engine {
         ask(request) { done(Self.identifier($0)) }
     }
 
-    /// Unpacks a tar archive at the root of a container that does not run.
-    func unpack(_ archive: Bytes, in id: String, done: @escaping Answer<Void>) {
-        var request = HTTPRequest(.put, "containers", id, "archive", query: [("path", "/")], body: archive)
-        request.contentType = "application/x-tar"
-        ask(request) { done($0.map { _ in }) }
-    }
-
     func start(_ id: String, done: @escaping Answer<Void>) {
-        ask(HTTPRequest(.post, "containers", id, "start")) { done($0.map { _ in }) }
+        order(HTTPRequest(.post, "containers", id, "start"), done: done)
     }
 
     func unpause(_ id: String, done: @escaping Answer<Void>) {
-        ask(HTTPRequest(.post, "containers", id, "unpause")) { done($0.map { _ in }) }
+        order(HTTPRequest(.post, "containers", id, "unpause"), done: done)
     }
 
     func inspect(_ id: String, done: @escaping Answer<ContainerState>) {
@@ -216,7 +217,7 @@ extension Engine {
 
     /// Removes a container, whatever it does, with the volumes that have no name. Gone already is success.
     func remove(_ id: String, done: @escaping Answer<Void>) {
-        ask(HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", "1")])) { result in
+        order(HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", "1")])) { result in
             if case .failure(let error) = result, !error.isMissing { return done(.failure(error)) }
             done(.success(()))
         }
@@ -250,7 +251,7 @@ extension Engine {
 
     func resizeExec(_ id: String, _ size: WindowSize, done: @escaping Answer<Void>) {
         let query = [(name: "h", value: "\(size.rows)"), (name: "w", value: "\(size.columns)")]
-        ask(HTTPRequest(.post, "exec", id, "resize", query: query)) { done($0.map { _ in }) }
+        order(HTTPRequest(.post, "exec", id, "resize", query: query), done: done)
     }
 }
 
@@ -278,12 +279,10 @@ extension Engine {
 
     func connect(_ id: String, to network: String, _ endpoint: JSON, done: @escaping Answer<Void>) {
         let body: JSON = ["Container": JSON(id), "EndpointConfig": endpoint]
-        ask(HTTPRequest(.post, "networks", network, "connect", body: Bytes(utf8: body.text))) {
-            done($0.map { _ in })
-        }
+        order(HTTPRequest(.post, "networks", network, "connect", body: Bytes(utf8: body.text)), done: done)
     }
 
     func removeNetwork(_ id: String, done: @escaping Answer<Void>) {
-        ask(HTTPRequest(.delete, "networks", id)) { done($0.map { _ in }) }
+        order(HTTPRequest(.delete, "networks", id), done: done)
     }
 }

@@ -4,6 +4,7 @@
 //   init  OPTION… -- PROGRAM ARG…   process 1 of the sandbox: runs PROGRAM without any privilege, keeps its log
 //   enter OPTION… -- PROGRAM ARG…   joins a task's namespaces, runs PROGRAM without any privilege, and waits
 //   watch OPTION…                   waits for a task's end, then wipes and unmounts its files if nobody did
+//   replace OPTION…                 replaces a file that is mounted into a container; has exit codes of its own
 //
 // An option is one word, `name=value`. Descriptors are named by number and were opened by the daemon.
 // Own failures end with 125, a program that cannot be executed with 126, one that is not there with 127.
@@ -12,6 +13,7 @@
 #include "init.h"
 #include "enter.h"
 #include "watch.h"
+#include "replace.h"
 #include "start.h"
 
 __attribute__((noreturn, used)) void enter_program(word *stack) {
@@ -22,5 +24,6 @@ __attribute__((noreturn, used)) void enter_program(word *stack) {
     if (count >= 2 && same(words[1], "init")) init_main(words + 2, environment);
     if (count >= 2 && same(words[1], "enter")) enter_main(words + 2, environment);
     if (count >= 2 && same(words[1], "watch")) watch_main(words + 2);
+    if (count >= 2 && same(words[1], "replace")) replace_main(words + 2);
     leave(125);
 }

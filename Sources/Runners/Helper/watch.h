@@ -3,7 +3,8 @@
 // When the task has ended, the agent wipes and unmounts. If the agent died for good, nobody would: so this
 // process waits a while after the task's end and does it then. Both find the work done if the other was first.
 
-enum { MOST_DEPTH = 16, ENTRIES_BYTES = 8192 };
+// The depth is that of `Eraser`.
+enum { MOST_DEPTH = 40, ENTRIES_BYTES = 8192 };
 
 struct entry {
     unsigned long long inode, offset;

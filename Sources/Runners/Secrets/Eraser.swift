@@ -1,9 +1,10 @@
 import Glibc
+import Model
 
 /// Overwrites files that lie in memory.
 enum Eraser {
     /// Deeper than any path that a task's file may have.
-    private static let mostDepth = 16
+    private static let mostDepth = FilePlace.mostParts + 8
 
     /// Overwrites every file below `folder` with zeros, in place, and follows no link.
     static func overwrite(_ folder: borrowing Folder, depth: Int) {
@@ -18,19 +19,10 @@ enum Eraser {
     }
 
     /// Removes every entry below `folder`.
-    ///
-    /// A file that somebody still reads keeps its bytes until it is closed: zeros in the place of a password would
-    /// be worse than an old password. The others are overwritten.
     static func remove(_ folder: borrowing Folder, depth: Int = 0) {
         for (name, kind) in folder.entries() {
             switch kind {
-            case .file:
-                let file = unsafe openat(folder.descriptor, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC)
-                folder.unlink(name)
-                guard file >= 0 else { continue }
-                // A write lease is granted only to the one who has the file open alone.
-                if fcntl(file, setLease, F_WRLCK) == 0 { zero(file) }
-                close(file)
+            case .file: removeFile(name, in: folder)
             case .folder where depth < mostDepth:
                 if let inner = try? folder.folder(name) { remove(inner, depth: depth + 1) }
                 folder.removeFolder(name)
@@ -39,6 +31,26 @@ enum Eraser {
         }
     }
 
+    /// Removes one name of a file, and overwrites the file with its last name.
+    ///
+    /// A file that somebody still reads keeps its bytes until it is closed: zeros in the place of a password would
+    /// be worse than an old password.
+    static func removeFile(_ name: String, in folder: borrowing Folder) {
+        var facts = stat()
+        _ = unsafe fstatat(folder.descriptor, name, &facts, AT_SYMLINK_NOFOLLOW)
+        guard facts.st_nlink <= 1 else { return folder.unlink(name) }
+        // A task that holds a lease on its own file would block the open, and the daemon's loop with it.
+        let file = unsafe openat(folder.descriptor, name, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+        folder.unlink(name)
+        guard file >= 0 else { return }
+        // A task that opens the file during our lease causes a signal. SIGIO would end the daemon; SIGURG is ignored.
+        _ = fcntl(file, setSignal, SIGURG)
+        // A write lease is granted only to the one who has the file open alone.
+        if fcntl(file, setLease, F_WRLCK) == 0 { zero(file) }
+        close(file)
+    }
+
+    private static let setSignal: Int32 = 10
     private static let setLease: Int32 = 1024
 
     private static func overwrite(_ name: String, in folder: borrowing Folder) {

@@ -13,7 +13,7 @@ struct Generations {
         let due: Moment
     }
 
-    let tree: SecretsFileSystem.Tree
+    let tree: FileTree
     /// What `..data` points at; 0: nothing yet.
     private(set) var current: UInt64 = 0
     private var currentBytes = 0
@@ -23,12 +23,12 @@ struct Generations {
     /// The plain names beside `..data`.
     private var linked: Set<String> = []
 
-    init(tree: SecretsFileSystem.Tree) {
+    init(tree: FileTree) {
         self.tree = tree
     }
 
     /// Reads back what an earlier process left: the current generation is what `..data` points at.
-    init(adopting tree: SecretsFileSystem.Tree, in root: borrowing Folder, now: Moment) throws(RunnerError) {
+    init(adopting tree: FileTree, in root: borrowing Folder, now: Moment) throws(RunnerError) {
         self.tree = tree
         let folder = try root.folder(tree.rawValue)
         if let target = folder.target(of: "..data") { current = Self.number(target) ?? 0 }

@@ -13,13 +13,17 @@ enum MemoryMount {
     }
 
     static let detach: Int32 = 2  // MNT_DETACH
-    private static let flags = UInt(2 | 4 | 8)  // MS_NOSUID, MS_NODEV, MS_NOEXEC
-    private static let mostInodes = 4096
+    /// For three generations of the most files, each at the greatest depth.
+    private static let mostInodes = 131_072
 
     /// Mounts the best that there is at `folder`.
     static func mount(
-        at folder: String, capacity: Int, demand: SecretsFileSystem.Demand, context: String?
+        at folder: String, capacity: Int, demand: SecretsFileSystem.Demand, allowsPrograms: Bool, context: String?
     ) throws(RunnerError) -> Kind {
+        let flags = UInt(2 | 4 | (allowsPrograms ? 0 : 8))  // MS_NOSUID, MS_NODEV, MS_NOEXEC
+        func mount(_ type: String, at folder: String, options: String) -> Bool {
+            unsafe options.withCString { unsafe Glibc.mount(type, folder, type, flags, $0) } == 0
+        }
         var common = "mode=0755"
         if let context { common += ",context=\"\(context)\"" }
         let sized = "\(common),size=\(capacity),nr_inodes=\(mostInodes)"
@@ -32,10 +36,6 @@ enum MemoryMount {
         }
         guard mount("tmpfs", at: folder, options: sized) else { throw .system("mount tmpfs at \(folder)", errno) }
         return .plain
-    }
-
-    private static func mount(_ type: String, at folder: String, options: String) -> Bool {
-        unsafe options.withCString { unsafe Glibc.mount(type, folder, type, flags, $0) } == 0
     }
 
     static func protection(of kind: Kind) -> SecretsFileSystem.Protection {

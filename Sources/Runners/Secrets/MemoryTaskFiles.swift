@@ -44,7 +44,7 @@ package final class MemoryTaskFiles: TaskFiles {
         do {
             let system = try SecretsFileSystem.mount(
                 at: path(task), capacity: SecretsFileSystem.capacity(for: files.reduce(0) { $0 + $1.count }),
-                demand: required ? .required : .preferred)
+                demand: required ? .required : .preferred, allowsPrograms: files.contains { $0.mode & 0o111 != 0 })
             systems[task] = system
         } catch {
             throw Self.error(error, task)
@@ -75,12 +75,13 @@ package final class MemoryTaskFiles: TaskFiles {
             throw SystemError("write the files of", "task \(task)", detail: "they are not mounted")
         }
         defer { collect(after: system) }
-        let secrets = files.filter { $0.isSecret }
-        let others = files.filter { !$0.isSecret }
-        let wanted = files.compactMap { Config($0) }
+        let secrets = files.filter { $0.tree == .secrets }
+        let others = files.filter { $0.tree == .configs }
+        let wanted = others.compactMap { Config($0) }
         do throws(RunnerError) {
             let staged = try system.stage(secrets, in: .secrets, now: time.now)
-            if configs[task] != wanted {
+            // A secret among the configs is not kept for comparison.
+            if configs[task] != wanted || wanted.count < others.count {
                 do throws(RunnerError) {
                     try system.replace(others, in: .configs, now: time.now)
                 } catch {
@@ -162,8 +163,4 @@ extension MemoryTaskFiles.Config {
         guard case .config(let data) = file.content else { return nil }
         self.init(path: file.path, data: data, uid: file.uid, gid: file.gid, mode: file.mode)
     }
-}
-
-extension TaskFile {
-    fileprivate var isSecret: Bool { if case .secret = content { true } else { false } }
 }

@@ -5,17 +5,17 @@ import Seams
 
 /// The files of one task that exist in memory only: its secrets and its configs, one file system for both.
 ///
-///     <run>/tasks/<id>/             tmpfs with noswap, or ramfs; nosuid, nodev, noexec
+///     <run>/tasks/<id>/             tmpfs with noswap, or ramfs; nosuid, nodev; noexec unless a file is a program
 ///         secrets/                  seen by the task, read-only, as /run/secrets
 ///             ..data -> ..g2        moved by one rename: the set changes as a whole
 ///             ..g2/db-password      a generation: files that never change
 ///             db-password -> ..data/db-password
 ///         configs/                  likewise, as /run/configs
+///         mounted/                  the files at absolute targets of a container: `MountedFile`
 ///
 /// A generation is written beside the current one and becomes it by the move of one link, so a reader that
 /// holds the folder `..data` open never sees two generations mixed. The one before stays at least
-/// `retention`: a reader may be between two `open`s. Only folders are ever mounted into a task; a mounted file
-/// would never see a rename.
+/// `retention`: a reader may be between two `open`s.
 ///
 /// Not thread-safe; each call is a few system calls on memory.
 package final class SecretsFileSystem {
@@ -35,11 +35,6 @@ package final class SecretsFileSystem {
         case weak
         /// It may be written to swap space.
         case insecure
-    }
-
-    /// The two sets of files, each with generations of its own.
-    package enum Tree: String, Sendable, CaseIterable {
-        case secrets, configs
     }
 
     /// How long a generation outlives its replacement.
@@ -70,21 +65,22 @@ package final class SecretsFileSystem {
     ///
     /// - Throws: `RunnerError.unsupported` when `demand` cannot be met; `system` when the kernel refuses.
     package static func mount(
-        at folder: String, capacity: Int, demand: Demand, context: String? = nil
+        at folder: String, capacity: Int, demand: Demand, allowsPrograms: Bool = false, context: String? = nil
     ) throws(RunnerError) -> SecretsFileSystem {
         guard unsafe mkdir(folder, 0o700) == 0 || errno == EEXIST else { throw .system("make \(folder)", errno) }
         let kind: MemoryMount.Kind
         do {
-            kind = try MemoryMount.mount(at: folder, capacity: capacity, demand: demand, context: context)
+            kind = try MemoryMount.mount(
+                at: folder, capacity: capacity, demand: demand, allowsPrograms: allowsPrograms, context: context)
         } catch {
             _ = unsafe rmdir(folder)
             throw error
         }
         let root = try Folder(folder)
-        for tree in Tree.allCases { try root.make(tree.rawValue, mode: 0o755) }
+        for tree in FileTree.allCases { try root.make(tree.rawValue, mode: 0o755) }
         return SecretsFileSystem(
             folder: folder, capacity: capacity, protection: MemoryMount.protection(of: kind),
-            trees: Tree.allCases.map { Generations(tree: $0) })
+            trees: FileTree.allCases.map { Generations(tree: $0) })
     }
 
     /// Takes over what an earlier process of this daemon mounted at `folder`; `nil`: there is none.
@@ -93,7 +89,7 @@ package final class SecretsFileSystem {
     package static func adopt(at folder: String, capacity: Int, now: Moment) -> SecretsFileSystem? {
         guard let kind = MemoryMount.kind(at: folder), let root = try? Folder(folder) else { return nil }
         var trees: [Generations] = []
-        for tree in Tree.allCases {
+        for tree in FileTree.allCases {
             guard let generations = try? Generations(adopting: tree, in: root, now: now) else { return nil }
             trees.append(generations)
         }
@@ -102,10 +98,10 @@ package final class SecretsFileSystem {
     }
 
     /// The folder of `tree`, to be mounted into the task.
-    package func path(of tree: Tree) -> String { "\(folder)/\(tree.rawValue)" }
+    package func path(of tree: FileTree) -> String { "\(folder)/\(tree.rawValue)" }
 
     /// The number of the generation that a task reads now; 0: none yet.
-    package func generation(of tree: Tree) -> UInt64 { trees[index(tree)].current }
+    package func generation(of tree: FileTree) -> UInt64 { trees[index(tree)].current }
 
     /// Bytes of content now held, old generations included.
     package var usedBytes: Int { trees.reduce(0) { $0 + $1.usedBytes } }
@@ -114,7 +110,7 @@ package final class SecretsFileSystem {
     ///
     /// - Returns: its number, for `flip` or `discard`; its folder is `..g<number>`.
     /// - Throws: `full` when it does not fit beside what must still stay: call again after `retention`.
-    package func stage(_ files: [TaskFile], in tree: Tree, now: Moment) throws(RunnerError) -> UInt64 {
+    package func stage(_ files: [TaskFile], in tree: FileTree, now: Moment) throws(RunnerError) -> UInt64 {
         guard files.count <= Self.mostFiles else { throw .refused("over \(Self.mostFiles) files in one task") }
         collect(now: now)
         let needed = files.reduce(0) { $0 + Generations.cost($1.count) }
@@ -124,7 +120,7 @@ package final class SecretsFileSystem {
 
     /// Makes the staged generation `number` the one that the task reads, in one step. Where that fails it has to be staged
     /// again.
-    package func flip(to number: UInt64, in tree: Tree, now: Moment) throws(RunnerError) {
+    package func flip(to number: UInt64, in tree: FileTree, now: Moment) throws(RunnerError) {
         do throws(RunnerError) {
             try trees[index(tree)].flip(to: number, in: try Folder(path(of: tree)), now: now)
         } catch {
@@ -134,14 +130,14 @@ package final class SecretsFileSystem {
     }
 
     /// Throws away the staged generation `number`.
-    package func discard(_ number: UInt64, in tree: Tree, now: Moment) {
+    package func discard(_ number: UInt64, in tree: FileTree, now: Moment) {
         trees[index(tree)].discard(number, now: now)
         collect(now: now)
     }
 
     /// `stage` and `flip` in one.
     @discardableResult
-    package func replace(_ files: [TaskFile], in tree: Tree, now: Moment) throws(RunnerError) -> UInt64 {
+    package func replace(_ files: [TaskFile], in tree: FileTree, now: Moment) throws(RunnerError) -> UInt64 {
         let number = try stage(files, in: tree, now: now)
         try flip(to: number, in: tree, now: now)
         return number
@@ -193,5 +189,5 @@ package final class SecretsFileSystem {
         _ = unsafe rmdir(folder)
     }
 
-    private func index(_ tree: Tree) -> Int { tree == .secrets ? 0 : 1 }
+    private func index(_ tree: FileTree) -> Int { tree == .secrets ? 0 : 1 }
 }

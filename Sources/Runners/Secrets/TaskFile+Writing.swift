@@ -1,4 +1,6 @@
 import Bytes
+import Glibc
+import Model
 import Seams
 
 extension TaskFile {
@@ -15,10 +17,11 @@ extension TaskFile {
     ///   first component could be taken for a generation (`..data`).
     func components() throws(RunnerError) -> [String] {
         let parts = path.split(separator: "/", omittingEmptySubsequences: false).map { String($0) }
-        guard path.utf8.count <= 1024, parts.count <= 8, !path.utf8.contains(0) else {
+        // Room for the longest target that managers accept, below the folder of mounted files.
+        guard path.utf8.count <= 2048, parts.count <= FilePlace.mostParts + 1, !path.utf8.contains(0) else {
             throw .refused("the target path is too long or too deep")
         }
-        for part in parts where part.isEmpty || part == "." || part.hasPrefix("..") || part.utf8.count > 240 {
+        for part in parts where part.isEmpty || part == "." || part.hasPrefix("..") || part.utf8.count > NAME_MAX {
             throw .refused("the target path \(path) is not a plain path below its folder")
         }
         return parts

@@ -11,8 +11,8 @@ enum ConfigCommands {
         discussion: """
             Manage configs.
 
-            A config is a named file that tasks read below /run/configs, and that may be read back. What nobody else \
-            may read is a secret.
+            A config is a named file that may be read back. Without a target a container has it at /NAME, and a \
+            program of the host at /run/configs/NAME. What nobody else may read is a secret.
             """,
         commands: [create, inspect, list, remove])
 

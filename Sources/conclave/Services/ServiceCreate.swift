@@ -88,6 +88,7 @@ enum ServiceCreate {
             container.image = parsed.arguments.first ?? ""
             container.labels = session.labels(parsed.list("container-label"))
             task.container = container
+            program.configs = program.configs.map(\.inContainer)
         }
         program.arguments = Array(parsed.arguments.dropFirst())
         task.program = program

@@ -45,7 +45,7 @@ enum SpecChange {
         if let words = parsed.text("args") { program.arguments = try ShellWords.split(words, of: "args") }
         program.environment = ProgramInputs.merged(
             program.environment, ProgramInputs.variables(parsed.list("env-add")), without: parsed.list("env-rm"))
-        try changeFiles(&program, session)
+        try changeFiles(&program, isContainer: task.container != nil, session)
         try change(&program.mounts, by: \.target, "mount", session, MountInput.read)
         try change(&program.ulimits, by: \.name, "ulimit", session, ProgramInputs.ulimit)
         let left = parsed.list("group-rm")
@@ -76,7 +76,8 @@ enum SpecChange {
         program.hosts = program.hosts.filter { !removed.contains($0) }.joined(with: added)
     }
 
-    private static func changeFiles(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
+    private static func changeFiles(_ program: inout ProgramSpec, isContainer: Bool, _ session: Session) throws(Failure)
+    {
         let parsed = session.parsed
         try remove(from: &program.secrets, "secret", id: \.secretID.description, name: \.secretName, session)
         // What has the same target is replaced, so that one update can move a service from a secret to another.
@@ -86,8 +87,9 @@ enum SpecChange {
         }
         try remove(from: &program.configs, "config", id: \.configID.description, name: \.configName, session)
         for added in try FileReference.all(parsed.list("config-add"), kind: "config") {
-            program.configs.removeAll { $0.target?.name == added.target.name }
-            program.configs.append(added.config)
+            let config = isContainer ? added.config.inContainer : added.config
+            program.configs.removeAll { $0.target?.name == config.target?.name }
+            program.configs.append(config)
         }
     }
 

@@ -15,11 +15,12 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
     var belongings: [AnyObject] = []
     private var tidied: Set<TaskID> = []
 
-    init(socket: String, host: TestHost = TestHost(cgroups: NoCgroups())) throws {
+    init(socket: String, host: TestHost = TestHost(cgroups: NoCgroups()), mountsBeneath: Bool = true) throws {
         self.socket = socket
         try super.init(host: host, patience: .seconds(60)) { _, state in
             var options = ContainerRunner.Options(stateDirectory: state)
             options.sockets = [.unix(path: socket)]
+            options.mountsBeneath = mountsBeneath
             return ContainerRunner(host: host, options: options)
         }
         begin([])

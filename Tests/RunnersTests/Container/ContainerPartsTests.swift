@@ -85,18 +85,6 @@ import Wire
         #expect(ContainerRecord(parsing: "program x y\nid\n\u{0}") == ContainerRecord())
     }
 
-    @Test func `an archive of links is one that tar unpacks`() throws {
-        let scratch = Scratch()
-        let archive = try LinkArchive.bytes([(path: "/etc/app.conf", target: "/run/configs/.root/etc/app.conf")])
-        try SmallFile.replace("\(scratch.path)/links.tar", archive.array)
-        let folder = scratch.folder("out")
-        #expect(unsafe system("tar -C \(folder) -xf \(scratch.path)/links.tar") == 0)
-        #expect(try Folder("\(folder)/etc").target(of: "app.conf") == "/run/configs/.root/etc/app.conf")
-        #expect(throws: RunnerError.self) {
-            try LinkArchive.bytes([(path: "/" + String(repeating: "x", count: 100), target: "/x")])
-        }
-    }
-
     private static let recorded = "/work/shared/data/docker-api/402-container-inspect.jsonl"
 
     @Test(.enabled(if: exists(recorded), "the recorded traffic of an engine is not here"))
@@ -193,7 +181,7 @@ import Wire
         #expect(body["NetworkingConfig"]?["EndpointsConfig"]?["front"]?["Aliases"] == ["web"])
     }
 
-    @Test func `absolute targets are links into the directories that are bound`() {
+    @Test func `only targets outside the bound folders are mounted files`() {
         var launch = TaskLaunch()
         var program = ProgramSpec()
         for name in ["/etc/app.conf", "app", "/run/configs/x"] {
@@ -204,9 +192,10 @@ import Wire
             program.configs.append(config)
         }
         launch.spec.program = program
-        let links = ContainerPlan(launch: launch, limits: EngineLimits(parsing: ""), node: "").links
-        #expect(links.map(\.path) == ["/etc/app.conf"])
-        #expect(links.map(\.target) == ["/run/configs/.root/etc/app.conf"])
+        launch.configsDirectory = "/memory/configs"
+        let files = MountedFile.all(of: launch)
+        #expect(files.map(\.target) == ["/etc/app.conf"])
+        #expect(files.map(\.source) == ["/memory/mounted/0/file"])
     }
 }
 

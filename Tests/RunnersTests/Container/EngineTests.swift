@@ -554,26 +554,18 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a file with an absolute target is there, and changes in place`(_ kind: String) throws {
+    func `a container is in each of two networks`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         var task = try node.launch("sleep 1000")
-        var config = ConfigReference()
-        var target = FileTarget()
-        target.name = "/etc/deep/app.conf"
-        config.target = target
-        task.spec.program?.configs = [config]
-        try node.give("one", to: task, in: .configs, path: ".root/etc/deep/app.conf")
+        task.spec.networks = ["conclave-front", "conclave-back"].map { name in
+            var network = NetworkAttachment()
+            network.network = name
+            return network
+        }
         try node.run(task)
-        #expect(node.read(task, "/etc/deep/app.conf") == "one")
-        try node.give("two", to: task, in: .configs, path: ".root/etc/deep/app.conf")
-        #expect(node.read(task, "/etc/deep/app.conf") == "two")
+        let interfaces = node.exec(task, ExecLaunch("ip addr")).output
+        #expect(interfaces.contains("eth0") && interfaces.contains("eth1"), "\(interfaces)")
         #expect(node.finish(task) == [])
-
-        var closed = try node.launch("sleep 1000")
-        closed.spec.program?.configs = [config]
-        closed.spec.program?.readOnly = true
-        #expect(throws: SystemError.self) { try node.prepare(closed) }
-        #expect(node.finish(closed) == [])
     }
 
     @Test(arguments: RealEngines.kinds)

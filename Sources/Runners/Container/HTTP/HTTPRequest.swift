@@ -15,7 +15,6 @@ package struct HTTPRequest {
     /// Names and values; written in this order.
     var query: [(name: String, value: String)] = []
     var body: Bytes?
-    var contentType = "application/json"
     /// Asks for the connection itself, for a program's input and output.
     var wantsUpgrade = false
 
@@ -36,7 +35,7 @@ package struct HTTPRequest {
         line += " HTTP/1.1\r\nHost: engine\r\nUser-Agent: conclave\r\n"
         line += wantsUpgrade ? "Connection: Upgrade\r\nUpgrade: tcp\r\n" : "Connection: close\r\n"
         if let body {
-            line += "Content-Type: \(contentType)\r\nContent-Length: \(body.count)\r\n"
+            line += "Content-Type: application/json\r\nContent-Length: \(body.count)\r\n"
         } else if method != .get {
             line += "Content-Length: 0\r\n"
         }

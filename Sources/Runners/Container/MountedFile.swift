@@ -1,0 +1,99 @@
+import Glibc
+import Model
+import Seams
+
+/// A secret or config that is mounted at an absolute target of a container.
+///
+///     <run>/tasks/<id>/mounted/<number>/
+///         file        the file that the container has mounted
+///         <inode>     a newer file, while the helper mounts it
+///         link        leads to the current generation as the container sees it; see `Helper/replace.h`
+///
+/// The files are hard links into generations, called pins. A pin keeps a mounted file from being overwritten when its
+/// generation goes, and the kernel mounts nothing over or beneath a file whose name is gone. This folder is all the state
+/// there is, so a restarted agent carries on where the last one stopped.
+struct MountedFile: Equatable {
+    /// An absolute path in the container.
+    let target: String
+    private let place: FilePlace
+    /// The task's file system in memory, on the host.
+    private let memory: String
+    private let number: Int
+
+    private static let parent = "mounted"
+    private static let mountedPin = "file"
+
+    /// The mounted files of a task, in the order of its references.
+    static func all(of launch: TaskLaunch) -> [MountedFile] {
+        guard let memory = launch.memoryFolder, let program = launch.spec.program else { return [] }
+        let places =
+            program.secrets.flatMap { FilePlace.all(of: $0.target?.name ?? "", in: .secrets) }
+            + program.configs.flatMap { FilePlace.all(of: $0.target?.name ?? "", in: .configs) }
+        return places.enumerated().compactMap { number, place in
+            place.mountPoint.map { MountedFile(target: $0, place: place, memory: memory, number: number) }
+        }
+    }
+
+    /// The path on the host that the engine mounts.
+    var source: String { "\(folder)/\(Self.mountedPin)" }
+    private var folder: String { "\(memory)/\(Self.parent)/\(number)" }
+    private var current: String { "\(memory)/\(place.tree.rawValue)/..data/\(place.path)" }
+
+    /// Makes `source` the file of the current generation. Only for a container that has not started.
+    func prepareSource() throws(RunnerError) {
+        try Folder(memory).make(Self.parent, mode: 0o700)
+        try Folder("\(memory)/\(Self.parent)").make("\(number)", mode: 0o700)
+        try Folder(folder).link("link", to: "\(place.tree.folder)/..data/\(place.path)")
+        if let pin = try pinCurrent() { try keepOnly(pin) }
+    }
+
+    // MARK: - Pins
+
+    /// A pin of a newer file than `source`.
+    struct Pin {
+        fileprivate let name: String
+        /// Whether no earlier try can have mounted it.
+        fileprivate let isNew: Bool
+    }
+
+    /// Pins the file of the current generation. `nil`: there is nothing to replace.
+    func pinCurrent() throws(RunnerError) -> Pin? {
+        // A container of an older build has links to the current generation in place of mounts.
+        guard Self.inode(folder) != nil else { return nil }
+        guard let inode = Self.inode(current) else { throw .system("find the file for \(target)", errno) }
+        guard inode != Self.inode(source) else { return nil }
+        let isNew = unsafe link(current, "\(folder)/\(inode)") == 0
+        guard isNew || errno == EEXIST else { throw .system("link the file for \(target)", errno) }
+        return Pin(name: "\(inode)", isNew: isNew)
+    }
+
+    /// The options of the helper's `replace`, but for `task`.
+    ///
+    /// - Parameter beneath: whether the helper tries to mount the file before it resorts to the link.
+    func helperOptions(for pin: Pin, beneath: Bool) throws(RunnerError) -> [String] {
+        let old = try pinNames().compactMap { Self.inode("\(folder)/\($0)") }
+        return ["target=\(target)", "link=\(folder)/link"] + (beneath ? ["file=\(folder)/\(pin.name)"] : [])
+            + old.map { "old=\($0)" }
+    }
+
+    /// `pin` is mounted: it becomes `source`, and the other pins go.
+    func keepOnly(_ pin: Pin) throws(RunnerError) {
+        let opened = try Folder(folder)
+        for name in try pinNames() where name != pin.name { Eraser.removeFile(name, in: opened) }
+        guard unsafe rename("\(folder)/\(pin.name)", source) == 0 else { throw .system("rename to \(source)", errno) }
+    }
+
+    /// This try did not mount `pin`.
+    func abandon(_ pin: Pin) {
+        if pin.isNew, let opened = try? Folder(folder) { Eraser.removeFile(pin.name, in: opened) }
+    }
+
+    private func pinNames() throws(RunnerError) -> [String] {
+        try Folder(folder).entries().filter { $0.kind == .file }.map(\.name)
+    }
+
+    private static func inode(_ path: String) -> UInt? {
+        var facts = stat()
+        return unsafe lstat(path, &facts) == 0 ? UInt(facts.st_ino) : nil
+    }
+}

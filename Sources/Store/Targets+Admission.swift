@@ -1,0 +1,61 @@
+import Model
+
+extension Targets {
+    /// Folders that every container has, or that lead to the task's own files.
+    private static let folders =
+        ["/proc", "/sys", "/dev"] + FileTree.allCases.flatMap { [$0.folder, "/var" + $0.folder] }
+
+    /// Refuses targets that no node could provide, or only with harm to its host.
+    ///
+    /// Called before a spec is proposed and never by apply: logs hold specs that older builds accepted.
+    ///
+    /// - Throws: `invalid`, naming the target.
+    package static func admit(_ spec: ServiceSpec?) throws(Failure) {
+        guard let task = spec?.task, let program = task.program else { return }
+        let references =
+            program.secrets.map { (kind: Kind.secret, name: $0.secretName, target: $0.target) }
+            + program.configs.map { (kind: Kind.config, name: $0.configName, target: $0.target) }
+        let mounts = program.mounts.map { (parts: parts(of: $0.target), mount: $0) }
+        var uses: [Use] = []
+        for (kind, name, target) in references {
+            // Apply refuses a malformed target, in Swarm's words.
+            guard let path = try? normalised(target?.name ?? "", kind, elsewhere: task.container != nil) else { return }
+            guard parts(of: path).count <= FilePlace.mostParts else {
+                throw Failure(
+                    .invalid, "invalid target '\(path)': it is too deep",
+                    why: "a target has at most \(FilePlace.mostParts) parts", try: "a shorter path")
+            }
+            let use = Use(kind: kind, name: name, path: path)
+            try admit(use, beside: mounts)
+            uses.append(use)
+            for second in FilePlace.all(of: path, in: kind.tree).dropFirst() {
+                uses.append(Use(kind: kind, name: name, path: "\(second.tree.folder)/\(second.path)"))
+            }
+        }
+        try check(uses)
+    }
+
+    private static func admit(_ use: Use, beside mounts: [(parts: [Substring], mount: Mount)]) throws(Failure) {
+        let own = parts(of: use.absolute)
+        func folderFailure(_ why: String) -> Failure {
+            Failure(
+                .invalid, "invalid target '\(use.path)': it is a folder or a mount point", why: why,
+                try: "name a file, such as target=\(use.path)/\(use.name)")
+        }
+        if let folder = folders.first(where: { parts(of: $0).starts(with: own) }) {
+            throw folderFailure("a task needs \(folder)")
+        }
+        for (parts, mount) in mounts {
+            if parts.starts(with: own) { throw folderFailure("the service has a mount at \(mount.target)") }
+            guard use.path.hasPrefix("/"), own.starts(with: parts), mount.propagation.hasSuffix("shared") else {
+                continue
+            }
+            throw Failure(
+                .invalid, "invalid target '\(use.path)': it is below the shared mount \(mount.target)",
+                why: "the \(use.kind.rawValue) would appear on the host too, and stay there",
+                try: "another target, or bind-propagation=rslave")
+        }
+    }
+
+    private static func parts(of path: String) -> [Substring] { path.split(separator: "/").filter { $0 != "." } }
+}

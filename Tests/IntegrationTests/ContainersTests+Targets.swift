@@ -1,0 +1,165 @@
+import Foundation
+import Testing
+
+/// A daemon with an engine, a secret `k`, and folders of the host that must stay as they are.
+private struct TargetHost {
+    let engine: RealEngine
+    let cluster: TestCluster
+    /// Holds the folders that are bound.
+    var shared: String { "\(cluster.base.path)/shared" }
+    var volume: String { "\(engine.folder)/root/volumes/kept/_data" }
+
+    init(_ kind: String) throws {
+        cluster = try TestCluster("targets")
+        engine = try RealEngine(kind)
+    }
+
+    func setUp() throws {
+        try cluster.start("m1", ["--engine", engine.address])
+        try cluster.form(managers: ["m1"])
+        try cluster.waitEngines("m1", ["m1"])
+        try cluster.must("m1", "secret", "create", "k", "-", input: "one")
+        try shell(
+            """
+            curl -sf --unix-socket \(engine.folder)/engine.sock -H 'Content-Type: application/json' \
+                -d '{"Name": "kept"}' http://engine/v1.41/volumes/create
+            for folder in \(shared)/data \(volume); do
+                mkdir -p $folder/sub; echo precious >$folder/db; echo dear >$folder/sub/db
+            done
+            mkdir \(shared)/var; ln -s ../run \(shared)/var/run; chmod -R a+rX \(shared) \(volume)
+            """)
+    }
+
+    func tearDown() {
+        cluster.tearDown()
+        engine.stop()
+    }
+
+    @discardableResult
+    private func shell(_ script: String) throws -> [String] {
+        let finished = try run("/bin/sh", ["-ec", script])
+        try #require(finished.code == 0, "\(finished.all)")
+        return finished.lines
+    }
+
+    /// A line for each entry of the host's folders and the volume: kind, mode, owner, link and every byte.
+    func contents() throws -> Set<String> {
+        Set(
+            try shell(
+                """
+                find \(shared) \(volume) -mindepth 1 -printf '%p %y %m %U:%G %l' \
+                    \\( -type f -exec base64 -w0 {} \\; -o -true \\) -printf '.\\n'
+                """))
+    }
+
+    func create(_ name: String, _ flags: [String]) throws -> Finished {
+        let usual =
+            "service create --name \(name) --network none --restart-condition none --stop-grace-period 0s --update-monitor 1ms"
+        return try cluster.conclave(
+            "m1", arguments: usual.components(separatedBy: " ") + flags + ["centos", "sleep", "1000000"])
+    }
+
+    /// Whether each of `paths` in the service's task comes to hold `value`.
+    func shows(_ value: String, at paths: [String], in service: String) throws -> Bool {
+        try eventually(within: 30) {
+            try cluster.conclave("m1", arguments: ["exec", "\(service).1", "cat"] + paths).output
+                == String(repeating: value, count: paths.count)
+        }
+    }
+}
+
+private func secretFlags(_ targets: [String]) -> [String] { targets.map { "--secret=source=k,target=\($0)" } }
+
+extension ContainersTests {
+    @Test(arguments: RealEngine.kinds)
+    func `no order of mounts and targets changes a byte of the host's folders and volumes`(_ kind: String) throws {
+        let host = try TargetHost(kind)
+        defer { host.tearDown() }
+        try host.setUp()
+        let before = try host.contents()
+        let sources = ["type=bind,source=\(host.shared)/data", "type=volume,source=kept"].flatMap {
+            [$0, $0 + ",readonly"]
+        }
+
+        // Each kind of mount inside each kind, with a target in the outer and in the inner one.
+        var (mounts, targets) = ([String](), [String]())
+        for outer in sources {
+            for inner in sources {
+                let top = "/m\(targets.count)"
+                mounts += ["--mount=\(outer),target=\(top)", "--mount=\(inner),target=\(top)/sub"]
+                targets += ["\(top)/db", "\(top)/sub/db"]
+            }
+        }
+        let flags = mounts + secretFlags(targets)
+        for (name, flags) in [("forward", flags), ("backward", flags.reversed())] {
+            let created = try host.create(name, flags)
+            try #require(created.code == 0, "\(created.all)")
+            try #require(try host.contents() == before)
+            #expect(try host.shows("one", at: targets, in: name))
+        }
+        try host.cluster.must("m1", "secret", "update", "k", "-", input: "two")
+        for name in ["forward", "backward"] { #expect(try host.shows("two", at: targets, in: name)) }
+
+        // Folders: a mount point and its parent are refused by the manager, a folder inside a mount by the node.
+        for (number, source) in sources.enumerated() {
+            for (target, code) in [("/srv", Int32(2)), ("/srv/data", 2), ("/srv/data/sub", 1)] {
+                let refused = try host.create(
+                    "f\(number)", ["--mount=\(source),target=/srv/data"] + secretFlags([target]))
+                #expect(refused.code == code && refused.errors.contains("is a folder"), "\(refused.all)")
+            }
+        }
+        let closed = try host.create("closed", ["--mount=\(sources[1]),target=/data"] + secretFlags(["/data/new"]))
+        #expect(closed.errors.contains("is missing in a read-only mount"), "\(closed.all)")
+        try host.cluster.must("m1", "service", "rm", "forward", "backward")
+        #expect(try eventually(within: 60) { try host.engine.containers().isEmpty })
+        #expect(try host.contents() == before)
+
+        // A mount needs a file to lie on. Where there is none the engine creates an empty one, as under Swarm.
+        #expect(try host.create("new", ["--mount=\(sources[0]),target=/data"] + secretFlags(["/data/new"])).code == 0)
+        let changes = try host.contents().symmetricDifference(before)
+        #expect(
+            changes.count == 1 && changes.allSatisfy { $0.contains("/data/new f ") && $0.hasSuffix(" .") }, "\(changes)"
+        )
+    }
+
+    @Test(arguments: RealEngine.kinds)
+    func `targets of every kind work in a read-only root, and change after the daemon's restart`(_ kind: String) throws
+    {
+        let host = try TargetHost(kind)
+        defer { host.tearDown() }
+        try host.setUp()
+        let cluster = host.cluster
+        try cluster.must("m1", "config", "create", "greet", "-", input: "#!/bin/sh\necho hello\n")
+        let targets = [
+            "/etc/key", "/var/run/secrets/x", "/var/run/secrets/app/token", "/run/configs/key", "/tmp/a b",
+            String(repeating: "/d", count: 32), "/run/secrets/" + String(repeating: "n", count: 255),
+        ]
+        let flags =
+            [
+                "--read-only", "--user=app", "--config=source=greet,mode=0555",
+                "--config=source=greet,target=/run/secrets/greet,mode=0555",
+            ]
+            + secretFlags(targets)
+        // The second has `/var/run` as a link to `/run`, like most images.
+        let services = [
+            ("plain", flags), ("linked", flags + ["--mount=type=bind,source=\(host.shared)/var,target=/var"]),
+        ]
+        for (name, flags) in services {
+            let created = try host.create(name, flags)
+            try #require(created.code == 0, "\(created.all)")
+            #expect(try host.shows("one", at: targets, in: name))
+            #expect(try cluster.must("m1", "exec", "\(name).1", "/greet") == "hello")
+        }
+        let containers = try host.engine.containers().sorted()
+        cluster.kill("m1")
+        try cluster.start("m1", ["--engine", host.engine.address])
+        try cluster.must("m1", "secret", "update", "k", "-", input: "two")
+        for (name, _) in services {
+            #expect(try host.shows("two", at: targets, in: name))
+            #expect(
+                try cluster.must("m1", "exec", "\(name).1", "sh", "-c", "/greet; /run/secrets/greet") == "hello\nhello")
+        }
+        #expect(try host.engine.containers().sorted() == containers)
+        #expect(!cluster.log("m1").contains("lacks a new file"))
+    }
+}
