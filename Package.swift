@@ -86,8 +86,9 @@ let package = Package(
         module("Linux", "Seams", "Model", "Primitives", "Wire", "Bytes", "CUV", "CLinux"),
         module("Disks", "Segments", "Bytes"),
         module("Histories"),
+        module("Adversaries", "Store", "Model", "Wire", "Bytes"),
         module(
-            "Simulator", "Disks", "Histories", "Drivers", "Storage", "Link", "Raft", "Segments", "Store",
+            "Simulator", "Disks", "Histories", "Adversaries", "Drivers", "Storage", "Link", "Raft", "Segments", "Store",
             "Dispatching", "Worker", "Logging", "Seams", "Primitives", "Model", "Wire", "Bytes"),
         .target(
             name: "Runners", dependencies: ["Seams", "Text", "Model", "Wire", "Bytes"], exclude: ["Helper"],
@@ -171,7 +172,8 @@ let package = Package(
             "Simulation", "TestSupport", "Simulator", "Disks", "Drivers", "Raft", "Segments", "Store", "Planning",
             "Dispatching", "Worker", "Primitives", "Compression", "Seams", "Model", "Wire", "Bytes"),
         tests(
-            "Fuzz", "TestSupport", "Conformance", "Disks", "Link", "Identity", "Sealing", "Noise", "Raft",
+            "Fuzz", "TestSupport", "Conformance", "Adversaries", "ClientAPI", "Planning", "Dispatching", "Worker",
+            "Disks", "Link", "Identity", "Sealing", "Noise", "Raft",
             "Segments", "Store", "Storage", "Compose", "Text", "Primitives", "Compression", "Model", "Wire", "Bytes"),
         tests(
             "Integration", "TestSupport", "NetworkHosts", "WireTools", "Drivers", "Link", "Identity", "Sealing",

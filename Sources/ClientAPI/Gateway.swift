@@ -129,9 +129,9 @@ extension Gateway {
             command.id = try store.findConfig(delete.reference).id
             return Planned(command: .removeConfig(command))
         case .putService(let put):
-            try Targets.admit(put.spec)
             var command = CreateService()
             command.id = ServiceID(random: &generator)
+            try put.spec?.admit()
             command.spec = try store.resolved(put.spec)
             return Planned(command: .createService(command))
         case .replaceService(let replace): return try plan(replace)
@@ -203,7 +203,7 @@ extension Gateway {
             command.spec = spec
             if command.expected == .zero { command.expected = service.meta?.specRevision ?? .zero }
         } else {
-            try Targets.admit(replace.spec)
+            try replace.spec?.admit()
             command.spec = try store.resolved(replace.spec)
         }
         return Planned(command: .updateService(command))
@@ -234,7 +234,7 @@ extension Gateway {
             staged.data = config.data
             command.piece = .config(staged)
         case .service(let service):
-            try Targets.admit(service.spec)
+            try service.spec?.admit()
             var staged = StagedService()
             staged.id = ServiceID(random: &generator)
             staged.spec = service.spec
@@ -269,7 +269,7 @@ extension Gateway {
         _ labels: inout StringMap, _ added: StringMap, _ removed: [String], of kind: String = "secret"
     ) throws(Failure) {
         for key in removed {
-            guard labels.pairs.contains(where: { $0.key == key }) else {
+            guard labels[key] != nil else {
                 throw Failure(.invalid, "key \(key) doesn't exist in \(kind)'s labels")
             }
             labels[key] = nil

@@ -10,8 +10,6 @@ struct Page {
     static let bytes = 1 << 17
     /// One row: a message, less what a reply has around it.
     static let rowBytes = Limits.messageBytes - 1024
-    /// A row's tag and length.
-    private static let framingBytes = 4
 
     private let start: PageID
     private var room: Int
@@ -52,7 +50,7 @@ struct Page {
 
     /// `false`: the row begins the next page.
     private mutating func add<Row: Message>(_ row: Row, at place: PageID, to rows: inout [Row]) -> Bool {
-        room -= row.encodedSize + Self.framingBytes
+        room -= row.fieldBytes
         guard room >= 0 || rows.isEmpty else {
             next = place
             return false

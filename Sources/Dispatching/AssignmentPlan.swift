@@ -3,82 +3,138 @@ import Model
 import Store
 import Wire
 
-/// What one node should hold now, and the changes that take it there from what it was sent.
+/// What one node should hold now, and the steps that take it there from what it was sent.
 struct AssignmentPlan {
+    /// One change of an assignment, before the work that makes it large.
+    enum Step: Sendable {
+        /// To be sealed.
+        case value(Dispatcher.SealRequest)
+        /// To be told what is desired of it by then.
+        case task(StoredTask)
+        case ready(AssignmentChange)
+    }
+
     private let node: NodeID
     private let session: WorkerSession
+    private let store: ReplicatedStore
     /// What the node will hold.
     private(set) var content = WorkerSession.Content()
-    /// The values that are missing: before they are sealed nothing is sent.
-    private(set) var requests: [Dispatcher.SealRequest] = []
-    /// Tasks that can't be sent, with the reason.
+    /// Tasks that the node does not get, with the reason.
     private(set) var refused: [(task: TaskID, reason: String)] = []
-    private var things: [AssignmentChange] = []
-    private var tasks: [AssignmentChange] = []
+    /// New versions that running tasks do not get, with the reason.
+    private(set) var withheld: [HeldVersion] = []
+    /// Whether new tasks were left for the next assignment.
+    private(set) var isPartial = false
+    /// Bytes of further new tasks: filling in their placeholders takes the leader's time.
+    private var newBytes = 1 << 20
+    private var things: [Step] = []
+    private var tasks: [Step] = []
 
-    init(for node: NodeID, _ session: WorkerSession) {
+    /// A file is in its node's memory up to four times: sealed, opened, and in two generations. That leaves half to programs.
+    private static let shareOfMemory: UInt64 = 8
+
+    /// - Parameter observed: the tasks that their nodes have told of.
+    init(
+        for node: NodeID, _ session: WorkerSession, _ store: ReplicatedStore, observed: [TaskID: TaskStatus],
+        _ caution: Caution
+    ) {
         self.node = node
         self.session = session
-    }
-
-    /// Adds a task that has not ended, and what it needs.
-    ///
-    /// - Parameter isKnown: whether the node has told of it, so that it needs no more than what is desired of it.
-    mutating func add(_ task: StoredTask, isKnown: Bool, _ store: ReplicatedStore) {
-        let isNews = session.sent.tasks[task.id] != task.desired
-        var sent = task
-        if isNews, task.needsValues {
-            do throws(Failure) {
-                sent = try task.filled(store)
-            } catch  where isKnown {
-                // It was filled in when it began; what the service has lost since is no fault of it.
-            } catch {
-                return refused.append((task.id, error.why.isEmpty ? error.message : "\(error.message): \(error.why)"))
+        self.store = store
+        let live = store.tasks(on: node).filter { !$0.hasEnded }
+        func isThere(_ task: TaskID) -> Bool { observed[task] != nil || session.sent.tasks[task] != nil }
+        let memory = store.node(node)?.description?.memoryBytes ?? 0
+        let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
+        let surplus = store.surplus(of: live, room: room, isThere)
+        for task in live {
+            let duty = Duty(.assigning, task)
+            if caution.omits(duty) {
+                holdBack(task, isThere(task.id), "the leader crashed on this service's spec: see conclave status")
+            } else if surplus.contains(task.id) {
+                holdBack(
+                    task, isThere(task.id),
+                    "the secrets and configs of the node's tasks would take more than \(room) bytes of its memory")
+            } else {
+                caution.during(duty) { if isThere(task.id) || !task.needsValues { keep(task) } else { admit(task) } }
             }
         }
-        content.tasks[task.id] = task.desired
-        // One that is being stopped keeps what it holds until it goes: nothing is taken from under a live task.
-        if task.needsValues {
-            for reference in task.spec?.secrets ?? [] { add(reference, of: task, store) }
-            for reference in task.spec?.program?.configs ?? [] { add(reference, store) }
-        }
-        if isNews { tasks.append(AssignmentChange(.task(sent))) }
     }
 
-    private mutating func add(_ reference: SecretReference, of task: StoredTask, _ store: ReplicatedStore) {
+    /// Adds a task that is new to its node, with its placeholders filled in.
+    private mutating func admit(_ task: StoredTask) {
+        guard newBytes > 0 else { return isPartial = true }
+        do throws(Failure) {
+            let filled = try task.filled(store)
+            newBytes -= max(filled.encodedSize, task.encodedSize)
+            addFiles(of: task)
+            add(filled)
+        } catch {
+            refused.append((task.id, error.why.isEmpty ? error.message : "\(error.message): \(error.why)"))
+        }
+    }
+
+    /// Adds a task that its node has already, or will never start.
+    private mutating func keep(_ task: StoredTask) {
+        // One that is being stopped keeps what it holds until it goes: nothing is taken from under a live task.
+        if task.needsValues { addFiles(of: task) }
+        add(task.withoutSpec)
+    }
+
+    private mutating func add(_ task: StoredTask) {
+        content.tasks[task.id] = task.desired
+        if session.sent.tasks[task.id] != task.desired { tasks.append(.task(task)) }
+    }
+
+    private mutating func addFiles(of task: StoredTask) {
+        for reference in task.spec?.secrets ?? [] { add(reference, of: task) }
+        for reference in task.spec?.program?.configs ?? [] { add(reference) }
+    }
+
+    /// Refuses a new task. One that is on its node goes on with what it holds, and can still be stopped.
+    private mutating func holdBack(_ task: StoredTask, _ isThere: Bool, _ reason: String) {
+        guard isThere else { return refused.append((task.id, reason)) }
+        add(task.withoutSpec)
+        for reference in task.spec?.secrets ?? [] {
+            let key = WorkerSession.ValueKey(task: task.id, secret: reference.secretID)
+            content.values[key] = session.sent.values[key]
+            guard let version = store.version(of: reference), version.number != content.values[key] else { continue }
+            var held = HeldVersion()
+            (held.taskID, held.secretID, held.version) = (task.id, reference.secretID, version.number)
+            (held.stage, held.error) = (.failed, reason)
+            withheld.append(held)
+        }
+    }
+
+    private mutating func add(_ reference: SecretReference, of task: StoredTask) {
         guard let version = store.version(of: reference) else { return }
         let key = WorkerSession.ValueKey(task: task.id, secret: reference.secretID)
         guard content.values[key] == nil else { return }
         content.values[key] = version.number
         if session.sent.values[key] == version.number { return }
-        if let ready = session.ready[key], ready.version == version.number {
-            things.append(AssignmentChange(.value(ready)))
-        } else if !session.failed.contains(key) {
-            requests.append(
-                Dispatcher.SealRequest(
-                    node: node, task: task.id, secret: reference.secretID, version: version.number,
-                    envelope: version.sealed, sealKey: session.sealKey))
-        }
+        let request = Dispatcher.SealRequest(
+            node: node, task: task.id, secret: reference.secretID, version: version.number,
+            envelope: version.sealed, sealKey: session.sealKey)
+        things.append(.value(request))
     }
 
-    private mutating func add(_ reference: ConfigReference, _ store: ReplicatedStore) {
+    private mutating func add(_ reference: ConfigReference) {
         guard content.configs[reference.configID] == nil, let config = store.config(reference.configID) else { return }
         let revision = config.meta?.specRevision ?? .zero
         content.configs[config.id] = revision
-        if session.sent.configs[config.id] != revision { things.append(AssignmentChange(config)) }
+        if session.sent.configs[config.id] != revision { things.append(.ready(AssignmentChange(config))) }
     }
 
     /// Values and configs first, then the tasks that need them, then what goes.
-    var changes: [AssignmentChange] {
+    var steps: [Step] {
         let removedTasks = session.sent.tasks.keys.filter { content.tasks[$0] == nil }.sorted().map { id in
             var removed = RemovedTask()
             removed.taskID = id
-            return AssignmentChange(.removedTask(removed))
+            return Step.ready(AssignmentChange(.removedTask(removed)))
         }
         let removedConfigs = session.sent.configs.keys.filter { content.configs[$0] == nil }.sorted().map { id in
             var removed = RemovedConfig()
             removed.configID = id
-            return AssignmentChange(.removedConfig(removed))
+            return Step.ready(AssignmentChange(.removedConfig(removed)))
         }
         return things + tasks + removedTasks + removedConfigs
     }
@@ -87,6 +143,13 @@ struct AssignmentPlan {
 extension StoredTask {
     /// Its values are needed from when it is assigned until it is asked to stop.
     var needsValues: Bool { desired <= .running && !hasEnded }
+
+    /// All that an agent reads of a task that it has.
+    fileprivate var withoutSpec: StoredTask {
+        var task = self
+        task.spec = nil
+        return task
+    }
 }
 
 extension ReplicatedStore {
@@ -94,6 +157,23 @@ extension ReplicatedStore {
         guard let secret = secret(reference.secretID) else { return nil }
         if reference.version == 0 { return secret.versions.last }
         return secret.versions.first { $0.number == reference.version }
+    }
+
+    /// The tasks whose files do not fit into `room` bytes: new ones before those that are there, and the largest first.
+    ///
+    /// The scheduler can't tell: a secret may grow under the tasks that have it.
+    fileprivate func surplus(of tasks: [StoredTask], room: Int, _ isThere: (TaskID) -> Bool) -> Set<TaskID> {
+        let needs = tasks.filter(\.needsValues).map { task in
+            let values = (task.spec?.secrets ?? []).reduce(0) { $0 + (version(of: $1)?.sealed.count ?? 0) }
+            let bytes = task.spec.configIDs.reduce(values) { $0 + (config($1)?.data.count ?? 0) }
+            return (rank: isThere(task.id) ? 0 : 1, bytes: bytes, task: task.id)
+        }
+        var left = room
+        var surplus: Set<TaskID> = []
+        for need in needs.sorted(by: <) {
+            if need.bytes <= left { left -= need.bytes } else { surplus.insert(need.task) }
+        }
+        return surplus
     }
 }
 
@@ -109,15 +189,5 @@ extension AssignmentChange {
         assigned.revision = config.meta?.specRevision ?? .zero
         assigned.data = config.data
         self.init(.config(assigned))
-    }
-
-    /// About what it adds to a message, in bytes.
-    var weight: Int {
-        switch thing {
-        case .value(let value): value.sealed.count + 128
-        case .config(let config): config.data.count + 128
-        case .task(let task): task.encodedSize + 16
-        case .removedTask, .removedValue, .removedConfig, nil: 64
-        }
     }
 }

@@ -1,98 +1,129 @@
+import Bytes
 import Model
 import Store
+import Wire
 
 // MARK: - Assignments
 
 extension Dispatcher {
-    /// Sends a node what changed of its assignment, once the values in it are sealed.
+    /// Of one part of an assignment, unless a single change is larger. An answer to a heartbeat may wait behind it.
+    static let partBytes = 512 * 1024
+
+    /// Begins a node's next assignment if it is due one, or goes on with the one that is under way.
     mutating func flush(_ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]) {
-        guard var session = sessions[node], session.channel != nil, !session.isSealing else { return }
-        var plan = AssignmentPlan(for: node, session)
-        for task in store.tasks(on: node) where !task.hasEnded {
-            plan.add(task, isKnown: observed[task.id] != nil, store)
+        guard var session = sessions[node], session.channel != nil else { return }
+        if session.outgoing == nil { session.duty = store.duty(sendingTo: node) }
+        caution.perform(session.duty) {
+            if session.outgoing == nil { beginAssignment(&session, node, store, time, &effects) }
+            sendPart(&session, node, store, &effects)
         }
-        if !plan.refused.isEmpty {
-            let changes = plan.refused.map { Self.rejection($0.task, $0.reason, time) }
-            effects += [.commit(node, session.id, report: 0, changes), .replan]
-        }
-        guard plan.requests.isEmpty else {
-            session.isSealing = true
-            sessions[node] = session
-            return effects.append(.seal(node, session.id, plan.requests))
-        }
-        let changes = plan.changes
-        let isFirst = session.number == 0
-        session.isDirty = false
-        session.ready = [:]
-        session.failed = []
-        if isFirst || !changes.isEmpty {
-            session.sent = plan.content
-            send(changes, isFirst ? .complete : .incremental, &session, node, &effects)
-        }
+        if caution.omits(session.duty) { session.isDirty = false }
         sessions[node] = session
     }
 
-    /// Cuts an assignment into messages, none of which is larger than one value needs.
-    private mutating func send(
-        _ changes: [AssignmentChange], _ kind: AssignmentKind, _ session: inout WorkerSession, _ node: NodeID,
+    private mutating func beginAssignment(
+        _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp,
         _ effects: inout [Effect]
     ) {
-        guard let channel = session.channel else { return }
-        var assignment = Assignment()
-        assignment.session = session.id
-        assignment.kind = kind
-        assignment.appliesTo = session.number
+        let plan = AssignmentPlan(for: node, session, store, observed: observed, caution)
+        reject(plan.refused, of: node, session.id, time, &effects)
+        hold(plan.withheld.filter { !isShown($0) }, of: node, store)
+        session.isDirty = plan.isPartial
+        let steps = plan.steps
+        guard session.number == 0 || !steps.isEmpty else { return }
+        session.sent = plan.content
         session.number += 1
-        assignment.number = session.number
-        var bytes = 0
-        for change in changes {
-            if bytes + change.weight > Self.messageBytes, !assignment.changes.isEmpty {
-                assignment.more = true
-                effects.append(.send(channel, .assignment(assignment)))
-                assignment.changes = []
-                bytes = 0
-            }
-            bytes += change.weight
-            assignment.changes.append(change)
-            if case .value(let value) = change.thing {
-                trace.add(node: node, task: value.taskID, secret: value.secretID, version: value.version)
-            }
-        }
-        assignment.more = false
-        effects.append(.send(channel, .assignment(assignment)))
+        session.outgoing = steps[...]
     }
 
-    /// What one part of an assignment may weigh; a message is at most 2 MiB.
-    static let messageBytes = 768 * 1024
+    private func isShown(_ version: HeldVersion) -> Bool {
+        held[version.taskID]?.contains { $0.secretID == version.secretID && $0.version == version.version } ?? false
+    }
 
+    /// Sends the next part, or asks for its values first. So the leader holds one part a node, however much the node needs.
+    private mutating func sendPart(
+        _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore, _ effects: inout [Effect]
+    ) {
+        guard let channel = session.channel, session.outgoing != nil else { return }
+        let requests = session.unsealed(within: Self.partBytes)
+        guard requests.isEmpty else {
+            session.isWaiting = true
+            return effects.append(.seal(node, session.id, requests))
+        }
+        var assignment = Assignment()
+        assignment.session = session.id
+        assignment.kind = session.number == 1 ? .complete : .incremental
+        (assignment.appliesTo, assignment.number) = (session.number - 1, session.number)
+        assignment.changes = takeChanges(&session, node, store)
+        assignment.more = session.outgoing?.isEmpty == false
+        if !assignment.more { session.outgoing = nil }
+        effects.append(.send(channel, .assignment(assignment)))
+        session.undrainedBytes += assignment.encodedSize
+        guard assignment.more || session.undrainedBytes >= Self.partBytes else { return }
+        (session.isWaiting, session.undrainedBytes) = (true, 0)
+        effects.append(.drain(node, session.id))
+    }
+
+    /// Makes the changes of one part out of the next steps.
+    private mutating func takeChanges(
+        _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore
+    ) -> [AssignmentChange] {
+        var changes: [AssignmentChange] = []
+        var bytes = 0
+        while let step = session.outgoing?.first {
+            var change: AssignmentChange?
+            switch step {
+            case .ready(let ready): change = ready
+            case .value(let request):
+                guard let outcome = session.sealed[request.key] else { return changes }
+                // The store may have moved on since the plan: only what the task still needs is sent (D1).
+                if store.task(request.task)?.needsValues == true {
+                    change = outcome.map { AssignmentChange(.value($0)) }
+                }
+            case .task(var task):
+                guard let current = store.task(task.id), !current.hasEnded else { break }
+                task.desired = current.desired
+                change = AssignmentChange(.task(task))
+            }
+            bytes += change?.fieldBytes ?? 0
+            guard bytes <= Self.partBytes || changes.isEmpty else { break }
+            session.outgoing?.removeFirst()
+            if let change { changes.append(change) }
+            guard case .value(let request) = step else { continue }
+            session.sealed.removeValue(forKey: request.key)
+            if change != nil {
+                trace.add(node: node, task: request.task, secret: request.secret, version: request.version)
+            }
+        }
+        return changes
+    }
+
+    /// Takes the values that `seal` asked for. A task whose value is missing is rejected, with the reason.
     mutating func sealed(
         _ node: NodeID, _ id: SessionID, _ values: [AssignedValue], _ store: ReplicatedStore,
         _ time: Timestamp, _ effects: inout [Effect]
     ) {
         guard var session = sessions[node], session.id == id else { return }
-        session.isSealing = false
-        session.isDirty = true
+        session.isWaiting = false
         for value in values {
-            // The store may have moved on since: only what the task still needs is kept (D1); `flush` looks again.
-            guard let task = store.task(value.taskID), task.nodeID == node, task.needsValues else { continue }
-            session.ready[WorkerSession.ValueKey(task: value.taskID, secret: value.secretID)] = value
+            session.sealed[WorkerSession.ValueKey(task: value.taskID, secret: value.secretID)] = value
         }
+        let failed = session.unsealed(within: Self.partBytes)
+        for request in failed { session.sealed[request.key] = .some(nil) }
         sessions[node] = session
+        let refused = failed.map {
+            ($0.task, "the value of secret \(store.secret($0.secret)?.name ?? "") could not be opened")
+        }
+        reject(refused, of: node, id, time, &effects)
     }
 
-    /// Tells the dispatcher that a value could not be opened: its task is rejected, with the reason.
-    package mutating func sealFailed(
-        _ node: NodeID, _ id: SessionID, _ requests: [SealRequest], store: ReplicatedStore, time: Timestamp
-    ) -> [Effect] {
-        guard var session = sessions[node], session.id == id else { return [] }
-        var changes: [TaskChange] = []
-        for request in requests {
-            session.failed.insert(WorkerSession.ValueKey(task: request.task, secret: request.secret))
-            let reason = "the value of secret \(store.secret(request.secret)?.spec?.name ?? "") could not be opened"
-            changes.append(Self.rejection(request.task, reason, time))
-        }
-        sessions[node] = session
-        return [.commit(node, id, report: 0, changes), .replan]
+    private func reject(
+        _ refused: [(task: TaskID, reason: String)], of node: NodeID, _ session: SessionID, _ time: Timestamp,
+        _ effects: inout [Effect]
+    ) {
+        guard !refused.isEmpty else { return }
+        commit(refused.map { Self.rejection($0.task, $0.reason, time) }, of: node, session, report: 0, &effects)
+        effects.append(.replan)
     }
 
     /// A task that its node is never told of.
@@ -101,7 +132,7 @@ extension Dispatcher {
         status.state = .rejected
         status.since = time
         status.message = "preparing"
-        status.error = reason
+        status.error = reason.abridged
         var change = TaskChange()
         change.id = task
         change.status = status

@@ -1,5 +1,6 @@
 import Model
 import Store
+import Wire
 
 // MARK: - Reports
 
@@ -22,7 +23,9 @@ extension Dispatcher {
         _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]
     ) {
         var changes: [TaskChange] = []
-        for report in reports {
+        // A task ends once, however often its node says so.
+        var ended: Set<TaskID> = []
+        for report in reports where !ended.contains(report.taskID) {
             guard let task = store.task(report.taskID), task.nodeID == node, var status = report.status?.bounded,
                 status.state.isReported
             else { continue }
@@ -38,18 +41,24 @@ extension Dispatcher {
                 change.id = task.id
                 change.status = status
                 changes.append(change)
+                ended.insert(task.id)
             } else {
                 observed[task.id] = status
                 if known?.state != status.state { news.insert(task.id) }
             }
         }
         guard !changes.isEmpty else { return answerReport(node, session, number, &effects) }
-        // They are committed in this order: with the last all are.
-        var rest = changes[...]
+        commit(changes, of: node, session, report: number, &effects)
+    }
+
+    /// Commits changes in as many entries as they need, in order: with the last all are applied.
+    func commit(
+        _ changes: [TaskChange], of node: NodeID, _ session: SessionID, report: UInt64, _ effects: inout [Effect]
+    ) {
+        var rest = changes
         while !rest.isEmpty {
-            let part = Array(rest.prefix(Self.mostCommitted))
-            rest = rest.dropFirst(part.count)
-            effects.append(.commit(node, session, report: rest.isEmpty ? number : 0, part))
+            let part = rest.takeFirst(fitting: Self.commitBytes)
+            effects.append(.commit(node, session, report: rest.isEmpty ? report : 0, part))
         }
     }
 
@@ -97,7 +106,7 @@ extension Dispatcher {
                 task.spec?.secrets.contains(where: { $0.secretID == version.secretID }) == true
             else { continue }
             var version = version
-            version.error = version.error.prefix(bytes: StoreLimits.statusBytes)
+            version.error = version.error.prefix(bytes: Limits.sentenceBytes)
             var list = held[task.id] ?? []
             list.removeAll { $0.secretID == version.secretID }
             list.append(version)

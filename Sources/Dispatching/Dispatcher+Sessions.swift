@@ -131,7 +131,7 @@ extension Dispatcher {
             awaited[node] = nil
             forgetObserved(of: node, store)
         }
-        let observations = down.filter { store.node($0) != nil }.map { node in
+        var observations = down.filter { store.node($0) != nil }.map { node in
             var observation = NodeObservation()
             observation.id = node
             var status = NodeStatus()
@@ -142,7 +142,9 @@ extension Dispatcher {
             return observation
         }
         falling.formUnion(observations.map(\.id))
-        if !observations.isEmpty { effects += [.observe(observations), .replan] }
+        while !observations.isEmpty {
+            effects += [.observe(observations.takeFirst(fitting: Self.commitBytes)), .replan]
+        }
     }
 
     /// - Parameter told: tasks that the node tells of at once.
@@ -163,6 +165,9 @@ extension Dispatcher {
         let ends = order.compactMap { sessions[$0]?.lapse } + awaited.values
         return ends.min()
     }
+
+    /// The duty that a node's last assignment is sent under.
+    package func duty(sendingTo node: NodeID) -> Duty? { sessions[node]?.duty }
 
     /// The channel of a node's session, for `exec` and logs.
     package func channel(of node: NodeID) -> ChannelID? { sessions[node]?.channel }

@@ -10,7 +10,9 @@ import Store
 ///
 /// A worker's assignment, as the dispatcher sees it:
 ///
-///     clean ──store changed──▶ dirty ──values missing──▶ sealing ──sealed──▶ dirty ──all there──▶ sent (clean)
+///     clean ──store changed──▶ dirty ──planned──▶ sealing ──sealed──▶ part sent ──the last──▶ clean
+///                                                    ▲                    │
+///                                                    └──────drained───────┘
 ///
 /// Soft state: sessions, observed states of tasks, versions held. What must survive is asked for as commits.
 package struct Dispatcher {
@@ -29,6 +31,8 @@ package struct Dispatcher {
         case secretChanged(SecretID)
         /// What `seal` asked for; a value that could not be opened is missing.
         case sealed(NodeID, SessionID, [AssignedValue])
+        /// What `drain` asked for has happened.
+        case drained(NodeID, SessionID)
         /// What `commit` asked for is applied.
         case committed(NodeID, SessionID, report: UInt64)
         /// It is not, and will not be.
@@ -55,6 +59,8 @@ package struct Dispatcher {
         case close(ChannelID, Failure? = nil)
         /// Opens these values and seals each to its worker; the result comes back as `sealed`.
         case seal(NodeID, SessionID, [SealRequest])
+        /// Answers `drained`, in a later turn, once the session's connection has taken what it was sent.
+        case drain(NodeID, SessionID)
         /// Commits what was observed of nodes.
         case observe([NodeObservation])
         /// Commits terminal states; `report` is answered once they are applied (0: nobody waits).
@@ -74,9 +80,12 @@ package struct Dispatcher {
         package var envelope: Bytes
         /// The agent's public key.
         package var sealKey: Bytes
+
+        var key: WorkerSession.ValueKey { WorkerSession.ValueKey(task: task, secret: secret) }
     }
 
     package let lease: Duration
+    let caution: Caution
     var generator: any RandomNumberGenerator & Sendable
     /// By node. Walked only in the order of `order`.
     var sessions: [NodeID: WorkerSession] = [:]
@@ -100,8 +109,9 @@ package struct Dispatcher {
     /// have to find another manager than those that they knew.
     package init(
         lease: Duration, store: ReplicatedStore, at now: Moment,
-        generator: any RandomNumberGenerator & Sendable
+        generator: any RandomNumberGenerator & Sendable, caution: Caution = Caution()
     ) {
+        self.caution = caution
         self.lease = lease
         self.generator = generator
         let patience = store.hasJustBegunAnew ? max(lease * 2, .seconds(60)) : lease * 2
@@ -114,8 +124,8 @@ package struct Dispatcher {
     /// it needs are sealed anew, and what it says of itself may be committed.
     static let registrationsAtOnce = 8
     static let registrationPause = Duration.seconds(1)
-    /// Changes in one commit: an entry has room for as many statuses of the greatest size.
-    static let mostCommitted = 256
+    /// Of the changes or observations in one commit: a third of an entry.
+    static let commitBytes = 512 * 1024
 
     /// Takes one event; `time` is the wall clock for what people will read.
     package mutating func step(
@@ -143,6 +153,8 @@ package struct Dispatcher {
             for task in store.tasks(using: secret) { sessions[task.nodeID]?.isDirty = true }
         case .sealed(let node, let id, let values):
             sealed(node, id, values, store, time, &effects)
+        case .drained(let node, let id):
+            if sessions[node]?.id == id { sessions[node]?.isWaiting = false }
         case .committed(let node, let id, let number):
             answerReport(node, id, number, &effects)
         case .notCommitted(let node, let id):
@@ -166,8 +178,8 @@ package struct Dispatcher {
         case .flush: break
         case .wake: lapse(store, now, time, &effects)
         }
-        for node in order where sessions[node]?.isDirty == true && !isDown(node, store) {
-            flush(node, store, time, &effects)
+        for node in order {
+            while sessions[node]?.isDue == true, !isDown(node, store) { flush(node, store, time, &effects) }
         }
         if let next = nextWake() { effects.append(.wakeAt(next)) }
         return effects

@@ -22,20 +22,39 @@ struct WorkerSession: Sendable {
     var lapse = Moment.zero
     /// When the node has waited as long as its registrations so far should have taken.
     var restedAt = Moment.zero
-    /// Of the last assignment sent.
+    /// Of the last assignment that was begun, and what the node holds with it.
     var number: UInt64 = 0
     var sent = Content()
     var isDirty = true
-    var isSealing = false
-    /// Sealed and not yet sent.
-    var ready: [ValueKey: AssignedValue] = [:]
-    /// Could not be opened; their tasks are being rejected.
-    var failed: Set<ValueKey> = []
+    /// The rest of the assignment that is under way; `nil`: none is.
+    var outgoing: ArraySlice<AssignmentPlan.Step>?
+    var duty = Duty(.sending)
+    /// Whether the answer to `seal` or `drain` is awaited.
+    var isWaiting = false
+    /// Sent since the last `drain`: many assignments in a row must not fill the connection either.
+    var undrainedBytes = 0
+    /// Values that are sealed and not yet sent; `nil` for one that could not be opened.
+    var sealed: [ValueKey: AssignedValue?] = [:]
 
     init(id: SessionID, channel: Dispatcher.ChannelID, sealKey: Bytes) {
         self.id = id
         self.channel = channel
         self.sealKey = sealKey
+    }
+
+    /// Whether there is something to send, and nothing to wait for.
+    var isDue: Bool { channel != nil && !isWaiting && (isDirty || outgoing != nil) }
+
+    /// The values that are still to be sealed among the next `bytes` of values.
+    func unsealed(within bytes: Int) -> [Dispatcher.SealRequest] {
+        var requests: [Dispatcher.SealRequest] = []
+        var left = bytes
+        for case .value(let request) in outgoing ?? [] {
+            if sealed[request.key] == nil { requests.append(request) }
+            left -= request.envelope.count
+            if left <= 0 { break }
+        }
+        return requests
     }
 }
 

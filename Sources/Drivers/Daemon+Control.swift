@@ -97,7 +97,7 @@ extension Daemon {
         var reply = Reply()
         switch result {
         case .success(let done): reply = done
-        case .failure(let failure): reply.failure = failure
+        case .failure(let failure): reply.failure = failure.bounded
         }
         peer.send(.reply, stream: stream, flags: [.end, .response], reply.encoded())
     }
@@ -111,7 +111,11 @@ extension Daemon {
             status.state = node.agentStatus
             status.address = node.identity.address
             status.certificateEnd = node.certificateEnd
-            if let manager = node.manager { status = manager.overlay(status) }
+            if let manager = node.manager {
+                status = manager.overlay(status)
+            } else {
+                status.careful = environment.caution.notices(of: node.identity.name, nil)
+            }
         } else if case .leaving = phase {
             status.state = "leaving its swarm; its tasks are being stopped"
         }

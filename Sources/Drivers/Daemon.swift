@@ -78,6 +78,9 @@ package final class Daemon {
                 .unspecified, "can't listen on \(settings.socket)", why: "\(error)", try: "--socket with another path")
         }
         if let identity, let keyring {
+            for notice in environment.caution.notices(of: identity.name, nil) {
+                logger.error("starting careful; please report this: \(notice)")
+            }
             try enter(identity, keyring)
             if !settings.advertise.isEmpty, let flagged = try? advertised(""), flagged != identity.address {
                 logger.warning(

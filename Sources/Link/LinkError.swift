@@ -16,6 +16,8 @@ package enum LinkError: Error, Equatable, Sendable {
     case unauthorised(String)
     /// The peer does not read what it is sent.
     case unread
+    /// This end built a message that is too large, or belongs on the other connection.
+    case unsendable(type: UInt16, bytes: Int)
     /// Nothing was heard for too long.
     case silent
     /// The connection ended without `Goodbye`.
@@ -34,6 +36,8 @@ extension LinkError: CustomStringConvertible {
         case .malformed(let what): "it broke the protocol: \(what)"
         case .unauthorised(let why): why
         case .unread: "it does not read what it is sent"
+        case .unsendable(let type, let bytes):
+            "a message of type \(type) with \(bytes) bytes can't be sent to it; please report this"
         case .silent: "nothing was heard from it for too long"
         case .cut: "the connection was cut"
         }

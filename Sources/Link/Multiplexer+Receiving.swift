@@ -21,7 +21,7 @@ extension Multiplexer {
             case .malformed(let what): throw .malformed(what)
             }
         }
-        if isUnread { throw .unread }
+        if let failure { throw failure }
         return messages
     }
 

@@ -6,10 +6,13 @@ extension Multiplexer {
     /// Queues a message. `flags` may hold END, RESPONSE and ERROR.
     ///
     /// The body of a secret type belongs to the channel from now on, which wipes it; a literal is not to be wiped.
+    /// A message that the peer would have to refuse ends this channel (`failure`), never the process.
     package mutating func send(_ type: FrameType, stream: UInt32, flags: FrameFlags = [], _ body: Bytes) {
-        precondition(body.count <= Limits.messageBytes, "a message of \(body.count) bytes")
-        precondition(carries(type), "a frame of type \(type.rawValue) is for the other connection")
-        precondition(!type.isStreamed || body.count <= sentFrameBytes, "data of \(body.count) bytes in one frame")
+        guard carries(type), body.count <= (type.isStreamed ? sentFrameBytes : Limits.messageBytes) else {
+            if type.isSecret { body.wipe() }
+            failure = .unsendable(type: type.rawValue, bytes: body.count)
+            return
+        }
         var offset = 0
         repeat {
             let end = min(offset + sentFrameBytes, body.count)
@@ -29,7 +32,7 @@ extension Multiplexer {
 
     mutating func queue(_ part: Queued) {
         guard queuedBytes + part.body.count <= Self.mostQueuedBytes else {
-            isUnread = true
+            failure = .unread
             return part.wipe()
         }
         queuedBytes += part.wireBytes

@@ -64,8 +64,8 @@ package struct Multiplexer: Sendable {
     package internal(set) var queuedBytes = 0
     /// Those of them that wait for credit.
     var creditlessBytes = 0
-    /// More was to be sent than a peer may leave unread: the channel ends.
-    package internal(set) var isUnread = false
+    /// Why a message could not be queued, `.unread` or `.unsendable`: the channel ends.
+    package internal(set) var failure: LinkError?
     /// Messages of which parts came, by stream and type.
     var partial: [UInt64: Partial] = [:]
     var partialBytes = 0
@@ -191,11 +191,11 @@ extension FrameType {
 extension Multiplexer {
     /// Looks at the clock: asks a silent peer for a sign of life, and gives up one that stays silent or does not read.
     ///
-    /// - Throws: `LinkError.silent`, `.unread`.
+    /// - Throws: `LinkError.silent`, or `failure`.
     package mutating func tick(at now: Moment) throws(LinkError) {
-        if isUnread { throw .unread }
         idleSince = streams.isEmpty ? (streams.wasUsed ? now : idleSince ?? now) : nil
         streams.wasUsed = false
+        if let failure { throw failure }
         let silence = now - heardAt
         if silence >= Self.dead { throw .silent }
         if silence >= Self.quiet, pingedAt == nil {

@@ -1,3 +1,4 @@
+import Model
 import Primitives
 import Seams
 
@@ -11,6 +12,7 @@ package final class LinuxEnvironment: Host {
     package var processes: any Processes { loop }
     package let cgroups: any Cgroups = LinuxCgroups()
     package var signals: any Signals { loop }
+    package var caution = Caution()
     package func makeGenerator() -> SecureGenerator { SecureGenerator() }
     package init(_ loop: Loop = Loop()) { self.loop = loop }
 }

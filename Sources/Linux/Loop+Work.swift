@@ -108,6 +108,8 @@ final class SerialThread: SerialWorker {
         var all = sigset_t()
         var before = sigset_t()
         unsafe sigfillset(&all)
+        // A fault is this thread's own: blocked, it would end the process without its record in `CrashFile`.
+        for fault in [SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV] { unsafe sigdelset(&all, fault) }
         unsafe pthread_sigmask(SIG_SETMASK, &all, &before)
         let code = unsafe pthread_create(
             &thread, nil,

@@ -5,6 +5,7 @@ import Store
 struct NodeLoads: Sendable {
     struct Load: Equatable, Sendable {
         var tasks = 0
+        var files = 0
         var cpuNano: UInt64 = 0
         var memoryBytes: UInt64 = 0
 
@@ -18,8 +19,12 @@ struct NodeLoads: Sendable {
                 && fits(wanted.memoryBytes, memoryBytes, node.description?.memoryBytes ?? 0)
         }
 
+        /// Whether the node's agent can hold another task with so many files.
+        func canHold(files more: Int) -> Bool { tasks < PlanLimits.nodeTasks && files + more <= PlanLimits.nodeFiles }
+
         mutating func add(_ task: StoredTask) {
             tasks += 1
+            files += task.spec?.fileCount ?? 0
             cpuNano &+= task.spec?.reservations?.cpuNano ?? 0
             memoryBytes &+= task.spec?.reservations?.memoryBytes ?? 0
         }
@@ -28,6 +33,7 @@ struct NodeLoads: Sendable {
     private struct Share: Sendable {
         var node: NodeID
         var service: ServiceID
+        var files: Int
         var cpuNano: UInt64
         var memoryBytes: UInt64
     }
@@ -46,7 +52,8 @@ struct NodeLoads: Sendable {
         if let old = shares.removeValue(forKey: id) { add(old, -1) }
         guard let task, task.nodeID != .none, !task.hasEnded else { return }
         let share = Share(
-            node: task.nodeID, service: task.serviceID, cpuNano: task.spec?.reservations?.cpuNano ?? 0,
+            node: task.nodeID, service: task.serviceID, files: task.spec?.fileCount ?? 0,
+            cpuNano: task.spec?.reservations?.cpuNano ?? 0,
             memoryBytes: task.spec?.reservations?.memoryBytes ?? 0)
         shares[id] = share
         add(share, 1)
@@ -55,6 +62,7 @@ struct NodeLoads: Sendable {
     private mutating func add(_ share: Share, _ sign: Int) {
         var load = loads[share.node] ?? Load()
         load.tasks += sign
+        load.files += sign * share.files
         load.cpuNano = sign > 0 ? load.cpuNano &+ share.cpuNano : load.cpuNano &- share.cpuNano
         load.memoryBytes =
             sign > 0 ? load.memoryBytes &+ share.memoryBytes : load.memoryBytes &- share.memoryBytes

@@ -35,7 +35,7 @@ struct Orchestrator {
         guard let service = view.store.service(id) else { return clear(id) }
         guard let supervisor = UpdateSupervisor(service, view) else { return true }
         pin(service)
-        var places = occupied(service, supervisor.spec)
+        guard var places = occupied(service, supervisor.spec) else { return false }
         for place in places.values.sorted(by: { $0.position < $1.position }) {
             for task in TaskReaper.surplus(
                 place, keeping: history, and: supervisor.first(place), isCurrent: supervisor.isCurrent)
@@ -68,11 +68,12 @@ struct Orchestrator {
 
 extension Orchestrator {
     /// Sorts the service's tasks into their positions. Those that can't stay where they are are asked to stop, or
-    /// given up with their node.
-    private mutating func occupied(_ service: Service, _ spec: TaskSpec) -> [Position: Occupied] {
+    /// given up with their node. `nil`: the batch is full.
+    private mutating func occupied(_ service: Service, _ spec: TaskSpec) -> [Position: Occupied]? {
         var places: [Position: Occupied] = [:]
         let constraints = spec.constraints
         for var task in view.store.tasks(of: service.id) {
+            guard !plan.isFull else { return nil }
             if !task.hasEnded { settle(&task, spec, constraints) }
             let position = Position(task)
             places[position, default: Occupied(position)].add(task)

@@ -43,5 +43,8 @@ package struct Plan: Equatable, Sendable {
     }
 
     /// Whether the batch has room: callers stop at the boundary of a position.
-    var isFull: Bool { changes.count >= PlanLimits.changes }
+    var isFull: Bool { count >= PlanLimits.changes }
+
+    /// Its elements of all kinds. None holds a spec or a user's words, so their number bounds the entry's size.
+    var count: Int { changes.count + updates.count + pins.count }
 }

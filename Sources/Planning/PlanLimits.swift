@@ -6,6 +6,9 @@ package enum PlanLimits {
     package static let changes = 512
     /// Ended tasks that a position keeps, unless the cluster's spec says otherwise.
     package static let taskHistory = 5
+    /// Tasks of one node, and their secrets and configs together: an agent takes them all anew within a lease.
+    package static let nodeTasks = 1024
+    package static let nodeFiles = 8192
 
     // MARK: Restarts
 

@@ -27,7 +27,10 @@ package struct Planner: Sendable {
     /// Tasks that have no node yet.
     private var waiting: Set<TaskID> = []
 
-    package init(generator: any RandomNumberGenerator & Sendable) {
+    private let caution: Caution
+
+    package init(generator: any RandomNumberGenerator & Sendable, caution: Caution = Caution()) {
+        self.caution = caution
         self.generator = generator
     }
 
@@ -64,7 +67,8 @@ package struct Planner: Sendable {
         let before = (orchestrator.plan.changes.count, orchestrator.plan.updates.count)
         let others = orchestrator.plan.wakeAt
         orchestrator.plan.wakeAt = nil
-        let isWhole = orchestrator.run(service)
+        let duty = orchestrator.view.store.duty(.planning, for: service)
+        let isWhole = caution.perform(duty) { orchestrator.run(service) } ?? true
         wakes[service] = orchestrator.plan.wakeAt
         if orchestrator.awaitsTasks { watched.insert(service) } else { watched.remove(service) }
         orchestrator.plan.wakeAt = others
@@ -165,7 +169,7 @@ extension Planner {
                 plan.isPartial = true
                 return
             }
-            scheduler.place(task, &plan)
+            caution.perform(view.store.duty(.planning, for: task.serviceID)) { scheduler.place(task, &plan) }
         }
     }
 }

@@ -1,7 +1,7 @@
 /// Why no node would take a task: how many nodes failed each condition, in Swarm's words, the most frequent first.
 struct Refusals: Error {
     enum Reason: Int, CaseIterable {
-        case unavailable, resources, runner, constraints, maxReplicas
+        case unavailable, resources, runner, constraints, maxReplicas, full
     }
 
     /// That the task needs.
@@ -24,6 +24,7 @@ struct Refusals: Error {
         case .resources: "insufficient resources on \(nodes)"
         case .runner: "no \(runner) runner on \(nodes)"
         case .constraints: "scheduling constraints not satisfied on \(nodes)"
+        case .full: "the limit of \(PlanLimits.nodeTasks) tasks or \(PlanLimits.nodeFiles) files is reached on \(nodes)"
         case .maxReplicas: "max replicas per node limit exceed"
         }
     }

@@ -80,6 +80,7 @@ struct SchedulingGroup {
     ) -> Result<Int, Refusals> {
         if let exhausted { return .failure(exhausted) }
         let most = task.spec?.placement.map { Int(clamping: $0.maxReplicas) } ?? 0
+        let files = task.spec?.fileCount ?? 0
         var refused = refused
         var best: Int?
         for (place, candidate) in candidates.enumerated() {
@@ -89,6 +90,10 @@ struct SchedulingGroup {
             }
             guard most == 0 || candidate.ofService < most else {
                 refused.add(.maxReplicas)
+                continue
+            }
+            guard taken[candidate.node].canHold(files: files) else {
+                refused.add(.full)
                 continue
             }
             if best.map({ isBefore(candidate, candidates[$0], taken) }) ?? true { best = place }

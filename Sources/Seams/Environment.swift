@@ -1,3 +1,4 @@
+import Model
 import Primitives
 
 /// The one door to the world for the drivers: time, chance, threads, sockets and files.
@@ -10,6 +11,8 @@ package protocol Environment: AnyObject {
     var network: any Network { get }
     /// Synchronous; for start-up and for the inside of jobs.
     var files: any Files { get }
+    /// What earlier processes of this daemon crashed in; from any thread.
+    var caution: Caution { get }
     /// Chance for keys, nonces and IDs, for one thread's use: the kernel's, or what the simulator's seed gives.
     func makeGenerator() -> SecureGenerator
 }

@@ -1,12 +1,26 @@
 import Bytes
 import Model
+import Wire
 
 /// The pieces of a stack that wait to be published together.
 struct Deployment: Equatable, Sendable {
     struct Piece: Equatable, Sendable {
-        var content: StagedPiece
+        let content: StagedPiece
         /// A new value's envelope; empty: none.
-        var sealed = Bytes()
+        let sealed: Bytes
+        /// What it adds to the store's footprint.
+        let specBytes: Int
+
+        init(content: StagedPiece, sealed: Bytes) {
+            self.content = content
+            self.sealed = sealed
+            specBytes =
+                switch content {
+                case .secret(let secret): Footprint.bytes(of: secret.spec)
+                case .config(let config): Footprint.bytes(of: config.spec)
+                case .service(let service): Footprint.bytes(of: service.spec)
+                }
+        }
     }
 
     /// When its first piece came; it is dropped `StoreLimits.stagedNanoseconds` later.

@@ -1,7 +1,9 @@
 import Model
 
 /// A pair of keys, ordered by the first, then the second: a many-to-many index is a shelf of these.
-struct Joint<First: Comparable & Hashable & Sendable, Second: Comparable & Hashable & Sendable>: Comparable, Sendable {
+struct Joint<First: Comparable & Hashable & Sendable, Second: Comparable & Hashable & Sendable>: Comparable, Hashable,
+    Sendable
+{
     var first: First
     var second: Second
 
@@ -35,25 +37,30 @@ struct Indexes: Sendable {
     var nodesByMember: [MemberID: NodeID] = [:]
     /// How many services and live tasks have each user.
     var ordinals: [UInt32: Int] = [:]
+    var footprint = Footprint()
 
     mutating func replace(_ old: Node?, _ new: Node?) {
         if let old { nodesByName[Joint(old.name.folded, old.id)] = nil }
         if let new { nodesByName[Joint(new.name.folded, new.id)] = Present() }
+        footprint.replace(spec: old?.spec, new?.spec)
         if let old, old.member != .none { nodesByMember[old.member] = nil }
         if let new, new.member != .none { nodesByMember[new.member] = new.id }
     }
 
     mutating func replace(_ old: Secret?, _ new: Secret?) {
+        footprint.replace(spec: old?.spec, new?.spec)
         if let old { secretNames[old.name.folded] = nil }
         if let new { secretNames[new.name.folded] = new.id }
     }
 
     mutating func replace(_ old: Config?, _ new: Config?) {
+        footprint.replace(spec: old?.spec, new?.spec)
         if let old { configNames[old.name.folded] = nil }
         if let new { configNames[new.name.folded] = new.id }
     }
 
     mutating func replace(_ old: Service?, _ new: Service?) {
+        footprint.replace(old, new)
         if let old {
             serviceNames[old.name.folded] = nil
             for id in old.namedSecrets { servicesBySecret[Joint(id, old.id)] = nil }
@@ -69,6 +76,8 @@ struct Indexes: Sendable {
     }
 
     mutating func replace(_ old: StoredTask?, _ new: StoredTask?) {
+        if let old, new == nil { footprint.count(old, -1) }
+        if let new, old == nil { footprint.count(new, 1) }
         let oldNode = old?.nodeID ?? .none
         let newNode = new?.nodeID ?? .none
         if let old, oldNode != newNode, oldNode != .none { tasksByNode[Joint(oldNode, old.id)] = nil }

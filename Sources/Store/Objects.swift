@@ -17,7 +17,7 @@ extension Service {
     /// Whether there is a previous spec and all that it names.
     package var canRollBack: Bool { previousSpec != nil && !previousUnusable }
     /// Whether some of its tasks may still be of the spec before.
-    private var isBeingUpdated: Bool {
+    var isBeingUpdated: Bool {
         guard let previousSpec, previousSpec.task != spec?.task else { return false }
         // Unspecified: no leader has looked at it yet.
         return [.unspecified, .updating, .paused].contains(updateStatus?.state ?? .unspecified)
@@ -54,6 +54,11 @@ extension Service {
 
     var namedSecrets: [SecretID] { specsInUse.flatMap { ($0?.task).secretIDs } }
     var namedConfigs: [ConfigID] { specsInUse.flatMap { ($0?.task).configIDs } }
+}
+
+extension TaskSpec {
+    /// How many secrets and configs a task is given.
+    package var fileCount: Int { secrets.count + (program?.configs.count ?? 0) }
 }
 
 extension TaskSpec? {

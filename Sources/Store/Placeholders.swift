@@ -115,7 +115,10 @@ package struct Placeholders {
         }
     }
 
-    private static func isTemplate(_ text: some StringProtocol) -> Bool { text.contains("{{") }
+    private static func isTemplate(_ text: some StringProtocol) -> Bool {
+        // The search by characters takes tens of milliseconds for a large variable.
+        text.utf8.contains(UInt8(ascii: "{")) && text.contains("{{")
+    }
 
     private static func failure(_ what: String, _ reason: String) -> Failure {
         Failure(

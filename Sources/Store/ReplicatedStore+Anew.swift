@@ -109,7 +109,7 @@ extension ReplicatedStore {
             record.rehearsedIndex = command.index
         case .failed:
             record.failed = at.time
-            record.failure = command.reason.prefix(bytes: StoreLimits.statusBytes)
+            record.failure = command.reason.prefix(bytes: Limits.sentenceBytes)
         default: throw Failure(.invalid, "unknown news of a backup")
         }
         cluster.backups = record

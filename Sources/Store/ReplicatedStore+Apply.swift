@@ -73,7 +73,8 @@ extension ReplicatedStore {
             return Applied(index: entry.index, outcome: outcome)
         }
         let at = Circumstances(
-            index: entry.index, time: proposal.time, actor: proposal.actor, sealed: entry.sealed)
+            index: entry.index, time: proposal.time, actor: proposal.actor, sealed: entry.sealed,
+            footprintBytes: proposal.footprintBytes == 0 ? nil : Int(clamping: proposal.footprintBytes))
         var outcome: Outcome
         do throws(Failure) {
             outcome = try execute(command, at)
@@ -169,16 +170,5 @@ extension Outcome {
         var verdict = self
         verdict.failure = failure.map { Failure($0.code, "") }
         return verdict
-    }
-}
-
-extension Failure {
-    /// With no more words than are worth remembering: some name all that is missing.
-    fileprivate var bounded: Failure {
-        var failure = self
-        failure.message = message.prefix(bytes: StoreLimits.statusBytes)
-        failure.why = why.prefix(bytes: StoreLimits.statusBytes)
-        failure.advice = advice.prefix(bytes: StoreLimits.statusBytes)
-        return failure
     }
 }

@@ -30,6 +30,11 @@ extension ReplicatedStore {
         guard !nodes.contains(where: { $0.value.key == node.key }) else {
             throw Failure(.conflict, "another node has this key")
         }
+        // A lost manager can always be replaced.
+        if node.role == .worker {
+            try checkFootprint(
+                adding: indexes.footprint.claimed.perNode, for: "the global services of another node", at)
+        }
         node.member = .none
         node.memberState = .unspecified
         node.keyringCommitment = Bytes()
@@ -48,6 +53,7 @@ extension ReplicatedStore {
         try Self.check(command.expected, node.meta?.specRevision ?? .zero, "node", shownName(node))
         if let spec = command.spec {
             try Names.check(labels: spec.labels)
+            try checkFootprint(of: spec, replacing: node.spec, at)
             let wasManager = node.spec?.role == .manager
             node.spec = spec
             node = Self.completed(node)

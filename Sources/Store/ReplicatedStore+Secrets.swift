@@ -13,6 +13,7 @@ extension ReplicatedStore {
         }
         guard command.id != .none, secrets[command.id] == nil else { throw Self.idTaken(command.id) }
         try checkRoom(at.sealed.count)
+        try checkFootprint(of: spec, replacing: nil, at)
         var secret = Secret()
         secret.id = command.id
         secret.spec = spec
@@ -30,6 +31,7 @@ extension ReplicatedStore {
         if let spec = command.spec {
             guard spec.name == secret.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
             try Self.check(spec)
+            try checkFootprint(of: spec, replacing: secret.spec, at)
             secret.spec = spec
         }
         if !at.sealed.isEmpty {
@@ -44,6 +46,11 @@ extension ReplicatedStore {
             throw Failure(.invalid, "nothing was to be changed of secret \(secret.name)")
         }
         prune(&secret)
+        guard at.footprintBytes == nil || secret.versions.count <= StoreLimits.versionsPinnedMost else {
+            throw Failure(
+                .conflict, "secret \(secret.name) can't have more than \(StoreLimits.versionsPinnedMost) versions",
+                why: "services pin its old ones", try: "let some of them follow the newest version")
+        }
         put(secret, at, spec: true)
         var outcome = Self.done(secret.id, at)
         outcome.version = secret.current?.number ?? 0
@@ -69,6 +76,7 @@ extension ReplicatedStore {
         }
         guard command.id != .none, configs[command.id] == nil else { throw Self.idTaken(command.id) }
         try checkRoom(command.data.count)
+        try checkFootprint(of: spec, replacing: nil, at)
         var config = Config()
         config.id = command.id
         config.spec = spec

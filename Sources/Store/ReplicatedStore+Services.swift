@@ -23,6 +23,7 @@ extension ReplicatedStore {
         service.id = command.id
         service.spec = spec
         service.userOrdinal = ordinal
+        try checkFootprint(of: service, at)
         put(service, at, spec: true)
         return Self.done(service.id, at)
     }
@@ -54,6 +55,7 @@ extension ReplicatedStore {
             outcome.revision = service.meta?.revision ?? .zero
             return outcome
         }
+        try checkFootprint(of: service, at)
         put(service, at, spec: true)
         return Self.done(service.id, at)
     }
@@ -72,6 +74,7 @@ extension ReplicatedStore {
         status.started = at.time
         status.message = "manually requested rollback"
         service.updateStatus = status
+        try checkFootprint(of: service, at)
         put(service, at, spec: true)
         return Self.done(service.id, at)
     }

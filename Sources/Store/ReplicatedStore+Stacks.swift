@@ -24,6 +24,7 @@ extension ReplicatedStore {
                 why: "a deployment that does not end counts for ten minutes", try: "again later")
         }
         try checkRoom(piece.weight)
+        try checkFootprint(adding: piece.specBytes, for: "this stack", at)
         drop(expiredAt: at.time)
         deployment.pieces.append(piece)
         weight += piece.weight

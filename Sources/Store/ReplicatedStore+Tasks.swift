@@ -76,8 +76,8 @@ extension ReplicatedStore {
         let isExplanation = status.state == task.state && !task.hasEnded
         guard status.state > task.state || isExplanation else { return }
         var status = status
-        status.message = status.message.prefix(bytes: StoreLimits.statusBytes)
-        status.error = status.error.prefix(bytes: StoreLimits.statusBytes)
+        status.message = status.message.prefix(bytes: Limits.sentenceBytes)
+        status.error = status.error.prefix(bytes: Limits.sentenceBytes)
         if isExplanation {
             guard status.message != task.status?.message || status.error != task.status?.error else { return }
         } else if status.state == .shutdown, status.error.isEmpty {
@@ -94,7 +94,7 @@ extension ReplicatedStore {
         guard var service = services[progress.serviceID], var status = progress.status,
             service.meta?.specRevision == progress.specRevision
         else { return }
-        status.message = status.message.prefix(bytes: StoreLimits.statusBytes)
+        status.message = status.message.prefix(bytes: Limits.sentenceBytes)
         service.updateStatus = status
         if progress.rollback {
             guard service.canRollBack else { return }

@@ -36,7 +36,7 @@ package struct ReplicatedStore: Sendable {
     var watched = ChangeRing()
     /// What the entry that is being applied has changed so far.
     var changes: [Change] = []
-    /// Bytes that the objects take, about; bounded by `StoreLimits.stateBytes`.
+    /// Bytes that values and configs take, about; bounded by `StoreLimits.stateBytes`.
     package internal(set) var weight = 0
 
     package init() { self.init(remembering: StoreLimits.requests) }
@@ -53,6 +53,8 @@ struct Circumstances {
     var actor: Actor?
     /// The entry's ciphertext; a copy that keeps no frame alive is made where it is stored.
     var sealed: Bytes
+    /// `nil`: the entry is from a version that had no such bound.
+    var footprintBytes: Int?
 }
 
 extension ReplicatedStore {

@@ -40,7 +40,13 @@ package struct SavedStore: Sendable {
     /// Compressible records that make the next piece.
     private var pending: [UInt8] = []
 
-    init(_ store: ReplicatedStore) {
+    private let caution: Caution
+    /// Services that the stream lacks, with their tasks.
+    package let omitted: [ServiceID]
+
+    init(_ store: ReplicatedStore, _ caution: Caution) {
+        self.caution = caution
+        omitted = store.unsaved(caution).map(\.service).filter { $0 != .none }
         var head = StoreHead()
         head.format = Self.format
         head.index = store.index
@@ -73,7 +79,7 @@ package struct SavedStore: Sendable {
     package mutating func next() throws(Failure) -> SavedPiece? {
         while pending.count < StoreLimits.pieceBytes {
             guard let envelope = sealed.first else {
-                guard try advance() else { break }
+                guard try caution.during(Duty(.saving), { () throws(Failure) in try advance() }) else { break }
                 continue
             }
             // What is pending goes first: the order is the stream's.
@@ -127,13 +133,13 @@ package struct SavedStore: Sendable {
             }
         case .services:
             if let (id, service) = services.next() {
-                try add(.service, service.encoded(), of: "service \(id)")
+                try add(.service, service, Duty(.saving, id, service.meta?.specRevision), of: "service \(id)")
             } else {
                 step = .tasks
             }
         case .tasks:
             if let (id, task) = tasks.next() {
-                try add(.task, task.encoded(), of: "task \(id)")
+                try add(.task, task, Duty(.saving, task), of: "task \(id)")
             } else {
                 step = .requests
             }
@@ -170,6 +176,13 @@ package struct SavedStore: Sendable {
         try add(.staged, saved.encoded(), of: "a stack that is being deployed")
     }
 
+    private mutating func add(
+        _ kind: SavedKind, _ message: some Message, _ duty: Duty, of object: @autoclosure () -> String
+    ) throws(Failure) {
+        guard !omitted.contains(duty.service) else { return }
+        try caution.during(duty) { () throws(Failure) in try add(kind, message.encoded(), of: object()) }
+    }
+
     private mutating func add(_ kind: SavedKind, _ body: Bytes, of object: @autoclosure () -> String) throws(Failure) {
         do throws(StoreError) { try loader.record(kind, body) } catch {
             throw Failure(
@@ -188,5 +201,7 @@ package struct SavedStore: Sendable {
 
 extension ReplicatedStore {
     /// The store as it is now, to be saved while it goes on.
-    package func snapshot() -> SavedStore { SavedStore(self) }
+    ///
+    /// - Parameter caution: services that it leaves out of saving are missing from the stream, which only a backup may lack.
+    package func snapshot(_ caution: Caution = Caution()) -> SavedStore { SavedStore(self, caution) }
 }

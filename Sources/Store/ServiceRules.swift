@@ -26,3 +26,25 @@ enum ServiceRules {
         }
     }
 }
+
+extension ServiceSpec {
+    /// Refuses lists that fit into a spec and would still keep a leader or a node busy for seconds, and targets that no node
+    /// could mount.
+    ///
+    /// Asked before a spec is proposed, so that entries of versions without these bounds apply as they did.
+    package func admit() throws(Failure) {
+        let placement = task?.placement ?? Placement()
+        let longest = (placement.constraints + placement.spread).map(\.utf8.count).max() ?? 0
+        let bounds = [
+            ("constraints", placement.constraints.count, StoreLimits.constraints),
+            ("placement preferences", placement.spread.count, StoreLimits.preferences),
+            ("bytes in a constraint or preference", longest, StoreLimits.placementBytes),
+            ("mounts", task?.program?.mounts.count ?? 0, StoreLimits.attachments),
+            ("networks", task?.networks.count ?? 0, StoreLimits.attachments),
+        ]
+        for (what, count, most) in bounds where count > most {
+            throw Failure(.invalid, "service \(name) has \(count) \(what); at most \(most) are allowed")
+        }
+        try Targets.admit(self)
+    }
+}

@@ -27,8 +27,18 @@ package enum StoreLimits {
     /// Versions kept of a secret unless its spec says otherwise, and the most that it may say.
     package static let versionsKept = 10
     package static let versionsKeptMost = 100
-    /// The whole state, as `ReplicatedStore.weight` counts it: what a manager holds in memory.
+    /// Versions of a secret, with those that services pin: their list is one record.
+    package static let versionsPinnedMost = 1024
+    /// All values and configs, as `ReplicatedStore.weight` counts them.
     package static let stateBytes = 1 << 30
+    /// All specs and tasks, as `Footprint` counts them. A bound of its own: no service can keep a secret from being changed.
+    package static let footprintBytes: UInt64 = 1 << 30
+    /// Constraints and spread preferences of a service, and the bytes of each: the leader holds all against every node.
+    package static let constraints = 64
+    package static let preferences = 8
+    package static let placementBytes = 1024
+    /// Mounts, and networks, of a task: each is work for its node's kernel or engine.
+    package static let attachments = 256
     /// Requests remembered: at 5,000 a second the last 50 s, at 100 a second 43 min.
     package static let requests = 262_144
     /// Tasks of one service: a typing error must not fill the store.
@@ -44,8 +54,7 @@ package enum StoreLimits {
     package static let filledTogetherBytes = 1 << 19
     /// What a node says of itself: all of it is kept in the log and in every manager's memory.
     package static let descriptionBytes = 16_384
-    /// Each text of a task's status, such as its error, and of a failure that is remembered.
-    package static let statusBytes = 1024
+
     /// A service's spec: two of them and a status make one record, and one with its placeholders filled in a message.
     package static let specBytes = 1 << 20
     /// References to secrets and configs in one service.

@@ -109,7 +109,7 @@ package struct StoreLoader: Sendable {
         case .service: try service(decode(Service.self, body))
         case .task:
             var task = try decode(StoredTask.self, body)
-            if !keepsContent { task.spec = nil }
+            if keepsContent { store.indexes.footprint.share(&task) } else { task.spec = nil }
             try checkAscending(store.tasks[task.id] == nil)
             store.tasks[task.id] = task
             store.indexes.replace(nil, task)

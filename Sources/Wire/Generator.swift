@@ -22,6 +22,9 @@ public struct Generator: Coder {
     /// Whether a part of the last message was left at a zero that its `check` refuses; a decoder may refuse the whole then.
     public private(set) var hasRefusedPart = false
 
+    /// Whether numbers are drawn from the ends of the integer types alone.
+    var drawsEnds = false
+
     private static let messages = 40
     private static let levels = 5
     private static let attempts = 8
@@ -75,13 +78,17 @@ public struct Generator: Coder {
         return Int(rest.first ?? 0) * bound / 256
     }
 
+    /// One of `choices`, of which there is at least one.
+    public mutating func pick<Choice>(_ choices: [Choice]) -> Choice { choices[below(choices.count)] }
+
     private mutating func byte() -> UInt8 {
         if case .bytes = source { UInt8(below(256)) } else { UInt8(truncatingIfNeeded: bits()) }
     }
 
     /// A number of a random width, or just at a step of the varints.
     mutating func number() -> UInt64 {
-        switch below(4) {
+        if drawsEnds { return (1 << pick([0, 31, 32, 63, 64] as [UInt64])) &- UInt64(below(2)) }
+        return switch below(4) {
         case 0: UInt64(below(4))
         case 1: (1 << UInt64(7 * below(10))) &- UInt64(below(2))
         case 2: UInt64.max << UInt64(below(64))
@@ -185,7 +192,7 @@ public struct Generator: Coder {
     }
 
     /// One field of a newer version.
-    private struct Unknown: Message {
+    struct Unknown: Message {
         var number: UInt32 = 19_000
         var bytes = Bytes()
 

@@ -19,6 +19,8 @@ public enum Limits {
     public static let elements = 1 << 16
     /// Bytes of fields that this version does not know, in one message.
     public static let unknownBytes = 1 << 16
+    /// Each text of a failure or of a task's status that a daemon sends or keeps: it may quote a whole request.
+    public static let sentenceBytes = 1024
     /// A secret's value, 500 kB as in Docker Swarm (512,000 bytes), and 4 KiB for what seals or frames it.
     public static let secretBytes = 512_000 + 4096
 }

@@ -1,10 +1,13 @@
 import Bytes
 import Model
+import Wire
 
 // MARK: - Assignments
 
 extension Agent {
     mutating func assigned(_ assignment: Assignment, at now: Moment, _ effects: inout [Effect]) {
+        // A link between managers outlives a session, and may still bring parts of its assignment.
+        if !isActive, assignment.session == lastSession, lastSession != .none { return }
         guard session == .active(assignment.session) else { return breach(at: now, &effects) }
         let isInOrder =
             switch assignment.kind {
@@ -47,8 +50,7 @@ extension Agent {
         case .removedTask(let removed): remove(removed.taskID, at: now, &effects)
         case .value(let value):
             // Values are opened in no order: one that came before must not take the place of this one.
-            opening.removeAll { $0.task == value.taskID && $0.secret == value.secretID }
-            opening.append(OpeningKey(task: value.taskID, secret: value.secretID, version: value.version))
+            opening[OpeningKey(task: value.taskID, secret: value.secretID)] = value.version
             effects.append(.open(value))
         case .removedValue(let removed):
             tasks[removed.taskID]?.values.removeAll { $0.secretID == removed.secretID }
@@ -71,9 +73,9 @@ extension Agent {
         _ id: TaskID, _ secret: SecretID, _ version: UInt64, _ value: SecretBox?, at now: Moment,
         _ effects: inout [Effect]
     ) {
-        let key = OpeningKey(task: id, secret: secret, version: version)
-        guard let place = opening.firstIndex(of: key) else { return }  // Of a session that is over.
-        opening.remove(at: place)
+        let key = OpeningKey(task: id, secret: secret)
+        guard opening[key] == version else { return }  // Of a session that is over.
+        opening[key] = nil
         // A task that ended meanwhile needs it no more, and is wiped only once (W2). What it holds already stays as it is:
         // held against the value, since a cluster that was restored gives a version's number a second time.
         guard let task = tasks[id], task.mayHoldValues, !(value.map { task.holds(secret, version, $0) } ?? false) else {
@@ -109,7 +111,8 @@ extension Agent {
         var applied = AssignmentApplied()
         applied.session = id
         applied.number = acknowledging
-        applied.held = heldChanges
+        applied.held = heldChanges.takeFirst(fitting: Self.listBytes)
+        dirtyHeld.insert(contentsOf: heldChanges, at: 0)
         heldChanges = []
         acknowledging = 0
         effects.append(.acknowledge(applied))

@@ -12,17 +12,11 @@ extension Agent {
         register.previous = lastSession
         register.description = description
         register.sealKey = sealKey
-        for id in order {
-            guard let task = tasks[id] else { continue }
-            var report = TaskReport()
-            report.taskID = id
-            report.status = task.status
-            register.tasks.append(report)
-            register.held.append(contentsOf: task.shown)
-        }
-        // What changes from here on is told to the new session.
-        dirty = []
-        dirtyHeld = []
+        // What does not fit, and what changes from here on, is reported in the new session.
+        // Live tasks go first: an assignment need not name a task that the dispatcher takes for new.
+        dirty = liveTasks + order.filter { tasks[$0]?.isLive == false }
+        dirtyHeld = order.flatMap { tasks[$0]?.shown ?? [] }
+        (register.tasks, register.held) = takeNews()
         effects.append(.register(register))
     }
 
@@ -35,7 +29,7 @@ extension Agent {
         applied = 0
         acknowledging = 0
         parts = []
-        opening = []
+        opening = [:]
         heldChanges = []
         reporting = 0
         extendLease(milliseconds: answer.leaseMilliseconds)

@@ -1,4 +1,5 @@
 import Model
+import Wire
 
 // MARK: - The life of a task on this node
 //
@@ -153,7 +154,7 @@ extension Agent {
                 failed.secretID = value.secretID
                 failed.version = value.version
                 failed.stage = .failed
-                failed.error = why
+                failed.error = why.abridged
                 dirtyHeld.append(failed)
             }
         case .cleaned:
@@ -201,7 +202,7 @@ extension Agent {
             // It was to end anyway; that it never ran is no failure of its own.
             note(id, .shutdown, "shutdown")
         } else {
-            tasks[id]?.status.error = why
+            tasks[id]?.status.error = why.abridged
             note(id, state, state == .rejected ? "preparing" : "starting")
         }
         clean(id, &effects)
@@ -236,16 +237,19 @@ extension Agent {
         var report = ReportTasks()
         report.session = session
         report.number = reportNumber
-        for id in dirty {
-            guard let held = tasks[id] else { continue }
-            var one = TaskReport()
-            one.taskID = id
-            one.status = held.status
-            report.tasks.append(one)
-        }
-        report.held = dirtyHeld
-        dirty = []
-        dirtyHeld = []
+        (report.tasks, report.held) = takeNews()
         effects.append(.report(report))
+    }
+
+    /// Removes and returns the oldest news of tasks and of values, as much as one message takes.
+    mutating func takeNews() -> (tasks: [TaskReport], held: [HeldVersion]) {
+        let reports = dirty.map { id in
+            var report = TaskReport()
+            report.taskID = id
+            report.status = tasks[id]?.status.bounded
+            return report
+        }.prefix(fitting: Self.listBytes)
+        dirty.removeFirst(reports.count)
+        return (reports, dirtyHeld.takeFirst(fitting: Self.listBytes))
     }
 }

@@ -38,6 +38,14 @@ package struct Agent {
         case wake
         /// The node leaves the cluster: every task is stopped.
         case leave
+
+        /// The one task that the event is about.
+        package var task: TaskID? {
+            switch self {
+            case .opened(let task, _, _, _), .runner(let task, _), .checked(let task, _, _): task
+            default: nil
+            }
+        }
     }
 
     package enum RunnerEvent: Equatable, Sendable {
@@ -81,6 +89,15 @@ package struct Agent {
         /// The list of managers changed; it is kept for the next start.
         case remember([ManagerAddress])
         case wakeAt(Moment)
+
+        /// The task whose spec the effect acts on.
+        package var task: TaskID? {
+            switch self {
+            case .prepare(let task, _, _): task.id
+            case .start(let task), .publish(let task, _, _), .check(let task, _, _), .stop(let task, _): task
+            default: nil
+            }
+        }
     }
 
     enum SessionState: Equatable {
@@ -92,11 +109,12 @@ package struct Agent {
     package private(set) var events: UInt64 = 0
     var description: NodeDescription
     let sealKey: Bytes
+    let caution: Caution
     var generator: any RandomNumberGenerator & Sendable
 
     // The session.
     var session = SessionState.idle
-    var lastSession = SessionID.none
+    package internal(set) var lastSession = SessionID.none
     var managers: [ManagerAddress] = []
     var candidate = 0
     var leader: ManagerAddress?
@@ -112,7 +130,8 @@ package struct Agent {
     // The assignment.
     var applied: UInt64 = 0
     var parts: [AssignmentChange] = []
-    var opening: [OpeningKey] = []
+    /// The version of each value that is being opened.
+    var opening: [OpeningKey: UInt64] = [:]
     var acknowledging: UInt64 = 0
     var heldChanges: [HeldVersion] = []
 
@@ -130,8 +149,10 @@ package struct Agent {
     var reporting: UInt64 = 0
 
     package init(
-        description: NodeDescription, sealKey: Bytes, generator: any RandomNumberGenerator & Sendable
+        description: NodeDescription, sealKey: Bytes, generator: any RandomNumberGenerator & Sendable,
+        caution: Caution = Caution()
     ) {
+        self.caution = caution
         self.description = description
         self.sealKey = sealKey
         self.generator = generator
@@ -144,7 +165,7 @@ package struct Agent {
         switch event {
         case .started(let adopted, let known):
             managers = known
-            for task in adopted { adopt(task, at: now, &effects) }
+            for one in adopted { caution.during(Duty(.running, one.task)) { adopt(one, at: now, &effects) } }
             dialNext(at: now, &effects)
         case .connected: connected(at: now, &effects)
         case .lost: lost(at: now, &effects)
@@ -164,7 +185,7 @@ package struct Agent {
         }
         sendReport(&effects)
         effects.append(contentsOf: nextWake())
-        checkInvariants()
+        checkInvariants(of: event.task.map { [$0] } ?? order)
         return effects
     }
 }
@@ -194,9 +215,13 @@ extension Agent {
 
     package func task(_ id: TaskID) -> HeldTask? { tasks[id] }
 
-    func checkInvariants() {
-        for id in order {
-            guard let task = tasks[id] else { preconditionFailure("W0: task \(id) is listed and not kept") }
+    /// - Parameter concerned: the tasks to look at; a look at all for each of thousands of values would cost the lease.
+    func checkInvariants(of concerned: [TaskID]) {
+        for id in concerned {
+            guard let task = tasks[id] else {
+                precondition(!order.contains(id), "W0: task \(id) is listed and not kept")
+                continue
+            }
             if task.phase == .cleaned {
                 precondition(task.values.isEmpty, "W2: task \(id) is cleaned and holds \(task.values.count) values")
             }
@@ -211,6 +236,8 @@ extension Agent {
     /// The first pause before dialling again, doubling up to `longestPause`; a whole cluster must not dial in step.
     static let firstPause: UInt64 = 50
     static let longestPause: UInt64 = 5_000
+    /// Each of the two lists of a message to the dispatcher; the driver's time stamps fit into the rest.
+    static let listBytes = 1 << 19
     /// How much earlier than the dispatcher the agent believes its lease to end (D2): clocks may drift.
     static let leaseMargin = Duration.milliseconds(200)
     /// How long an answer to `Register` or a heartbeat may take before the manager counts as silent.

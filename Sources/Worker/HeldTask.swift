@@ -85,10 +85,9 @@ struct HeldConfig: Sendable {
 }
 
 /// A value that is being opened.
-struct OpeningKey: Equatable, Sendable {
+struct OpeningKey: Hashable, Sendable {
     var task: TaskID
     var secret: SecretID
-    var version: UInt64
 }
 
 /// A file of a task's generation.

@@ -70,6 +70,7 @@ private final class Running {
     private var daemon: Daemon?
     private let registry = DaemonRegistry()
     private var registered: String?
+    private var crashes: CrashFile { CrashFile("\(options.runDirectory)/crashes") }
 
     init(_ options: DaemonOptions, _ logger: Logger) {
         self.options = options
@@ -95,6 +96,9 @@ private final class Running {
             parts: { [self] in parts() }, fatal: { [logger] failure in Main.quit(failure, logger) })
         self.daemon = daemon
         try daemon.lock()
+        do throws(SystemError) { environment.caution = try crashes.open() } catch {
+            logger.warning("crashes can't be recorded: \(error)")
+        }
         try announce()
         try daemon.start()
         do throws(SystemError) {
@@ -112,6 +116,7 @@ private final class Running {
             // Stays while a task of ours goes on, for the next daemon to find.
             TasksFolder.close("\(options.runDirectory)/tasks")
             if let registered { registry.withdraw(registered) }
+            crashes.clear()
             environment.loop.stop()
         }
     }

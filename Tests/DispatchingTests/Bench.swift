@@ -104,11 +104,19 @@ struct Bench {
 
     mutating func remove(_ task: TaskID) { store.remove(.task(task), place) }
 
+    mutating func describe(_ node: NodeID, memoryBytes: UInt64) {
+        guard var row = store.node(node) else { preconditionFailure("no such node") }
+        row.description = NodeDescription()
+        row.description?.memoryBytes = memoryBytes
+        store.put(row, place, spec: false)
+    }
+
     /// A second version of the secret.
-    mutating func updateSecret() {
+    mutating func updateSecret(bytes: Int = 1) {
         guard var changed = store.secret(secret) else { preconditionFailure("no secret") }
         var version = SecretVersion()
         version.number = 2
+        version.sealed = Bytes([UInt8](repeating: 9, count: bytes))
         changed.versions.append(version)
         store.put(changed, place, spec: false)
     }
@@ -154,7 +162,7 @@ struct Bench {
                 value.taskID = request.task
                 value.secretID = request.secret
                 value.version = request.version
-                value.sealed = [1]
+                value.sealed = request.envelope
                 return value
             }
             return step(.sealed(node, session, values))

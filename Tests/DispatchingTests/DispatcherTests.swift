@@ -142,7 +142,7 @@ import Wire
         #expect(held.map(\.secretID) == [bench.secret])
         let status = bench.dispatcher.observed[task]
         for text in [held.first?.error, status?.error, status?.containerID] {
-            #expect(text?.utf8.count == StoreLimits.statusBytes)
+            #expect((1000...Limits.sentenceBytes).contains(text?.utf8.count ?? 0))
         }
     }
 
@@ -167,7 +167,7 @@ import Wire
         var report = ReportTasks()
         report.session = session
         report.number = 7
-        let count = Dispatcher.mostCommitted * 2 + 1
+        let count = 300
         for number in 1...count {
             let task = bench.addTask(UInt64(number), on: bench.one, uses: false)
             var one = Bench.report(task, .failed, session: session).tasks[0]
@@ -230,8 +230,8 @@ import Wire
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one)
         let (session, effects) = bench.register(bench.one, 1)
-        let failed = bench.dispatcher.sealFailed(
-            bench.one, session, effects.sealRequests, store: bench.store, time: .zero)
+        #expect(effects.sealRequests.count == 1)
+        let failed = bench.step(.sealed(bench.one, session, []))
         #expect(failed.commits.map(\.id) == [task])
         #expect(failed.commits[0].status?.state == .rejected)
     }

@@ -91,6 +91,21 @@ import Wire
         #expect(isTold && lists(still).last?.missed == true && lists(still).last?.events.isEmpty == true)
     }
 
+    @Test func `the events of one entry come in as many replies as they need`() throws {
+        let client = watch()
+        var command = ObserveNodes()
+        for number in 1...UInt64(4000) {
+            var observation = NodeObservation()
+            (observation.id, observation.status) = (bench.manager.identity.nodeID, NodeStatus())
+            observation.status?.since = Timestamp(rawValue: number)
+            command.nodes.append(observation)
+        }
+        try bench.commit(.observeNodes(command))
+        bench.turn()
+        let counts = lists(client).map(\.events.count)
+        #expect(counts.reduce(0, +) == 4000 && counts.allSatisfy { $0 < 4000 })
+    }
+
     @Test func `an event from after the end is the end, whatever this manager's clock says`() throws {
         let end = bench.linux.time.wallClock.rawValue + 3_600_000_000_000
         let client = watch(until: Timestamp(rawValue: end))

@@ -43,6 +43,17 @@ import Wire
         return (client, port.sent.last { $0.type == .execStart }?.stream ?? 0)
     }
 
+    @Test func `a worker's last word of the greatest size is passed on with its task's ID`() throws {
+        let port = try bench.worker()
+        let tasks = try bench.run([port])
+        let (client, streams) = try read([port])
+        var end = LogsEnd()
+        end.failure = Failure(.unavailable, String(repeating: "x", count: Limits.messageBytes - 12))
+        bench.receive(.logsEnd, stream: streams[0], flags: [.response, .end], from: port, end)
+        let passed = try #require(client.last(.logsEnd, LogsEnd.self))
+        #expect(passed.taskID == tasks[0] && passed.encodedSize < 2 * Limits.sentenceBytes)
+    }
+
     @Test func `output of several tasks comes in one stream, and ends with the last of them`() throws {
         let ports = [try bench.worker(), try bench.worker()]
         let tasks = try bench.run(ports)

@@ -271,3 +271,11 @@ private struct Pair {
     try pair.dialler.tick(at: Moment(milliseconds: 21_000))
     #expect(throws: LinkError.silent) { try pair.dialler.tick(at: Moment(milliseconds: 21_500)) }
 }
+
+@Test(arguments: [(FrameType.logsEnd, Limits.messageBytes + 1), (.logsChunk, Limits.sentFrameBytes + 1), (.reply, 1)])
+func `a message that can't be sent ends its channel with a name`(type: FrameType, bytes: Int) {
+    var multiplexer = Multiplexer(.dialler, lane: .bulk, frameBytes: Limits.frameBytes, at: .zero)
+    multiplexer.send(type, stream: 1, Bytes([UInt8](repeating: 0, count: bytes)))
+    #expect(multiplexer.queuedBytes == 0)
+    #expect(throws: LinkError.unsendable(type: type.rawValue, bytes: bytes)) { try multiplexer.tick(at: .zero) }
+}

@@ -11,6 +11,7 @@ let canSandbox = geteuid() == 0 && exists("/usr/bin/bwrap")
 
 /// The real host with control groups that a test chooses, and with time that passes faster if it wants that.
 final class TestHost: Host {
+    let caution = Caution()
     let linux = LinuxEnvironment()
     let cgroups: any Cgroups
     let time: any Time

@@ -1,3 +1,4 @@
+import Model
 import Simulator
 import Testing
 
@@ -32,4 +33,15 @@ func `a manager that was away while all others were replaced finds the new ones`
     try second.run(seconds: 5)
     #expect(first.events == second.events)
     #expect(first.digest == second.digest)
+}
+
+/// More by `Tools/simulate --greed`.
+@Test(arguments: 1...2)
+func `a greedy user and a hostile worker end no daemon and harm no other user`(seed: Int) throws {
+    try ClusterSimulation(seed: UInt64(seed), managers: 3).bearGreed(requests: 30)
+}
+
+@Test(arguments: [Duty.Kind.planning, .assigning, .sending, .listening, .running, .saving])
+func `daemons that crash on one object start careful, say so, and let it be removed`(kind: Duty.Kind) throws {
+    try ClusterSimulation(seed: 1, managers: 3).survive(faultIn: kind)
 }

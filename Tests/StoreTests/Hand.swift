@@ -11,6 +11,7 @@ struct Hand {
     var store = ReplicatedStore()
     var log: [Entry] = []
     var number: UInt64 = 0
+    var footprintBytes = StoreLimits.footprintBytes
 
     init(clustered: Bool = true) {
         if clustered { run(.bootstrap(.founder)) }
@@ -26,6 +27,7 @@ struct Hand {
         proposal.request = request
         proposal.digest = digest
         proposal.known = known
+        proposal.footprintBytes = footprintBytes
         proposal.command = command
         let entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: sealed)
         return apply(entry).outcome

@@ -290,7 +290,7 @@ import Wire
             command.spec = spec
             let outcome = hand.run(.createService(command), request: RequestID(high: 1, low: number))
             #expect(outcome.failure?.code == .notFound)
-            #expect(outcome.encodedSize < 4 * StoreLimits.statusBytes)
+            #expect(outcome.encodedSize < 4 * Limits.sentenceBytes)
         }
         let saved = pieces(hand.store)
         #expect(saved.reduce(0) { $0 + $1.bytes.count } < 1 << 20)

@@ -1,6 +1,7 @@
 import Bytes
 import Model
 import Testing
+import Wire
 
 @testable import Worker
 
@@ -782,4 +783,19 @@ extension [Agent.Effect] {
         _ = bench.step(bench.assignment(.max, .complete, []))
         #expect(bench.step(bench.assignment(0, .incremental, [])).names.contains("hangUp"))
     }
+}
+
+@Test func `news that do not fit into a registration follow in reports`() throws {
+    var bench = Bench()
+    let lost = (1...UInt64(600)).map {
+        AdoptedTask(task: bench.task($0), found: .lost(String(repeating: "x", count: 5000)), shown: [])
+    }
+    _ = bench.step(.started(adopted: lost, managers: [Bench.manager(1)]))
+    var register = Register()
+    for case .register(let sent) in bench.step(.connected) { register = sent }
+    var registered = Registered()
+    (registered.session, registered.leaseMilliseconds) = (bench.session, 3000)
+    let rest = bench.step(.registered(registered)).report?.tasks ?? []
+    #expect(register.encodedSize < Limits.messageBytes && !rest.isEmpty)
+    #expect((register.tasks + rest).map(\.taskID) == lost.map(\.task.id))
 }

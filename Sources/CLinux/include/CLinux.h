@@ -75,3 +75,17 @@ int cl_seal_program(const char *name, const void *bytes, size_t count);
 int cl_pipe(int *ends);
 // The name in a `struct dirent`, valid as long as that is.
 const char *cl_entry_name(const void *entry);
+
+// What a thread is doing; kind 0: nothing that is worth a record.
+typedef struct {
+    uint64_t kind, high, low, revision;
+} cl_duty;
+// One record of a file of crashes, in this host's byte order; the time is that of CLOCK_BOOTTIME.
+typedef struct {
+    cl_duty duty;
+    uint64_t milliseconds;
+} cl_crash;
+// Makes `duty` that of the calling thread, and returns the one before.
+cl_duty cl_exchange_duty(cl_duty duty);
+// From now on a thread that traps, aborts or faults in a duty appends a record to the file at `path`. Once a process.
+int cl_record_crashes(const char *path);

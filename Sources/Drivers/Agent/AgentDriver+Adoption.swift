@@ -13,8 +13,19 @@ extension AgentDriver {
             // What has a note may be alive; what has none is nobody's.
             taskFiles.sweep(keeping: found.map(\.id))
             beginRunners(keeping: found.map(\.id))
-            for (id, note) in found where note == nil { discard(id) }
-            adopt(found.compactMap { $0.note }, done)
+            var notes: [TaskNote] = []
+            for (id, note) in found {
+                guard let note, let task = note.task else {
+                    discard(id, "the note about task \(id) is unreadable")
+                    continue
+                }
+                if environment.caution.omits(Duty(.running, task)) {
+                    discard(id, "this daemon crashed on the service of task \(id)")
+                } else {
+                    notes.append(note)
+                }
+            }
+            adopt(notes, done)
         }
     }
 
@@ -35,7 +46,9 @@ extension AgentDriver {
                 left -= 1
                 if left == 0 { done(adopted.compactMap(\.self)) }
             }
-            runner(of: task.id).adopt(launch) { [weak self] event in self?.happened(task.id, event) }
+            environment.caution.during(Duty(.running, task)) {
+                runner(of: task.id).adopt(launch) { [weak self] event in self?.happened(task.id, event) }
+            }
         }
         // An engine that does not answer for one must not keep the node from its leader: all would be given up. What it says
         // later counts all the same.
@@ -68,13 +81,13 @@ extension AgentDriver {
         }
     }
 
-    /// Ends and removes a task whose note is unreadable.
+    /// Ends and removes a task without looking at its note.
     ///
     /// The manager hears nothing of it, and may assign it once more: it is prepared when nothing of the first is left, or
     /// the end of that one would take the note and the program of the second.
-    private func discard(_ id: TaskID) {
+    private func discard(_ id: TaskID, _ reason: String) {
         discarding[id] = {}
-        notice("the note about task \(id) is unreadable; the task is ended and removed")
+        notice("\(reason); the task is ended and removed")
         var launch = TaskLaunch()
         launch.task = id
         launch.stateDirectory = plan.options.folder(of: id)

@@ -86,6 +86,9 @@ extension AgentDriver {
             discarding[task.id] = { [weak self] in self?.prepare(task, files, credentials) }
             return
         }
+        guard !environment.caution.omits(Duty(.running, task)) else {
+            return deliver(.runner(task.id, .failed(Duty(.running, task).notice(of: nodeName, nil))))
+        }
         let plan = plan
         let world = environment.files
         let find = { @Sendable in Result { () throws(SystemError) in try plan.user(of: task, in: world) } }
@@ -110,7 +113,7 @@ extension AgentDriver {
         records.save(task.id, note) { [self] error in
             if let error { return refuse(task.id, error) }
             do throws(SystemError) {
-                try prepare(task, files, credentials, as: user)
+                try working(on: task.id) { () throws(SystemError) in try prepare(task, files, credentials, as: user) }
             } catch {
                 refuse(task.id, error)
             }

@@ -165,7 +165,7 @@ extension AgentDriver {
     private func conclude(_ relay: ExecRelay, _ code: Int32, _ failure: Failure?) {
         var exit = ExecExit()
         exit.code = code
-        exit.failure = failure
+        exit.failure = failure?.bounded
         relay.exit = exit
         consumed(relay.takeOwed(), relay)
         drained(relay)

@@ -65,7 +65,7 @@ extension AgentDriver {
     private func conclude(_ relay: LogRelay, _ failure: Failure?) {
         var end = LogsEnd()
         end.taskID = relay.task
-        end.failure = failure
+        end.failure = failure?.bounded
         relay.end = end
         drained(relay)
     }

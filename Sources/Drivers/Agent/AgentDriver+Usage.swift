@@ -38,7 +38,7 @@ extension AgentDriver {
 
     private func conclude(_ stream: UInt32, _ task: TaskID, _ failure: Failure) {
         var usage = TaskUsage()
-        usage.failure = failure
+        usage.failure = failure.bounded
         conclude(stream, task, usage)
     }
 

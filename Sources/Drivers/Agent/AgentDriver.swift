@@ -40,7 +40,7 @@ package final class AgentDriver {
     let taskFiles: any TaskFiles
     let plan: LaunchPlan
     let records: TaskRecords
-    unowned let link: any AgentLink
+    package unowned let link: any AgentLink
     package internal(set) var agent: Agent
 
     // Events, in the order in which they came.
@@ -104,7 +104,8 @@ package final class AgentDriver {
         plan = LaunchPlan(options: options)
         records = TaskRecords(environment, options)
         agent = Agent(
-            description: description, sealKey: sealKey, generator: SplitMix(seed: environment.time.random()))
+            description: description, sealKey: sealKey, generator: SplitMix(seed: environment.time.random()),
+            caution: environment.caution)
     }
 
     /// Begins: finds the tasks of an earlier agent, then dials.
@@ -180,9 +181,9 @@ package final class AgentDriver {
         while next < waiting.count, !isShut {
             let event = waiting[next]
             next += 1
-            let effects = agent.step(event, at: environment.time.now)
+            let effects = working(on: event.task) { agent.step(event, at: environment.time.now) }
             rearm(effects)
-            for effect in effects { carryOut(effect) }
+            for effect in effects { working(on: effect.task) { carryOut(effect) } }
             switch event {
             case .runner(let task, _), .checked(let task, _, _): noteChange(of: task)
             case .started(let adopted, _): for one in adopted { noteChange(of: one.task.id) }
@@ -192,6 +193,14 @@ package final class AgentDriver {
         waiting = []
         isStepping = false
         concludeLeave()
+    }
+
+    /// Runs `body` so that a crash in it counts against the task's service.
+    func working<Value, Failed>(on task: TaskID?, _ body: () throws(Failed) -> Value) throws(Failed) -> Value {
+        let duty = task.flatMap { agent.task($0) }.map { Duty(.running, $0.task) }
+        // A task of a duty that is left out is only rejected.
+        guard let duty, !environment.caution.omits(duty) else { return try body() }
+        return try environment.caution.during(duty, body)
     }
 
     // MARK: - The clock

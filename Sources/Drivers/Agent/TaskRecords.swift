@@ -42,7 +42,7 @@ final class TaskRecords {
             for name in (try? files.list(folder)) ?? [] {
                 guard let id = TaskID(name) else { continue }
                 let bytes = try? files.read("\(folder)/\(name)/task", limit: Self.mostBytes)
-                let note = bytes.flatMap { try? TaskNote.decode($0) }
+                let note = bytes.flatMap { try? TaskNote.decode($0, elements: .max) }
                 found.append((id, note?.task?.id == id ? note : nil))
             }
             let old = ((try? files.list(logs)) ?? []).filter { $0.hasSuffix(".log") }

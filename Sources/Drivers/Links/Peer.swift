@@ -150,6 +150,7 @@ final class Peer: Port, ConnectionEvents {
     }
     var heldBytes: Int { isClosed ? 0 : multiplexer.heldBytes }
     override var isFull: Bool { multiplexer.isFull }
+    override var queuedBytes: Int { multiplexer.queuedBytes }
     override var isBulk: Bool { hello?.wantsBulk == true }
     override func bulk(_ done: @escaping (Port?) -> Void) {
         // A control socket has one connection for all.
@@ -239,7 +240,7 @@ extension Peer {
     private func flush() {
         guard !isClosed else { return }
         do throws(LinkError) {
-            if multiplexer.isUnread { throw .unread }
+            if let failure = multiplexer.failure { throw failure }
             // What waits here consensus can pass; what was handed over it can't.
             while connection.pendingBytes < Multiplexer.aheadBytes {
                 let pieces = multiplexer.take(Multiplexer.aheadBytes - connection.pendingBytes)

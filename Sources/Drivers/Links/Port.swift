@@ -38,6 +38,8 @@ class Port {
     /// Data that waits for credit, in bytes.
     func heldBytes(of stream: UInt32) -> Int { 0 }
     var isFull: Bool { false }
+    /// Bytes of all streams that the connection has not taken yet.
+    var queuedBytes: Int { 0 }
     func closeStream(_ stream: UInt32) {}
     /// The port for snapshots and programs to the same node: this one, unless it has one for them or can get it.
     /// `done` is called once, perhaps at once; `nil`: there is none to be had now.
@@ -48,7 +50,7 @@ class Port {
 
 extension SnapshotChannel {
     func fail(_ failure: Failure, stream: UInt32) {
-        send(.failure, stream: stream, flags: [.end, .error, .response], failure.encoded())
+        send(.failure, stream: stream, flags: [.end, .error, .response], failure.bounded.encoded())
     }
 }
 

@@ -87,6 +87,10 @@ final class BackupSchedule {
             guard let self, !isStopped else { return }
             do throws(Failure) {
                 _ = try result.get()
+                // Backups that lack something would push out the whole ones.
+                guard manager.store.unsaved(manager.environment.caution).isEmpty else {
+                    throw Failure(.unavailable, "this manager started careful, and can't save all of the state")
+                }
                 let source = try BackupSource(manager)
                 missed = 0
                 store(source)

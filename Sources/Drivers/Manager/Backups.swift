@@ -11,6 +11,8 @@ import Wire
 /// What a backup is made from: the store at one index, taken at once, and the cluster's keys.
 struct BackupSource: Sendable {
     let head: BackupHead
+    /// What a careful manager leaves out of it; empty: nothing.
+    let warning: String
     private let saved: SavedStore
     private let keys: ClusterKeyring
 
@@ -32,7 +34,9 @@ struct BackupSource: Sendable {
         head.version = manager.version
         self.head = head
         self.keys = keys
-        saved = manager.store.snapshot()
+        saved = manager.store.snapshot(manager.environment.caution)
+        let names = saved.omitted.compactMap { manager.store.service($0)?.name }.joined(separator: ", ")
+        warning = names.isEmpty ? "" : "this backup lacks the services that the manager crashed on: \(names)"
     }
 
     /// Off the loop.
@@ -138,6 +142,7 @@ private final class BackupSender {
                 case .success(nil):
                     var reply = Reply()
                     reply.index = source.head.index
+                    reply.warning = source.warning
                     pending.answer(reply)
                     done()
                 case .failure(let failure): giveUp(writer, failure)

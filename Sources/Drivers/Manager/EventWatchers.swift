@@ -36,8 +36,10 @@ final class EventWatchers {
     private var isWaiting = false
 
     private static let most = 256
-    /// Events in one reply, and some more of the same entry.
+    /// Events that are told together, and the rest of the last one's entry.
     private static let together = 128
+    /// Of one reply: a single entry may change thousands of objects.
+    private static let replyBytes = 1 << 17
     /// Events for one watcher in a turn of the loop, and some more: some milliseconds of work.
     private static let inTurn = 1024
     /// How often those are looked at who were told nothing because they do not read, or who stop at some time.
@@ -122,14 +124,17 @@ final class EventWatchers {
     }
 
     private func send(_ changes: [Change], _ watcher: Watcher, isLast: Bool = false) {
-        var list = EventList()
-        list.events = changes.map { ClusterEvent($0) }
-        list.missed = watcher.missed
-        watcher.missed = false
-        var reply = Reply()
-        reply.index = watcher.after
-        reply.result = .events(list)
-        watcher.port?.send(
-            .reply, stream: watcher.stream, flags: isLast ? [.end, .response] : .response, reply.encoded())
+        var events = changes.map { ClusterEvent($0) }
+        repeat {
+            var list = EventList()
+            list.events = events.takeFirst(fitting: Self.replyBytes)
+            list.missed = watcher.missed
+            watcher.missed = false
+            var reply = Reply()
+            reply.index = watcher.after
+            reply.result = .events(list)
+            let flags: FrameFlags = isLast && events.isEmpty ? [.end, .response] : .response
+            watcher.port?.send(.reply, stream: watcher.stream, flags: flags, reply.encoded())
+        } while !events.isEmpty
     }
 }

@@ -49,8 +49,9 @@ package final class Leading {
         let lease = manager.store.cluster?.spec?.leaseMilliseconds ?? 0
         dispatcher = Dispatcher(
             lease: .milliseconds(lease == 0 ? Self.leaseMilliseconds : lease), store: manager.store,
-            at: manager.environment.time.now, generator: SplitMix(seed: manager.environment.time.random()))
-        planner = Planner(generator: SplitMix(seed: manager.environment.time.random()))
+            at: manager.environment.time.now, generator: SplitMix(seed: manager.environment.time.random()),
+            caution: environment.caution)
+        planner = Planner(generator: SplitMix(seed: manager.environment.time.random()), caution: environment.caution)
         seenAt = manager.environment.time.now
     }
 
@@ -115,8 +116,9 @@ extension Leading {
         guard !isPlanning, !isPlanQueued else { return }
         isPlanQueued = true
         environment.time.atEndOfTurn { [weak self] in
-            self?.isPlanQueued = false
-            self?.plan()
+            guard let self else { return }
+            isPlanQueued = false
+            environment.caution.perform(Duty(.planning), plan)
         }
     }
 
@@ -137,7 +139,7 @@ extension Leading {
         let now = environment.time.wallClock
         if hasClockJumped(to: now) {
             // What it waits for by the old time may be long over, or never come.
-            planner = Planner(generator: SplitMix(seed: environment.time.random()))
+            planner = Planner(generator: SplitMix(seed: environment.time.random()), caution: environment.caution)
         }
         let plan = planner.plan(
             manager.store, observed: dispatcher.observed, news: dispatcher.takeNews(), at: now)
@@ -216,7 +218,9 @@ extension Leading {
             case .unregistered(let answer): port.send(.unregistered, answer.encoded())
             case .assignment(let assignment):
                 logDeliveries(assignment, to: port.node)
-                port.send(.assignment, assignment.encoded())
+                environment.caution.during(dispatcher.duty(sendingTo: port.node)) {
+                    port.send(.assignment, assignment.encoded())
+                }
             case .reportAnswer(let answer): port.send(.reportTasksAnswer, answer.encoded())
             }
         case .close(let channel, let failure):
@@ -224,6 +228,7 @@ extension Leading {
             // The link to another manager carries more than its agent's session.
             if port.role == .worker { port.close(failure) } else { port.send(.redirect, Redirect().encoded()) }
         case .seal(let node, let session, let requests): seal(node, session, requests)
+        case .drain(let node, let session): drain(node, session, pause: .milliseconds(1))
         case .observe(let observations):
             var command = ObserveNodes()
             command.nodes = observations
@@ -246,6 +251,16 @@ extension Leading {
             }
         case .replan: replan()
         case .wakeAt(let moment): wake(at: moment)
+        }
+    }
+
+    /// Looks less and less often at a node that reads slowly.
+    private func drain(_ node: NodeID, _ session: SessionID, pause: Duration) {
+        guard let port = port(of: node) else { return }
+        environment.time.after(pause) { [weak self, weak port] in
+            guard let self, let port, port.isOpen else { return }
+            if port.queuedBytes <= Multiplexer.aheadBytes { return step(.drained(node, session)) }
+            drain(node, session, pause: min(pause * 2, .milliseconds(50)))
         }
     }
 
@@ -323,12 +338,6 @@ extension Leading {
             value.version = request.version
             value.sealed = sealed
             return value
-        }
-        let failed = results.filter { $0.1 == nil }.map(\.0)
-        if !failed.isEmpty {
-            let effects = dispatcher.sealFailed(
-                node, session, failed, store: manager.store, time: environment.time.wallClock)
-            for effect in effects { carryOut(effect) }
         }
         step(.sealed(node, session, values))
     }

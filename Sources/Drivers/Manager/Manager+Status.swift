@@ -2,6 +2,7 @@ import Bytes
 import Dispatching
 import Model
 import Raft
+import Seams
 import Segments
 import Storage
 import Store
@@ -56,6 +57,7 @@ extension Manager {
         status.full = member.persistence.isFull
         status.memoryLocked = SecretArena.shared.isLocked
         status.backups = store.cluster?.backups
+        status.careful += environment.caution.notices(of: identity.name, store)
         return status
     }
 }

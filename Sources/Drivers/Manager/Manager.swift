@@ -341,7 +341,8 @@ extension Manager {
             }
             return port.send(.redirect, redirect.encoded())
         }
-        leading.session(message, from: port)
+        // Also of a manager's agent, whose link stays open for consensus.
+        environment.caution.perform(Duty(.listening, port.node)) { leading.session(message, from: port) }
     }
 
     /// The leader hands over the cluster's keys: they are on disk before they are acknowledged.

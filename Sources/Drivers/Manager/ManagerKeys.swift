@@ -50,7 +50,9 @@ final class ManagerKeys: @unchecked Sendable {
         if let known = tokens[handle] { return known }
         guard let keys = keyring.cluster, let envelope = try? ValueEnvelope.decode(row.sealed),
             let secret = try? envelope.open(
-                secretID: Self.place(of: handle), clusterID: identity.clusterID, keys: keys)
+                secretID: Self.place(of: handle), clusterID: identity.clusterID, keys: keys),
+            // The row may be from a forged backup.
+            secret.count == 32, row.role == .worker || row.role == .manager
         else { return nil }
         let token = JoinSecret(role: row.role, rootDigest: rootDigest, handle: handle, secret: SecretBox(secret))
         tokens[handle] = token

@@ -116,9 +116,12 @@ extension Member {
     // MARK: - Own snapshots
 
     private func takeSnapshot() {
-        guard let mark = consensus.mark(at: store.index) else { return tell(.notTaken) }
+        // A snapshot replaces the log: it is whole, or there is none.
+        guard store.unsaved(environment.caution).isEmpty, let mark = consensus.mark(at: store.index) else {
+            return tell(.notTaken)
+        }
         let writing = SnapshotWriting(
-            snapshots, identity: identity, keys: keys, head: mark, store: store.snapshot(),
+            snapshots, identity: identity, keys: keys, head: mark, store: store.snapshot(environment.caution),
             random: environment.makeGenerator())
         writeSnapshot(writing)
     }
@@ -126,7 +129,7 @@ extension Member {
     /// A portion at a time, so that what else there is to do with snapshots gets its turn.
     private func writeSnapshot(_ snapshot: SnapshotWriting) {
         snapshotting.submit(
-            { snapshot.next() },
+            { [caution = environment.caution] in caution.during(Duty(.saving)) { snapshot.next() } },
             done: { [weak self] progress in
                 guard let self, !isStopped else { return }
                 switch progress {
@@ -244,7 +247,7 @@ extension Member {
         hashes = []
         logger.info("snapshot installed", ["index": "\(mark.index)"])
         events?.restored()
-        tell(.applied(mark.index, bytes: 0, weight: store.weight))
+        tell(.applied(mark.index, bytes: 0, weight: store.savedBytes))
         step(.applied(mark.index, stateHash: store.stateHash))
     }
 }

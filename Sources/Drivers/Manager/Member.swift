@@ -197,6 +197,8 @@ extension Member {
     package func propose(
         _ proposal: Proposal, sealed: Bytes = Bytes(), done: @escaping (Result<Applied, Failure>) -> Void
     ) {
+        var proposal = proposal
+        proposal.footprintBytes = StoreLimits.footprintBytes
         let body = proposal.encoded()
         // What is in the log must be applied by every manager, and at every start.
         guard ReplicatedStore.canRead(proposal: body) else {
@@ -327,7 +329,7 @@ extension Member {
         if hashes.count > Self.keptHashes { hashes.removeFirst(Self.keptHashes / 2) }
         step(.applied(last, stateHash: store.stateHash))
         if let every = store.cluster?.spec?.snapshotEntries, every > 0 { persistence.snapshotEntries = every }
-        tell(.applied(last, bytes: bytes, weight: store.weight))
+        tell(.applied(last, bytes: bytes, weight: store.savedBytes))
     }
 
     /// Streams the newest snapshot to a follower. Which one that is, and whether this member leads still, is known only when

@@ -90,15 +90,15 @@ extension Relays {
             case .exec:
                 var exit = ExecExit()
                 exit.code = 125
-                exit.failure = failure
+                exit.failure = failure.bounded
                 return (.execExit, exit.encoded())
             case .logs:
                 var end = LogsEnd()
-                end.failure = failure
+                end.failure = failure.bounded
                 return (.logsEnd, end.encoded())
             case .usage:
                 var usage = TaskUsage()
-                usage.failure = failure
+                usage.failure = failure.bounded
                 return (.taskUsage, usage.encoded())
             }
         }

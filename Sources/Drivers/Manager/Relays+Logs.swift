@@ -155,7 +155,7 @@ extension Relays {
     private func tell(_ reader: LogReaders, _ task: TaskID, _ failure: Failure?) {
         var end = LogsEnd()
         end.taskID = task
-        end.failure = failure
+        end.failure = failure?.bounded
         reader.port?.send(.logsEnd, stream: reader.stream, flags: .response, end.encoded())
     }
 

@@ -73,7 +73,7 @@ final class Requests {
 
         func fail(_ failure: Failure) {
             var reply = Reply()
-            reply.failure = failure
+            reply.failure = failure.bounded
             answer(reply)
         }
     }

@@ -174,7 +174,12 @@ extension LocalNode: LinksEvents {
     }
 
     func message(_ message: Multiplexer.Incoming, from peer: Peer) {
-        received(message, from: peer)
+        guard peer.role == .worker else { return received(message, from: peer) }
+        let (caution, duty) = (parts.environment.caution, Duty(.listening, peer.node))
+        guard !caution.omits(duty) else {
+            return peer.close(Failure(.unavailable, "the manager crashed on this node's messages"))
+        }
+        caution.during(duty) { received(message, from: peer) }
     }
 
     func enrol(_ enrol: Enrol, token: Handle, peer: Peer) {

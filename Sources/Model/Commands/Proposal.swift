@@ -17,6 +17,9 @@ public struct Proposal: Message {
     public var known = Index.zero
     /// What is to be done.
     public var command: Command?
+    /// The footprint that the command may not take the store beyond; 0: none. In the entry, so that a version with another
+    /// bound applies it alike.
+    public var footprintBytes: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -31,6 +34,7 @@ public struct Proposal: Message {
         try coder.bytes(5, "digest", &digest)
         try coder.uint64(6, "known", &known)
         try coder.oneof("command", &command)
+        try coder.uint64(100, "footprint_bytes", &footprintBytes)
         try coder.unknown(&unknown)
     }
 }

@@ -15,6 +15,8 @@ public struct Reply: Message {
     public var version: UInt64 = 0
     /// Where the list goes on, for `Request.page`; 16 bytes. Absent: this is its last page.
     public var nextPage = PageID.none
+    /// The request was done, but not wholly: what is missing, for a person.
+    public var warning = ""
     /// What was asked for.
     public var result: Answer?
     public var unknown = UnknownFields()
@@ -29,6 +31,7 @@ public struct Reply: Message {
         try coder.bytes(3, "id", &id)
         try coder.uint64(4, "version", &version)
         try coder.bytes(5, "next_page", &nextPage)
+        try coder.string(6, "warning", &warning)
         try coder.oneof("result", &result)
         try coder.unknown(&unknown)
     }
@@ -190,6 +193,8 @@ public struct ClusterStatus: Message {
     /// This manager's disk has no room for entries.
     public var full = false
     public var backups: BackupRecord?
+    /// What the leader and this daemon leave out because it ended them again and again; a sentence each.
+    public var careful: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -222,6 +227,7 @@ public struct ClusterStatus: Message {
         try coder.message(23, "backups", &backups)
         try coder.uint64(24, "recovering_through", &recoveringThrough)
         try coder.bool(25, "full", &full)
+        try coder.strings(26, "careful", &careful)
         try coder.unknown(&unknown)
     }
 }

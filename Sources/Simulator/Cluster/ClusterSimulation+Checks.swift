@@ -1,3 +1,4 @@
+import Adversaries
 import Dispatching
 import Drivers
 import Model
@@ -113,7 +114,7 @@ extension ClusterSimulation {
             node.agentEvents = driver.agent.events
             check(driver.agent, id, node)
         }
-        for task in node.host.shown.keys where !node.tasks.contains(task) {
+        for task in node.host.shown.keys where !node.tasks.contains(task) && !driver.isDiscarding(task) {
             return fault("W2: \(node.host.name) still shows the files of \(task), which has ended")
         }
     }
@@ -172,6 +173,8 @@ extension ClusterSimulation {
             node.host.programs.values.filter { isKept($0, on: node, beside: program) }.map { _ in node }
         }
         guard others.count > (program.launch.name.hasPrefix(SimulatedUser.startFirst) ? 1 : 0) else { return }
+        // A greedy user gives a new service the name of one whose tasks are still stopping.
+        if program.launch.name.hasPrefix(GreedyUser.prefix) { return }
         let told = others.map { "\($0.host.name), which holds its lease for \(($0.leaseEnd - world.now) / 1000) ms" }
         fault("D2: \(program.launch.name) starts on \(host.name) and runs on \(told.joined(separator: " and on "))")
     }
@@ -179,7 +182,7 @@ extension ClusterSimulation {
     /// Whether another task of a program's slot runs on a node that held its lease all the time.
     private func isKept(_ other: SimulatedProgram, on node: SimulatedNode, beside program: SimulatedProgram) -> Bool {
         other.launch.task != program.launch.task && other.launch.name == program.launch.name && other.isAlive
-            && other.isStarted && node.leaseEnd > world.now && node.unleasedAt <= other.startedAt
+            && !node.isHostile && other.isStarted && node.leaseEnd > world.now && node.unleasedAt <= other.startedAt
     }
 
     // MARK: - At rest

@@ -124,7 +124,10 @@ package final class ClusterSimulation {
 
     func advance() throws(Failure) {
         let process = world.advance()
-        for line in log.take() { note(line) }
+        for line in log.take() {
+            note(line)
+            if line.contains("can't be sent") || line.contains("can't be saved") { fault(line) }
+        }
         if let process {
             let node = nodes[process.host.place]
             if node.process === process { check(node) }
@@ -196,10 +199,10 @@ package final class ClusterSimulation {
         }
     }
 
-    /// It went with an operation of the disk.
+    /// It went with an operation of the disk, or crashed.
     private func gone(_ node: SimulatedNode) {
         crashes += 1
-        note("\(node.host.name) ended at its disk\(node.host.isUp ? "" : ", with its power")")
+        note("\(node.host.name) ended by itself\(node.host.isUp ? "" : ", with its power")")
         node.forget()
         planRestart(of: node, within: 5_000_000)
     }
@@ -216,7 +219,8 @@ package final class ClusterSimulation {
 
     // MARK: - The beginning
 
-    private func ask(_ node: SimulatedNode, _ operation: Operation) throws(Failure) -> Reply {
+    @discardableResult
+    func ask(_ node: SimulatedNode, _ operation: Operation) throws(Failure) -> Reply {
         var request = Request()
         request.id = RequestID(random: &world.random)
         request.operation = operation

@@ -9,7 +9,9 @@ final class SimulatedClient: ConnectionEvents {
     typealias Answer = Result<Reply, Failure>
 
     private let process: SimulatedProcess
-    private let request: Request
+    private let opening: (type: FrameType, body: Bytes)
+    /// Of a request: it says how the pages of its list are ordered.
+    private var operation: Operation?
     private var connection: (any Connection)?
     private var pages: [Reply] = []
     private var multiplexer: Multiplexer
@@ -21,9 +23,19 @@ final class SimulatedClient: ConnectionEvents {
     static let patience: UInt64 = 12_000_000
 
     /// - Parameter done: called once; a failure of code `unavailable` when nothing is known of the outcome.
-    init(_ process: SimulatedProcess, socket: String, _ request: Request, done: @escaping (Answer) -> Void) {
+    convenience init(_ process: SimulatedProcess, socket: String, _ request: Request, done: @escaping (Answer) -> Void)
+    {
+        self.init(process, socket: socket, opening: (.request, request.encodedForWiping()), done: done)
+        operation = request.operation
+    }
+
+    /// Any stream; the end of one that is no request counts as an empty reply.
+    init(
+        _ process: SimulatedProcess, socket: String, opening: (type: FrameType, body: Bytes),
+        done: @escaping (Answer) -> Void
+    ) {
         self.process = process
-        self.request = request
+        self.opening = opening
         self.done = done
         multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: process.now)
         itself = self
@@ -32,15 +44,15 @@ final class SimulatedClient: ConnectionEvents {
         _ = process.connect(.unix(path: socket), timeout: .seconds(2)) { [weak self] result in self?.dialled(result) }
     }
 
-    private static let unknown = Answer.failure(Failure(.unavailable, "the connection was lost"))
+    static let unknown = Answer.failure(Failure(.unavailable, "the connection was lost"))
 
     private func dialled(_ result: Result<any Connection, SystemError>) {
         guard case .success(let connection) = result else { return finish(Self.unknown) }
         self.connection = connection
         connection.start(self)
         multiplexer.send(.welcome, stream: 0, Welcome().encoded())
-        let body = request.encodedForWiping()
-        multiplexer.send(.request, stream: multiplexer.openStream(), flags: .end, body)
+        multiplexer.send(
+            opening.type, stream: multiplexer.openStream(), flags: opening.type == .request ? .end : [], opening.body)
         flush()
     }
 
@@ -74,12 +86,13 @@ final class SimulatedClient: ConnectionEvents {
         if message.flags.contains(.error) {
             return finish(.failure((try? Failure.decode(message.body)) ?? Failure(.unspecified, "refused")))
         }
+        if opening.type != .request, message.isLast { return finish(.success(Reply())) }
         guard message.type == .reply, let reply = try? Reply.decode(wiping: message.body, elements: .max) else {
             return
         }
         if let failure = reply.failure { return finish(.failure(failure)) }
         pages.append(reply)
-        if reply.nextPage == .none { finish(.success(Reply(pages: pages, of: request.operation))) }
+        if reply.nextPage == .none { finish(.success(Reply(pages: pages, of: operation))) }
     }
 
     func receivedEnd() { finish(Self.unknown) }

@@ -8,7 +8,7 @@ final class SimulatedNode: SimulatedLife {
     private(set) var daemon: Daemon?
     /// Where clients of this host run, for as long as it has power.
     private var clients: SimulatedProcess?
-    private let logSizes: LogSizes
+    var logSizes: LogSizes
 
     // What the checks saw last.
     var index = Index.zero
@@ -26,6 +26,9 @@ final class SimulatedNode: SimulatedLife {
     var leaseEnd: UInt64 = 0
     /// The last moment at which it knew that it held none.
     var unleasedAt: UInt64 = 0
+
+    /// Whether it lies about its tasks: then one of them may run twice.
+    var isHostile = false
 
     static let socket = "/run/conclave/control.sock"
 

@@ -28,6 +28,8 @@ package final class SimulatedHost {
     package internal(set) var shown: [TaskID: [String: [UInt8]]] = [:]
     /// Of a program that runs undisturbed: the chance in a thousand that it fails by itself.
     package var failuresInThousand: UInt64 = 0
+    /// What its daemon has crashed in, since the power came.
+    var crashes: [Crash] = []
     /// What listens here, by port or path.
     var listeners: [SocketAddress: SimulatedListener] = [:]
 
@@ -88,6 +90,7 @@ package final class SimulatedHost {
         processes = []
         listeners = [:]
         programs = [:]
+        crashes = []
         shown = [:]
         files.crash(&world.random)
     }

@@ -30,6 +30,7 @@ package final class SimulatedProcess: Environment {
     package var work: any Work { self }
     package var network: any Network { self }
     package var files: any Files { host.files }
+    package private(set) lazy var caution = Caution(after: host.crashes, exchange: Tripwire(self).exchange)
     package func makeGenerator() -> SecureGenerator { SecureGenerator(insecureSeed: random()) }
 
     /// Runs `body` as a turn of this process's loop.
@@ -95,6 +96,20 @@ package final class SimulatedProcess: Environment {
     }
 }
 
+/// Ends a process that begins a duty which its world holds to be fatal. The simulator has one thread.
+private final class Tripwire: @unchecked Sendable {
+    private weak var process: SimulatedProcess?
+
+    init(_ process: SimulatedProcess) { self.process = process }
+
+    func exchange(_ duty: Duty?) -> Duty? {
+        guard let duty, let process, process.isAlive, process.world.isFatal(duty) else { return nil }
+        process.host.crashes.append(Crash(in: duty, at: process.now))
+        process.kill()
+        return nil
+    }
+}
+
 // MARK: - Time
 
 private final class SimulatedTimer: Seams.Timer {
@@ -109,7 +124,8 @@ extension SimulatedProcess: Time {
 
     package func after(_ delay: Duration, _ handler: @escaping () -> Void) -> any Seams.Timer {
         let timer = SimulatedTimer(handler)
-        let parts = delay.components
+        // No simulation lasts so long.
+        let parts = min(delay, .seconds(10_000_000)).components
         let microseconds =
             UInt64(max(0, parts.seconds)) * 1_000_000 + UInt64(max(0, parts.attoseconds / 1_000_000_000_000))
         world.plan(after: host.worldTime(microseconds) + world.below(300), in: self) {

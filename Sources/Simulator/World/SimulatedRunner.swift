@@ -92,6 +92,13 @@ package final class SimulatedRunner: Runner {
         return NoExecution()
     }
 
+    package func logs(_ launch: TaskLaunch, _ query: LogQuery, events: @escaping (LogEvent) -> Void) -> (
+        any LogReading
+    )? {
+        world.plan(after: 500, in: process) { events(.ended) }
+        return NoReading()
+    }
+
     package func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void) {
         world.plan(after: 100, in: process) { done(.success(TaskUsage())) }
     }
@@ -129,4 +136,10 @@ private final class NoExecution: Execution {
     func pauseOutput() {}
     func resumeOutput() {}
     func kill() {}
+}
+
+private final class NoReading: LogReading {
+    func pause() {}
+    func resume() {}
+    func stop() {}
 }

@@ -1,4 +1,5 @@
 import Bytes
+import Model
 import Raft
 
 /// Hosts, the network between them and everything that is going to happen, from one seed and in one thread.
@@ -28,6 +29,8 @@ package final class SimulatedWorld {
     package var started: ((SimulatedHost, SimulatedProgram) -> Void)?
     /// What broke a rule that the simulated parts know, such as a wipe under a live task.
     package var wrong: String?
+    /// Stands for a fault that nobody has found yet: a daemon crashes in such a duty.
+    var isFatal: (Duty) -> Bool = { _ in false }
 
     package init(seed: UInt64) { random = SplitMix(seed: seed) }
 

@@ -9,11 +9,11 @@ import Wire
 extension Client {
     /// Has the cluster's state sealed to `recipient`, and hands on the file's bytes as they come.
     ///
-    /// - Returns: the index of the last entry in it; only then it is whole.
+    /// - Returns: the reply, with the index of the last entry in it; only then it is whole.
     /// - Throws: `Failure` of the daemon, of the connection, or of `body`.
     func backup(
         for recipient: BackupRecipient, stale: Bool, _ body: (Bytes) throws(Failure) -> Void
-    ) throws(Failure) -> Index {
+    ) throws(Failure) -> Reply {
         var create = CreateBackup()
         create.recipient = recipient
         let stream = begin(.createBackup(create), stale: stale, flags: .end)
@@ -25,7 +25,7 @@ extension Client {
                 multiplexer.consumed(message.body.count, of: stream)
                 flush()
             } else {
-                return try reply(message).index
+                return try reply(message)
             }
         }
     }

@@ -61,6 +61,15 @@ final class Client: ConnectionEvents {
     func closed(_ reason: CloseReason) { isGone = true }
 
     func send(_ type: FrameType, stream: UInt32, flags: FrameFlags = [], _ body: Bytes) {
+        guard body.count <= Limits.messageBytes else {
+            // Answered here as a daemon would, if it could be sent so much.
+            let failure = Failure(
+                .invalid, "the request has \(body.count) bytes; at most \(Limits.messageBytes) are allowed",
+                try: "give large data as a config")
+            if type.isSecret { body.wipe() }
+            return messages.append(
+                .init(type: .failure, stream: stream, flags: [.end, .error, .response], body: failure.encoded()))
+        }
         multiplexer.send(type, stream: stream, flags: flags, body)
         flush()
     }

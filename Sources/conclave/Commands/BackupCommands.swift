@@ -49,12 +49,13 @@ enum BackupCommands {
         let output = try BackupOutput(session.parsed.arguments[0], replaces: session.parsed.has("force"))
         let recipient = try recipient(session)
         let client = try session.client()
-        let index = try client.backup(for: recipient, stale: session.parsed.has("stale")) {
+        let reply = try client.backup(for: recipient, stale: session.parsed.has("stale")) {
             portion throws(Failure) in try output.write(portion)
         }
         try output.finish()
-        session.note("backed up as of entry \(index), \(Quantities.bytes(Int64(output.count)))")
-        if output.isFile { note(NoteBackup(.stored, index: index), session) }
+        if !reply.warning.isEmpty { session.note(reply.warning) }
+        session.note("backed up as of entry \(reply.index), \(Quantities.bytes(Int64(output.count)))")
+        if output.isFile { note(NoteBackup(.stored, index: reply.index), session) }
         return 0
     }
 

@@ -140,7 +140,7 @@ enum StatusCommands {
             "TasksRunning": JSON(status.tasksRunning), "Secrets": JSON(status.secrets),
             "CertificateEnd": Showing.time(status.certificateEnd), "MemoryLocked": .bool(status.memoryLocked),
             "RecoveringThrough": JSON(status.recoveringThrough.rawValue), "Full": .bool(status.full),
-            "Backups": json(status.backups ?? BackupRecord()),
+            "Backups": json(status.backups ?? BackupRecord()), "Careful": .array(status.careful.map { .string($0) }),
         ]
     }
 
@@ -170,6 +170,7 @@ enum StatusCommands {
         }
         head += [("Role", word(status.role)), ("Address", status.address)]
         if !status.state.isEmpty { head.append(("State", status.state)) }
+        head += status.careful.map { ("Careful", $0) }
         head.append(("Version", status.version))
         if status.certificateEnd != .zero { head.append(("Certificate ends", end(status, session))) }
         head.append(("Memory of secrets", status.memoryLocked ? "locked" : "not locked: it may be swapped"))

@@ -1,3 +1,4 @@
+import Adversaries
 import Bytes
 import Model
 import Store
@@ -49,6 +50,8 @@ private struct StoreLife {
         proposal.time = Timestamp(seconds: seconds)
         if twist == 2 { proposal.request = drawID() }
         proposal.command = command
+        // So small that some services are refused.
+        proposal.footprintBytes = 24_000
         let entry = Entry(
             term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: twist < 28 ? [1, 2, 3] : [])
         guard let one = try? store.apply(entry), let other = try? restarted.apply(entry) else {
@@ -178,10 +181,4 @@ private struct StoreLife {
     private mutating func drawID<Kind>() -> ID<Kind> { ID(high: 1, low: below(3)) }
     /// The last is the Kelvin sign, which Swift takes for a `K`.
     private mutating func drawName() -> String { pick(["a", "b", "k", "K", "\u{212a}"]) }
-}
-
-private func make<M: Message>(_ fill: (inout M) -> Void) -> M {
-    var message = M()
-    fill(&message)
-    return message
 }

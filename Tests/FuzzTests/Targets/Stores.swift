@@ -63,6 +63,8 @@ extension ReplicatedStore {
         guard let again = SavedStream.load(once, cut: once.count) else { throw Broken("saved, and not loaded again") }
         try Broken.unless(try again.stream() == once, "saved again as another")
         try Broken.unless(again.weight == weight, "weighs \(again.weight) when loaded, not \(weight)")
+        try Broken.unless(
+            again.footprint == footprint, "S11: a footprint of \(again.footprint) when loaded, not \(footprint)")
         return again
     }
 

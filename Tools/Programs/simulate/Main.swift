@@ -1,4 +1,5 @@
 import Glibc
+import Model
 import Simulator
 
 /// Runs simulations: of consensus alone, of managers with their disks, or of whole daemons.
@@ -9,17 +10,20 @@ import Simulator
 ///     simulate --cluster [--seed N] [--seeds N] [--seconds N]  daemons, for so many seconds of faults each
 ///     simulate --lost-node [--seed N] [--seeds N]              daemons, of which one is lost and returns
 ///     simulate --absence [--seed N] [--seeds N]                one is away while all other managers are replaced
+///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
+///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of duty, 1 to 6
 @main
 struct Main {
     static let usage = """
         usage: simulate [--members | --cluster | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
+               simulate (--greed [--requests N] | --fault KIND) [--seed N] [--seeds N] [--trace]
                simulate explore [--states N | --search N --path N]
         """
 
     static func main() {
         var options: [String: UInt64] = [
             "--seed": 1, "--seeds": 1, "--steps": 20_000, "--seconds": 60, "--states": 10_000_000, "--path": 0,
-            "--search": 0,
+            "--search": 0, "--requests": 100, "--fault": 0,
         ]
         var kind = ""
         var arguments = CommandLine.arguments.dropFirst()
@@ -29,7 +33,7 @@ struct Main {
                 isTraced = true
                 continue
             }
-            if ["explore", "--members", "--cluster", "--lost-node", "--absence"].contains(name) {
+            if ["explore", "--members", "--cluster", "--lost-node", "--absence", "--greed"].contains(name) {
                 kind = name
                 continue
             }
@@ -38,6 +42,7 @@ struct Main {
                 exit(2)
             }
             options[name] = value
+            if name == "--fault" { kind = name }
         }
         let seeds = options["--seed"]!..<(options["--seed"]! + options["--seeds"]!)
         switch kind {
@@ -62,6 +67,21 @@ struct Main {
             runCluster(seeds, kind, "", managers: 5, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.replaceOthers()
+            }
+        case "--greed":
+            let requests = options["--requests"]!
+            runCluster(seeds, kind, "--requests \(requests)", managers: 3, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.bearGreed(requests: Int(requests))
+            }
+        case "--fault":
+            guard let duty = Duty.Kind(rawValue: options[kind]!) else {
+                print(usage)
+                exit(2)
+            }
+            runCluster(seeds, "\(kind) \(duty.rawValue)", "", managers: 3, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.survive(faultIn: duty)
             }
         default: runConsensus(seeds, steps: Int(options["--steps"]!), isTraced: isTraced)
         }

@@ -1,0 +1,24 @@
+import Store
+import Wire
+
+/// A message with the fields that `fill` sets.
+package func make<M: Message>(_ fill: (inout M) -> Void) -> M {
+    var message = M()
+    fill(&message)
+    return message
+}
+
+extension Generator {
+    /// The sizes at which something on a message's way is full; the fourth from the end is that of an entry.
+    private static let bounds = [
+        StoreLimits.templateBytes, StoreLimits.descriptionBytes, StoreLimits.labelBytes, Limits.sentFrameBytes,
+        StoreLimits.secretBytes, StoreLimits.configBytes, StoreLimits.specBytes, StoreLimits.specBytes, 3 << 19,
+        Limits.messageBytes - 65_536, Limits.messageBytes, Limits.messageBytes,
+    ]
+
+    /// A message that makes sense, with some numbers at their ends, and often grown to just below a bound.
+    mutating func excessive<M: Message>(_ message: M) -> M {
+        let odd = withEnds(message, odds: pick([0, 6, 24]))
+        return below(3) == 0 ? odd : stretched(odd, to: pick(Self.bounds) - pick([0, 16, 512]))
+    }
+}

@@ -1,0 +1,131 @@
+import Bytes
+import Model
+import Store
+import Wire
+
+/// A client of the control socket who asks for sensible things in the greatest sizes, about a few objects of their own.
+package struct GreedyUser {
+    private var chance: Generator
+    /// The deployment that pieces are put into, and how many it was sent.
+    private var deployment = (id: DeploymentID(high: 1, low: 1), pieces: UInt64(0))
+    private var asked = 0
+
+    /// What the names of their objects begin with.
+    package static let prefix = "greedy"
+
+    package init(_ chance: Generator) { self.chance = chance }
+
+    /// The next request, of at most `Limits.messageBytes`. The first ones make what the others use.
+    package mutating func request(node: String) -> Request {
+        asked += 1
+        var request = Request()
+        switch asked {
+        case 1: request.operation = .putSecret(secret(Self.prefix + "0"))
+        case 2: request.operation = .putConfig(config(Self.prefix + "0"))
+        case 3: request.operation = .putService(make { $0.spec = service(Self.prefix + "0") })
+        default:
+            request.operation = operation(node)
+            return chance.excessive(request)
+        }
+        return request
+    }
+
+    /// The first frame of a stream to one of their tasks.
+    package mutating func opening() -> (type: FrameType, body: Bytes) {
+        let task = "\(name()).1"
+        let exec: ExecStart = make { ($0.task, $0.command, $0.environment) = (task, ["/bin/true"], ["A=b"]) }
+        var logs: LogsStart = make { ($0.reference, $0.tail) = (name(), 1) }
+        let usage: GetUsage = make { $0.task = task }
+        switch chance.below(3) {
+        case 0: return (.execStart, chance.excessive(exec).encoded())
+        case 1: return (.getUsage, chance.excessive(usage).encoded())
+        default:
+            logs = chance.excessive(logs)
+            // Every stream is to have an end.
+            logs.follow = false
+            return (.logsStart, logs.encoded())
+        }
+    }
+
+    private mutating func operation(_ node: String) -> Operation {
+        let name = name()
+        let list: ListObjects = make { $0.references = chance.pick([[], [name]]) }
+        switch chance.below(24) {
+        case 0...2: return .putService(make { $0.spec = service(name) })
+        case 3...9: return .replaceService(make { ($0.reference, $0.spec) = (name, service(name)) })
+        case 10: return .replaceService(make { ($0.reference, $0.replicas) = (name, replicas()) })
+        case 11: return .replaceService(make { ($0.reference, $0.rollback) = (name, true) })
+        case 12: return .deleteService(make { $0.reference = name })
+        case 13: return .putSecret(secret(name))
+        case 14, 15: return .replaceSecret(make { ($0.reference, $0.value) = (Self.prefix + "0", secret(name).value) })
+        case 16: return .putConfig(config(name))
+        case 17: return .changeNode(make { ($0.reference, $0.labelsAdded) = (node, ["a": "b"]) })
+        case 18: return .noteBackup(make { ($0.news, $0.reason) = (.failed, "no") })
+        case 19, 20:
+            deployment.pieces += 1
+            var put = PutPiece()
+            put.deployment = deployment.id
+            let spec = service(name)
+            put.piece = chance.pick([.service(make { $0.spec = spec }), .config(config(name)), .secret(secret(name))])
+            return .putPiece(put)
+        case 21:
+            defer { deployment = (DeploymentID(high: 1, low: deployment.id.low + 1), 0) }
+            return .deployStack(
+                make { ($0.deployment, $0.pieces, $0.stack) = (deployment.id, deployment.pieces, Self.prefix) })
+        default:
+            return chance.pick([
+                .listServices(list), .listSecrets(list), .listConfigs(list), .listNodes(ListObjects()),
+                .listTasks(ListTasks()),
+                .watchEvents(make { $0.since = Timestamp(rawValue: 1) }),
+            ])
+        }
+    }
+
+    // MARK: - Objects
+
+    private mutating func name() -> String { Self.prefix + chance.pick(["0", "0", "1"]) }
+    private mutating func replicas() -> UInt64 { chance.pick([1, 2, 6, 12]) }
+    private var labels: StringMap { [StackLabel.namespace: Self.prefix, "z": ""] }
+
+    private func secret(_ name: String) -> PutSecret {
+        make { put in
+            put.spec = make { ($0.name, $0.labels) = (name, labels) }
+            put.value = SecretBox(SecretBytes(copying: Bytes(utf8: "value")))
+        }
+    }
+
+    private func config(_ name: String) -> PutConfig {
+        make { put in
+            put.spec = make { ($0.name, $0.labels) = (name, labels) }
+            put.data = [1]
+        }
+    }
+
+    /// With every part that a process may have, since only a part that is there is stretched.
+    private mutating func service(_ name: String) -> ServiceSpec {
+        var program = ProgramSpec()
+        (program.command, program.directory, program.stopGraceMilliseconds) = (["/bin/service"], "/srv", 100)
+        program.environment = [chance.pick(["A=b", "A={{.Task.Name}}", "A={{.Service.Labels}}"])]
+        program.health = make {
+            ($0.test, $0.intervalMilliseconds) = (chance.pick([["NONE"], ["CMD", "true"]]), 2000)
+        }
+        program.mounts = [make { ($0.type, $0.target) = (.tmpfs, "/scratch") }]
+        program.ulimits = [make { ($0.name, $0.hard) = ("nofile", -1) }]
+        let (secret, config): (FileTarget, FileTarget) = (make { $0.name = "secret" }, make { $0.name = "config" })
+        program.secrets = [make { ($0.secretName, $0.target) = (Self.prefix + "0", secret) }]
+        program.configs = [make { ($0.configName, $0.target) = (Self.prefix + "0", config) }]
+        var task = TaskSpec()
+        (task.program, task.limits, task.reservations) = (program, Resources(), Resources())
+        task.restart = make { $0.delayMilliseconds = 2000 }
+        task.placement = make { ($0.constraints, $0.spread) = (["node.labels.a!=c"], ["node.labels.a"]) }
+        var spec = ServiceSpec()
+        (spec.name, spec.labels, spec.task, spec.rollback) = (name, labels, task, UpdateConfig())
+        spec.update = make { ($0.parallelism, $0.monitorMilliseconds, $0.failureAction) = (4, 500, .rollback) }
+        if chance.below(6) == 5 {
+            spec.global = GlobalMode()
+        } else {
+            spec.replicated = make { $0.replicas = replicas() }
+        }
+        return spec
+    }
+}

@@ -1,0 +1,46 @@
+import Bytes
+import Model
+import Store
+import Wire
+
+/// A worker with a valid certificate and session, who says what a worker may say, in the greatest sizes.
+package struct HostileWorker {
+    private var chance: Generator
+
+    package init(_ chance: Generator) { self.chance = chance }
+
+    /// A message of its session about its own tasks.
+    package mutating func message(in session: SessionID, about tasks: [StoredTask]) -> (type: FrameType, body: Bytes) {
+        var reports: [TaskReport] = []
+        var held: [HeldVersion] = []
+        for task in tasks {
+            let status: TaskStatus = make {
+                ($0.state, $0.exitCode) = (chance.pick([.starting, .running, .failed]), 1)
+            }
+            reports.append(make { ($0.taskID, $0.status) = (task.id, status) })
+            for secret in task.spec.secretIDs { held.append(make { ($0.taskID, $0.secretID) = (task.id, secret) }) }
+        }
+        var register = Register()
+        register.description = make { ($0.runners, $0.attributes) = (["process"], ["a": "b"]) }
+        register.sealKey = Bytes([UInt8](repeating: chance.pick([9, 0]), count: 32))
+        (register.tasks, register.held) = (reports, held)
+        let report: ReportTasks = make { ($0.session, $0.tasks, $0.held) = (session, reports, held) }
+        let applied: AssignmentApplied = make { ($0.session, $0.held) = (session, held) }
+        return switch chance.below(4) {
+        case 0: (.register, chance.excessive(register).encoded())
+        case 1: (.assignmentApplied, chance.excessive(applied).encoded())
+        default: (.reportTasks, chance.excessive(report).encoded())
+        }
+    }
+
+    /// The last frame of a stream that the leader opened with a frame of `type`.
+    package mutating func answer(to type: FrameType) -> (type: FrameType, body: Bytes) {
+        let failure = Failure(.unavailable, "no")
+        return switch type {
+        case _ where chance.below(4) == 3: (.failure, chance.excessive(failure).encoded())
+        case .execStart: (.execExit, chance.excessive(make { $0.failure = failure } as ExecExit).encoded())
+        case .logsStart: (.logsEnd, chance.excessive(make { $0.failure = failure } as LogsEnd).encoded())
+        default: (.taskUsage, chance.excessive(make { $0.failure = failure } as TaskUsage).encoded())
+        }
+    }
+}

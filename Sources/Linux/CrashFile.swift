@@ -1,0 +1,54 @@
+import Bytes
+import CLinux
+import Model
+import Seams
+
+/// The file in which a daemon's processes leave word of the duties that they crashed in: IDs and numbers, never a value.
+///
+/// A kill leaves no word, since it says nothing of the work that it interrupted.
+package struct CrashFile {
+    private let path: String
+    private let files = LinuxFiles()
+
+    /// The newest records that are kept; a duty is left out after three.
+    private static let mostRecords = 768
+
+    package init(_ path: String) { self.path = path }
+
+    /// Reads the earlier crashes, and has this process add its own. Once a process, on the loop's thread.
+    package func open() throws(SystemError) -> Caution {
+        let size = MemoryLayout<cl_crash>.size
+        let found = (try? files.read(path, limit: 2 * Self.mostRecords * size)) ?? Bytes()
+        let count = found.count / size
+        let kept = found.slice(max(0, count - Self.mostRecords) * size..<count * size)
+        // Half a record, or what could not be read, would spoil the next ones.
+        if kept.isEmpty {
+            clear()
+        } else if kept.count != found.count {
+            try? files.replace(path, with: kept, mode: 0o600)
+        }
+        let code = unsafe cl_record_crashes(path)
+        guard code == 0 else { throw SystemError("open", path, code: code) }
+        let crashes = stride(from: 0, to: kept.count, by: size).compactMap { offset in
+            let record = unsafe kept.withUnsafeBytes {
+                unsafe $0.loadUnaligned(fromByteOffset: offset, as: cl_crash.self)
+            }
+            return Duty(record.duty).map { Crash(in: $0, at: Moment(milliseconds: record.milliseconds)) }
+        }
+        return Caution(after: crashes) { Duty(cl_exchange_duty($0?.raw ?? cl_duty())) }
+    }
+
+    /// Forgets the crashes: after a stop in good order, as for an upgrade, every duty is tried again.
+    package func clear() { _ = try? files.remove(path) }
+}
+
+extension Duty {
+    fileprivate init?(_ raw: cl_duty) {
+        guard let kind = Kind(rawValue: raw.kind) else { return nil }
+        self.init(kind, ID<Duty>(high: raw.high, low: raw.low), Revision(raw.revision))
+    }
+
+    fileprivate var raw: cl_duty {
+        cl_duty(kind: kind.rawValue, high: object.high, low: object.low, revision: revision.rawValue)
+    }
+}

@@ -1,0 +1,55 @@
+import Adversaries
+import Drivers
+import Model
+import Store
+
+// MARK: - A fault that nobody has found yet
+
+extension ClusterSimulation {
+    /// Every daemon crashes when it does one kind of duty for one service, or for the worker that this service runs on.
+    ///
+    /// The crashes end by themselves and `status` tells why. The service can be removed, and no other user has lost anything.
+    package func survive(faultIn kind: Duty.Kind) throws(Failure) {
+        (thinking, load) = (kind == .saving ? 1_000_000 : 4_000_000, .updates)
+        try begin("--fault \(kind.rawValue) --seed \(seed)")
+        let worker = workers[0]
+        var spec = ServiceSpec()
+        (spec.name, spec.task, spec.global) = ("fatal", TaskSpec(), GlobalMode())
+        spec.task?.program = make { $0.command = ["/bin/service"] }
+        spec.task?.placement = make { $0.constraints = ["node.hostname==\(worker.host.name)"] }
+        try ask(managers[0], .putService(make { $0.spec = spec }))
+        try pass(1)
+        guard let service = try? managers[0].daemon?.store?.findService(spec.name).id,
+            let node = worker.daemon?.inspectedNode
+        else {
+            throw failure("the service is not there")
+        }
+        world.isFatal = { $0.kind == kind && ($0.service == service && $0.revision != .zero || $0.node == node) }
+        // A node's duty is another one with each spec that comes to it.
+        if kind == .sending { for user in users { user.isEnding = true } }
+        for node in managers + [worker] { node.kill() }
+        for node in managers + [worker] { boot(node) }
+        try awaitLastCrash()
+
+        let asked = kind == .running ? worker : managers[0]
+        guard case .status(let status)? = try ask(asked, .getStatus(GetStatus())).result, !status.careful.isEmpty else {
+            throw failure("the status of \(asked.host.name) says nothing of \(crashes) crashes")
+        }
+        for notice in status.careful { note(notice) }
+        if kind == .sending || kind == .listening { world.isFatal = { _ in false } }
+        try ask(managers[0], .deleteService(make { $0.reference = spec.name }))
+        // A worker that is turned away comes back when the managers were restarted in good order.
+        if kind == .listening { try restartAll() }
+        try settle()
+    }
+
+    private func awaitLastCrash() throws(Failure) {
+        var last = (crashes: 0, at: world.now)
+        try advance(
+            for: 180,
+            until: {
+                if crashes > last.crashes { last = (crashes, world.now) }
+                return crashes >= Caution.crashes && world.now > last.at + 12_000_000
+            }, else: { "there is no end after \(crashes) crashes" })
+    }
+}

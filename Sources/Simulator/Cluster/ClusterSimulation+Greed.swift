@@ -1,0 +1,90 @@
+import Adversaries
+import Bytes
+import Drivers
+import Model
+import Store
+import Wire
+import Worker
+
+// MARK: - A greedy user and a hostile worker
+
+extension ClusterSimulation {
+    /// Beside the usual users, one asks for the greatest sizes while a worker answers with them.
+    ///
+    /// Each is answered, no daemon ends, and no message is made that can't be sent. All hosts then start again from what
+    /// they have stored, the greedy user's objects are removed, and the others find theirs as they left them.
+    package func bearGreed(requests: Int) throws(Failure) {
+        thinking = 4_000_000
+        for node in managers { node.logSizes.segmentBytes = 4 << 20 }
+        try begin("--greed --seed \(seed) --requests \(requests)")
+        var user = GreedyUser(Generator(seed: world.random.next()))
+        var hostile = HostileWorker(Generator(seed: world.random.next()))
+        let liar = workers[0]
+        liar.isHostile = true
+        for _ in 0..<requests {
+            let opening =
+                world.below(4) == 0 ? user.opening() : (.request, user.request(node: liar.host.name).encodedForWiping())
+            guard let process = world.pick(managers).client() else { throw failure("a manager has no power") }
+            var answer: SimulatedClient.Answer?
+            _ = SimulatedClient(process, socket: SimulatedNode.socket, opening: opening) { answer = $0 }
+            while answer == nil {
+                try advance()
+                if world.below(2) == 0 { answerStreams(as: &hostile, at: liar) }
+            }
+            let asked = "a greedy frame of type \(opening.type.rawValue) with \(opening.body.count) bytes"
+            guard answer != SimulatedClient.unknown else { throw failure("\(asked) is not answered") }
+            if case .failure(let refusal)? = answer {
+                note("\(asked): \(refusal.message.prefix(80))")
+            } else {
+                note("\(asked): done")
+            }
+            if world.below(4) == 0 { lie(as: &hostile, at: liar) }
+            let pause = world.now + 200_000
+            while world.now < pause { try advance() }
+        }
+        try restartAll()
+        try removeGreedyObjects()
+        try settle()
+    }
+
+    private func lie(as hostile: inout HostileWorker, at node: SimulatedNode) {
+        guard let driver = node.daemon?.agent else { return }
+        let tasks = driver.agent.unfinishedTasks.compactMap { driver.agent.task($0)?.task }
+        let (type, body) = hostile.message(in: driver.agent.lastSession, about: tasks)
+        node.process?.turn { driver.link.send(type, stream: 0, flags: [], body) }
+    }
+
+    /// The honest agent of that node is told that nobody asks any more.
+    private func answerStreams(as hostile: inout HostileWorker, at node: SimulatedNode) {
+        guard let driver = node.daemon?.agent else { return }
+        for (stream, opening) in driver.openStreams {
+            let (type, body) = hostile.answer(to: opening)
+            node.process?.turn {
+                driver.link.send(type, stream: stream, flags: [.end, .response], body)
+                driver.received(.failure, stream: stream, flags: .end, body)
+            }
+        }
+    }
+
+    func restartAll() throws(Failure) {
+        note("all hosts lose their power, and start again")
+        for node in nodes { node.losePower() }
+        for node in nodes { boot(node) }
+        try pass(5)
+    }
+
+    private func removeGreedyObjects() throws(Failure) {
+        guard let store = managers[0].daemon?.store else { throw failure("a manager has not started") }
+        for service in store.allServices where service.name.hasPrefix(GreedyUser.prefix) {
+            try ask(managers[0], .deleteService(make { $0.reference = service.name }))
+        }
+        // A grace period may be a day.
+        try restartAll()
+        for secret in store.allSecrets where secret.name.hasPrefix(GreedyUser.prefix) {
+            try advance(
+                for: 30, until: { managers[0].daemon?.store?.users(of: secret.id).isEmpty == true },
+                else: { "the tasks of a removed service stay" })
+            try ask(managers[0], .deleteSecret(make { $0.reference = secret.name }))
+        }
+    }
+}

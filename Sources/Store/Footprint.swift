@@ -1,0 +1,110 @@
+import Model
+import Wire
+
+/// What specs and tasks take of a manager's memory and of a snapshot, and what they may come to take (S11).
+///
+/// A small request can stand for much: every task has its service's spec. So a service counts, from the moment that it is
+/// accepted, with all the tasks that the planner may make of it. Derived from the objects alone; all figures are bytes.
+struct Footprint: Sendable {
+    /// What one service, or all, may come to take.
+    struct Claim: Sendable {
+        var fixed = 0
+        /// Of global services.
+        var perNode = 0
+
+        func bytes(nodes: Int) -> Int { fixed + perNode * nodes }
+    }
+
+    /// A spec that tasks share, measured once for all of them.
+    private struct Shared: Sendable {
+        var spec: TaskSpec?
+        var bytes: Int
+        var tasks = 0
+    }
+
+    /// What is there now.
+    private(set) var stored = 0
+    private(set) var claimed = Claim()
+    private var shared: [Joint<ServiceID, Revision>: Shared] = [:]
+
+    /// Five ended tasks, and two that run during an update.
+    private static let tasksPerPosition = 7
+
+    mutating func replace<Spec: Message>(spec old: Spec?, _ new: Spec?) {
+        stored += Self.bytes(of: new) - Self.bytes(of: old)
+    }
+
+    mutating func replace(_ old: Service?, _ new: Service?) {
+        let (before, after) = (Self.claim(of: old), Self.claim(of: new))
+        claimed.fixed += after.fixed - before.fixed
+        claimed.perNode += after.perNode - before.perNode
+    }
+
+    /// Counts a task that was made (`sign` 1) or is forgotten (-1).
+    mutating func count(_ task: StoredTask, _ sign: Int) {
+        let key = Joint(task.serviceID, task.serviceRevision)
+        var known = shared[key] ?? Shared(spec: task.spec, bytes: Self.bytes(ofTask: task.spec))
+        stored += sign * (known.spec == task.spec ? known.bytes : Self.bytes(ofTask: task.spec))
+        known.tasks += sign
+        shared[key] = known.tasks == 0 ? nil : known
+    }
+
+    /// Lets a loaded task share the memory of its spec with its siblings, as it did before it was saved.
+    func share(_ task: inout StoredTask) {
+        guard let known = shared[Joint(task.serviceID, task.serviceRevision)], known.spec == task.spec else { return }
+        task.spec = known.spec
+    }
+
+    // MARK: - Measures
+
+    /// Of a secret's, config's or node's spec. The first KiB is free, so that usual ones are never refused.
+    static func bytes(of spec: (some Message)?) -> Int { max(0, (spec?.encodedSize ?? 0) - 1024) }
+
+    /// With the task's row, and its places in the indexes.
+    private static func bytes(ofTask spec: TaskSpec?) -> Int {
+        1024 + (spec.map { $0.encodedSize + 32 * $0.fileCount } ?? 0)
+    }
+
+    static func claim(of service: Service?) -> Claim {
+        guard let service else { return Claim() }
+        func tasks(_ spec: ServiceSpec?) -> Int {
+            let positions = min(spec?.replicated?.replicas ?? 1, StoreLimits.replicas)
+            return Int(positions) * tasksPerPosition * bytes(ofTask: spec?.task)
+        }
+        let row = 2 * max(service.spec?.encodedSize ?? 0, service.previousSpec?.encodedSize ?? 0)
+        // An update that fails goes back without asking.
+        let most = max(tasks(service.spec), service.isBeingUpdated ? tasks(service.previousSpec) : 0)
+        return service.spec?.global == nil ? Claim(fixed: row + most) : Claim(fixed: row, perNode: most)
+    }
+}
+
+extension ReplicatedStore {
+    /// Bytes that specs and tasks take or may come to take, with those of stacks that are being deployed.
+    package var footprint: Int {
+        let staged = deployments.reduce(0) { $1.value.pieces.reduce($0) { $0 + $1.specBytes } }
+        return indexes.footprint.stored + indexes.footprint.claimed.bytes(nodes: nodes.count) + staged
+    }
+
+    /// About what a snapshot has to write, in bytes.
+    package var savedBytes: Int { weight + indexes.footprint.stored }
+
+    /// Refuses a change that adds `bytes` beyond the entry's bound; one that adds nothing always passes.
+    func checkFootprint(adding bytes: Int, for object: @autoclosure () -> String, _ at: Circumstances) throws(Failure) {
+        guard bytes > 0, let bound = at.footprintBytes, footprint + bytes > bound else { return }
+        throw Failure(
+            .invalid, "the managers have no room for \(object())",
+            why: "it may take \(bytes) bytes more, and \(max(0, bound - footprint)) of \(bound) are left for specs; "
+                + "a service's spec counts for each of its tasks, also for ended ones",
+            try: "fewer replicas; large data as a config, not in variables or labels; or remove other services")
+    }
+
+    func checkFootprint(of service: Service, _ at: Circumstances) throws(Failure) {
+        let before = Footprint.claim(of: services[service.id]).bytes(nodes: nodes.count)
+        let after = Footprint.claim(of: service).bytes(nodes: nodes.count)
+        try checkFootprint(adding: after - before, for: "service \(service.name)", at)
+    }
+
+    func checkFootprint<Spec: Message>(of spec: Spec, replacing old: Spec?, _ at: Circumstances) throws(Failure) {
+        try checkFootprint(adding: Footprint.bytes(of: spec) - Footprint.bytes(of: old), for: "these labels", at)
+    }
+}

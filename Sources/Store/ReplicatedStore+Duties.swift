@@ -1,0 +1,36 @@
+import Model
+
+extension ReplicatedStore {
+    /// A duty for a service as it is now, or for what a removed one has left.
+    package func duty(_ kind: Duty.Kind, for service: ServiceID) -> Duty {
+        Duty(kind, service, services[service]?.meta?.specRevision)
+    }
+
+    /// The duty of sending a node its assignment. It is another one when a spec comes to the node or leaves it.
+    package func duty(sendingTo node: NodeID) -> Duty {
+        let specs = Set(
+            tasks(on: node).filter { $0.desired <= .running }.map { $0.serviceID.low ^ $0.serviceRevision.rawValue })
+        return Duty(.sending, node, Revision(specs.reduce(0, &+)))
+    }
+
+    /// Whether the object of a duty is still there as it was.
+    package func calls(for duty: Duty) -> Bool {
+        guard duty.object != .none else { return true }
+        switch duty.kind {
+        case .listening: return nodes[duty.node] != nil
+        case .sending: return nodes[duty.node] != nil && duty == self.duty(sendingTo: duty.node)
+        case .planning, .assigning, .running, .saving:
+            let tasks = tasks(of: duty.service)
+            if duty == self.duty(duty.kind, for: duty.service) {
+                return services[duty.service] != nil || !tasks.isEmpty
+            }
+            guard duty.kind != .planning else { return false }
+            return tasks.contains { $0.serviceRevision == duty.revision && (duty.kind == .saving || $0.isAlive) }
+        }
+    }
+
+    /// The duties of saving that are left out and still called for: while there is one, no whole state can be saved.
+    package func unsaved(_ caution: Caution) -> [Duty] {
+        caution.omitted.filter { $0.kind == .saving && calls(for: $0) }
+    }
+}

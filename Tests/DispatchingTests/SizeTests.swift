@@ -1,0 +1,55 @@
+import Model
+import Testing
+import Wire
+
+@testable import Dispatching
+
+/// Assignments that are larger than a message, a connection's queue or a node's memory.
+struct SizeTests {
+    private var bench = Bench()
+
+    @Test mutating func `values are sealed and sent a part at a time, as the connection takes them`() {
+        bench.updateSecret(bytes: 300_000)
+        for number in 1...UInt64(300) { _ = bench.addTask(number, on: bench.one) }
+        var (session, effects) = bench.register(bench.one, 1)
+        var parts: [Assignment] = []
+        for _ in 0..<400 where parts.last?.more != false {
+            #expect(effects.sealRequests.count <= 2)
+            let sent = (effects + bench.seal(effects)).assignments
+            let early = bench.step(.flush).assignments
+            #expect(sent.count == 1 && early.isEmpty)
+            parts += sent
+            effects = bench.step(.drained(bench.one, session))
+        }
+        #expect(parts.allSatisfy { $0.number == 1 && $0.kind == .complete && $0.encodedSize <= Dispatcher.partBytes })
+        #expect(parts.flatMap(\.kinds) == Array(repeating: "value", count: 300) + Array(repeating: "task", count: 300))
+    }
+
+    @Test mutating func `a task that is stopped between two parts is sent no value, and is not started`() {
+        bench.updateSecret(bytes: 400_000)
+        _ = bench.addTask(1, on: bench.one)
+        let late = bench.addTask(2, on: bench.one)
+        let (session, effects) = bench.register(bench.one, 1)
+        _ = bench.seal(effects)
+        bench.change(late) { $0.desired = .shutdown }
+        let rest = bench.step(.drained(bench.one, session)).assignments
+        #expect(rest.flatMap(\.kinds) == ["task", "task"])
+        var desired: [TaskState] = []
+        for case .task(let task)? in rest.flatMap(\.changes).map(\.thing) { desired.append(task.desired) }
+        #expect(desired == [.running, .shutdown])
+    }
+
+    @Test mutating func `a secret that outgrows a node's memory stops no task, and new tasks are rejected`() {
+        bench.describe(bench.one, memoryBytes: 8000)
+        let running = [bench.addTask(2, on: bench.one), bench.addTask(3, on: bench.one)]
+        _ = bench.seal(bench.register(bench.one, 1).1)
+        bench.updateSecret(bytes: 600)
+        let new = bench.addTask(1, on: bench.one)
+        let effects = bench.step(.changed([bench.one]))
+        #expect(effects.sealRequests.map(\.task) == [running[0]])
+        #expect(effects.commits.map(\.id) == [new])
+        let sent = bench.seal(effects).assignments
+        #expect(sent.flatMap(\.kinds) == ["value"])
+        #expect(bench.dispatcher.held[running[1]]?.first?.error.contains("more than 1000 bytes") == true)
+    }
+}

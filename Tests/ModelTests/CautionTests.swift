@@ -1,0 +1,19 @@
+import Model
+import Testing
+
+struct CautionTests {
+    private func duty(_ revision: UInt64) -> Duty { Duty(.planning, ServiceID(high: 1, low: 1), Revision(revision)) }
+
+    private func omitted(_ crashes: [(revision: UInt64, second: UInt64)]) -> [Duty] {
+        Caution(after: crashes.map { Crash(in: duty($0.revision), at: Moment(milliseconds: $0.second * 1000)) }).omitted
+    }
+
+    @Test func `a duty is left out after three crashes within ten minutes, whatever came between`() {
+        #expect(omitted([(1, 0), (2, 1), (1, 2), (2, 3), (1, 600), (1, 601)]) == [duty(1)])
+    }
+
+    @Test func `crashes that are far apart, or of an earlier boot, leave nothing out`() {
+        #expect(omitted([(1, 0), (1, 300), (1, 601)]).isEmpty)
+        #expect(omitted([(1, 9000), (1, 9001), (1, 5)]).isEmpty)
+    }
+}
