@@ -263,13 +263,16 @@ final class TestCluster: @unchecked Sendable {
         }
     }
 
-    /// Processes whose command line names this cluster's folder.
+    /// Processes whose command line names this cluster's folder, and the first processes of its sandboxes.
     func sandboxes() -> [Int32] {
         let numbers = (try? FileManager.default.contentsOfDirectory(atPath: "/proc"))?.compactMap(Int32.init) ?? []
         return numbers.filter { pid in
             guard pid != getpid(), let data = FileManager.default.contents(atPath: "/proc/\(pid)/cmdline") else {
                 return false
             }
+            // Process 1 of a sandbox names no folder, and outlives its monitor; it holds the task's log.
+            let log = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(pid)/fd/7")
+            if log?.hasPrefix(base.path + "/") == true { return true }
             // A sandbox's command line names every daemon's folders, to hide them: only its own task's folder tells.
             let text = String(decoding: data, as: UTF8.self)
             guard let range = text.range(of: base.path + "/") else { return false }
