@@ -74,6 +74,7 @@ extension Orchestrator {
         let constraints = spec.constraints
         for var task in view.store.tasks(of: service.id) {
             guard !plan.isFull else { return nil }
+            plan.lookedTasks += 1
             if !task.hasEnded { settle(&task, spec, constraints) }
             let position = Position(task)
             places[position, default: Occupied(position)].add(task)
@@ -126,8 +127,10 @@ extension Orchestrator {
         }
         var wanted = held.map(\.position)
         var next = Position(slot: 1)
+        let waiting = held.count { $0.active.first?.nodeID == NodeID.none }
+        let most = min(count, held.count - waiting + PlanLimits.waitingTasks)
         // No more than fit into a batch: the rest comes with the next one.
-        while wanted.count < min(count, held.count + PlanLimits.changes) {
+        while wanted.count < min(most, held.count + PlanLimits.changes) {
             let place = places[next]
             if place == nil || place?.isLeaving == true && place?.isVacant == true {
                 // What was there before is forgotten: it is a new slot.
@@ -136,7 +139,7 @@ extension Orchestrator {
             }
             next.slot += 1
         }
-        if wanted.count < count { plan.isPartial = true }
+        if wanted.count < most { plan.isPartial = true }
         return wanted.sorted()
     }
 

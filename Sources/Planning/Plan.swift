@@ -11,8 +11,11 @@ package struct Plan: Equatable, Sendable {
     package var pins: [ImagePin] = []
     /// When time alone will make something due.
     package var wakeAt: Timestamp?
-    /// The batch is full: plan again as soon as it is applied.
+    /// The batch is full, or not every service was looked at: plan again once it is applied, also if it is empty.
     package var isPartial = false
+
+    /// How many tasks were looked at for it.
+    package var lookedTasks = 0
 
     /// All is as it should be.
     package var isEmpty: Bool { changes.isEmpty && updates.isEmpty && pins.isEmpty }

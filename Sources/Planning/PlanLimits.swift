@@ -4,6 +4,10 @@ import Model
 package enum PlanLimits {
     /// Changes of one batch: an entry of some 100 KiB.
     package static let changes = 512
+    /// Tasks after which a plan looks at no further service: some 100 ms, in which a leader sends no heartbeat.
+    package static let lookedTasks = 4096
+    /// Tasks of a service that wait for a node. Its further slots are made as these are placed.
+    package static let waitingTasks = 4096
     /// Ended tasks that a position keeps, unless the cluster's spec says otherwise.
     package static let taskHistory = 5
     /// Tasks of one node, and their secrets and configs together: an agent takes them all anew within a lease.

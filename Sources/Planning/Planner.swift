@@ -25,7 +25,9 @@ package struct Planner: Sendable {
     /// Tasks that their nodes have no room for any more.
     private var crowdedOut: Set<TaskID> = []
     /// Tasks that have no node yet.
-    private var waiting: Set<TaskID> = []
+    private var waiting = WaitingTasks()
+    /// The service that the last plan had no time for: the next one begins there, so that each has its turn.
+    private var resumeAt = ServiceID.none
 
     private let caution: Caution
 
@@ -50,7 +52,7 @@ package struct Planner: Sendable {
         self.begun = begun
         let view = PlanView(store: store, observed: observed, time: time, begun: begun)
         var orchestrator = Orchestrator(view, crowdedOut: crowdedOut, generator: generator)
-        for service in due.sorted() { look(at: service, &orchestrator) }
+        lookAtDue(&orchestrator)
         generator = orchestrator.generator
         var plan = orchestrator.plan
         schedule(orchestrator, view, &plan)
@@ -58,12 +60,21 @@ package struct Planner: Sendable {
         return plan
     }
 
+    private mutating func lookAtDue(_ orchestrator: inout Orchestrator) {
+        let services = due.sorted()
+        for service in services.filter({ $0 >= resumeAt }) + services.filter({ $0 < resumeAt }) {
+            guard !orchestrator.plan.isFull, orchestrator.plan.lookedTasks < PlanLimits.lookedTasks else {
+                orchestrator.plan.isPartial = true
+                return resumeAt = service
+            }
+            look(at: service, &orchestrator)
+        }
+        resumeAt = .none
+    }
+
     /// A service that had changes is looked at again: what it needs next depends on what becomes of them.
     private mutating func look(at service: ServiceID, _ orchestrator: inout Orchestrator) {
-        guard !orchestrator.plan.isFull else {
-            orchestrator.plan.isPartial = true
-            return
-        }
+
         let before = (orchestrator.plan.changes.count, orchestrator.plan.updates.count)
         let others = orchestrator.plan.wakeAt
         orchestrator.plan.wakeAt = nil
@@ -90,7 +101,7 @@ extension Planner {
             switch change.object {
             case .task(let id):
                 due.insert(change.service)
-                notice(id, store)
+                notice(id, store.task(id))
             case .service(let id): due.insert(id)
             case .node(let id):
                 let (node, tasks) = (store.node(id), store.tasks(on: id))
@@ -117,13 +128,13 @@ extension Planner {
 
     private mutating func noticeAll(_ store: ReplicatedStore) {
         loads = NodeLoads()
-        waiting = []
+        waiting = WaitingTasks()
         wakes = [:]
         watched = []
         due = Set(store.allServices.map(\.id))
-        for task in store.allTasks {
+        for (id, task) in store.tasks {
             due.insert(task.serviceID)
-            notice(task.id, store)
+            notice(id, task)
         }
         crowdedOut = []
         for node in store.allNodes {
@@ -131,11 +142,10 @@ extension Planner {
         }
     }
 
-    private mutating func notice(_ id: TaskID, _ store: ReplicatedStore) {
-        let task = store.task(id)
+    private mutating func notice(_ id: TaskID, _ task: StoredTask?) {
         loads.note(id, task)
         if task.map({ $0.hasEnded || $0.desired > .running }) ?? true { crowdedOut.remove(id) }
-        if let task, task.isAlive, task.nodeID == .none { waiting.insert(id) } else { waiting.remove(id) }
+        waiting.note(id, task)
     }
 
     private mutating func notice(
@@ -161,15 +171,18 @@ extension Planner {
         guard !waiting.isEmpty || !orchestrator.created.isEmpty else { return }
         var stopped: Set<TaskID> = []
         for change in plan.changes where change.desired > .running { stopped.insert(change.id) }
-        var stored = waiting.subtracting(stopped).compactMap { view.store.task($0) }
-        stored.sort { ($0.meta?.specRevision ?? .zero, $0.id) < ($1.meta?.specRevision ?? .zero, $1.id) }
         var scheduler = Scheduler(view, loads)
-        for task in stored + orchestrator.created {
+        func duty(_ task: StoredTask) -> Duty { view.store.duty(.planning, for: task.serviceID) }
+        let stored = waiting.candidates { id in
+            view.store.task(id).flatMap { task in caution.perform(duty(task)) { scheduler.isStuck(task) } } ?? true
+        }
+        var rest = (stored: stored.filter { !stopped.contains($0) }[...], created: orchestrator.created[...])
+        while let task = rest.stored.popFirst().flatMap(view.store.task) ?? rest.created.popFirst() {
             guard plan.changes.count < 2 * PlanLimits.changes else {
                 plan.isPartial = true
                 return
             }
-            caution.perform(view.store.duty(.planning, for: task.serviceID)) { scheduler.place(task, &plan) }
+            caution.perform(duty(task)) { scheduler.place(task, &plan) }
         }
     }
 }

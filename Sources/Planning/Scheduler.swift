@@ -34,7 +34,7 @@ struct Scheduler {
         // Taken out while it changes, so that it is not copied.
         var group =
             groups.removeValue(forKey: key)
-            ?? SchedulingGroup(task, nodes, range(of: task), view, counts(of: task))
+            ?? SchedulingGroup(task, nodes, range(of: task), faulty(for: task), counts(of: task))
         switch group.choose(task, nodes, taken) {
         case .success(let choice):
             group.take(choice)
@@ -46,6 +46,20 @@ struct Scheduler {
             explain(refusals.explanation, task, &plan)
         }
         groups[key] = group
+    }
+
+    /// Whether no node takes a task, for the reason that its status gives already.
+    mutating func isStuck(_ task: StoredTask) -> Bool {
+        var group = SchedulingGroup(task, nodes, range(of: task), [], counts(of: task))
+        guard task.startAfter <= view.time, case .failure(let refusals) = group.choose(task, nodes, taken) else {
+            return false
+        }
+        return refusals.explanation == task.status?.error
+    }
+
+    /// Where there is no choice there is no last choice.
+    private func faulty(for task: StoredTask) -> Set<NodeID> {
+        task.boundNode == .none && nodes.count > 1 ? FaultyNodes.find(for: task, view) : []
     }
 
     /// The places of the nodes that come into question: of a global service's task there is one.

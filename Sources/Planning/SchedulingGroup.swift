@@ -37,10 +37,8 @@ struct SchedulingGroup {
     /// - Parameters:
     ///   - places: of the nodes that come into question.
     ///   - counts: of the service's tasks on each node.
-    init(_ task: StoredTask, _ nodes: [Node], _ places: Range<Int>, _ view: PlanView, _ counts: [NodeID: Int]) {
+    init(_ task: StoredTask, _ nodes: [Node], _ places: Range<Int>, _ faulty: Set<NodeID>, _ counts: [NodeID: Int]) {
         refused.runner = task.spec?.runner ?? ""
-        // Where there is no choice there is no last choice.
-        let faulty = places.count > 1 ? FaultyNodes.find(for: task, view) : []
         let constraints = task.spec?.constraints ?? []
         let labels = (task.spec?.placement?.spread ?? []).compactMap { try? SpreadLabel($0) }
         var branches: [[String]: Int] = [:]

@@ -19,3 +19,17 @@ import Testing
     let plan = planner.plan(world.store, observed: [:], at: world.now)
     #expect(plan.isPartial && plan.changes.count { $0.status?.state == .orphaned } == PlanLimits.changes)
 }
+
+@Test func `replicas that no node takes are not all made, and keep no other service from its turn`() {
+    var world = World(nodes: 1)
+    world.create(World.spec(replicas: 100_000, constraints: ["node.labels.no==where"]))
+    world.plan()
+    #expect(world.store.tasks.count == PlanLimits.waitingTasks)
+    var other = World.spec()
+    other.name = "other"
+    world.create(other, id: ServiceID(high: 51, low: 0))
+    var planner = Planner(generator: SplitMix(seed: 99))
+    let plans = (0..<2).map { _ in planner.plan(world.store, observed: [:], at: world.now) }
+    #expect(plans[0].isEmpty && plans[0].isPartial)
+    #expect(plans[1].changes.map(\.nodeID) == [World.node(1)])
+}

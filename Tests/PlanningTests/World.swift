@@ -265,7 +265,7 @@ extension World {
             news = []
             (wakeAt, seen) = (plan.wakeAt, store.index)
             if let wakeAt, wakeAt <= now { fault("P3: it asks to be woken at once") }
-            guard !plan.isEmpty else { return }
+            guard !plan.isEmpty else { if plan.isPartial { continue } else { return } }
             let earlier = self
             defer { check(since: earlier) }
             var command = ChangeTasks()

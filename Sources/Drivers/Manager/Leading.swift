@@ -26,6 +26,7 @@ package final class Leading {
     private var ports: [UInt64: Port] = [:]
     private var isPlanning = false
     private var isPlanDue = false
+    private var isResting = false
     private var isPlanQueued = false
     private var planTimer: (any Seams.Timer)?
     private var wakeTimer: (any Seams.Timer)?
@@ -133,7 +134,7 @@ extension Leading {
     }
 
     private func plan() {
-        guard isPlanDue, !isPlanning, !isStopped, manager.store.cluster != nil else { return }
+        guard isPlanDue, !isPlanning, !isResting, !isStopped, manager.store.cluster != nil else { return }
         isPlanDue = false
         guard !dispatcher.awaitsNode(manager.store) else { return planLater() }
         let now = environment.time.wallClock
@@ -148,6 +149,8 @@ extension Leading {
             let delay = wake.rawValue > now.rawValue ? (wake.rawValue - now.rawValue) / 1_000_000 + 1 : 1
             planTimer = environment.time.after(.milliseconds(min(delay, 60_000))) { [weak self] in self?.replan() }
         }
+        if plan.isPartial { isPlanDue = true }
+        if plan.lookedTasks >= PlanLimits.lookedTasks / 2 { rest() }
         guard !plan.isEmpty else { return }
         isPlanning = true
         var command = ChangeTasks()
@@ -157,9 +160,20 @@ extension Leading {
         propose(.changeTasks(command)) { [weak self] result in
             guard let self else { return }
             isPlanning = false
-            if plan.isPartial { isPlanDue = true }
             if case .failure = result { planLater() }
             if isPlanDue { replan() }
+        }
+    }
+
+    /// Leaves the loop to consensus and to requests after a long plan: such plans in a row would cost the leader its term.
+    private func rest() {
+        isResting = true
+        // The rest counts from the next turn, since the clock stands still within this one.
+        environment.time.after(.zero) { [weak self] in
+            self?.environment.time.after(Member.tick * 2) { [weak self] in
+                self?.isResting = false
+                if self?.isPlanDue == true { self?.replan() }
+            }
         }
     }
 

@@ -171,7 +171,7 @@ struct PlannerRate {
             time += Clock.nanoseconds - begin
             plans += 1
             news = []
-            guard !plan.isEmpty else { break }
+            guard !plan.isEmpty else { if plan.isPartial { continue } else { break } }
             var command = ChangeTasks()
             command.changes = plan.changes
             command.updates = plan.updates

@@ -1,0 +1,37 @@
+import Model
+import Store
+
+/// The tasks that have no node yet, in queues of those that fare alike: one of a queue tells whether all must wait on.
+struct WaitingTasks: Sendable {
+    private struct Likeness: Hashable {
+        var group: SchedulingGroup.Key
+        var explanation: String
+        var startAfter: Timestamp
+    }
+
+    /// With the revision at which each task was made.
+    private var queues: [Likeness: [TaskID: Revision]] = [:]
+    private var places: [TaskID: Likeness] = [:]
+
+    var isEmpty: Bool { places.isEmpty }
+
+    /// Takes a task as it is now; `nil`: it is gone.
+    mutating func note(_ id: TaskID, _ task: StoredTask?) {
+        if let old = places.removeValue(forKey: id) {
+            queues[old]?[id] = nil
+            if queues[old]?.isEmpty == true { queues[old] = nil }
+        }
+        guard let task, task.isAlive, task.nodeID == .none else { return }
+        let likeness = Likeness(group: .init(task), explanation: task.status?.error ?? "", startAfter: task.startAfter)
+        places[id] = likeness
+        queues[likeness, default: [:]][id] = task.meta?.specRevision ?? .zero
+    }
+
+    /// The tasks that are worth a try, oldest first.
+    ///
+    /// - Parameter isStuck: asked of any one task of a queue.
+    func candidates(unless isStuck: (TaskID) -> Bool) -> [TaskID] {
+        let open = queues.values.filter { $0.count == 1 || $0.keys.first.map(isStuck) != true }
+        return open.joined().sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)
+    }
+}
