@@ -1,6 +1,7 @@
 import Foundation
 import Linux
 import Model
+import Seams
 import Testing
 
 /// Requests whose parts add up, and a daemon that has crashed on one all the same.
@@ -25,16 +26,39 @@ struct SizesTests {
                 to: file)
             return ["--env-file", file.path]
         }
-        var flags = try variables(10) + ["--constraint", "node.hostname==w1", "--replicas", "10"]
+        var flags = try variables(3) + ["--constraint", "node.hostname==w1", "--replicas", "10"]
         for number in 1...14 {
-            try cluster.must("m1", "secret", "create", "s\(number)", "-", input: String(repeating: "v", count: 500_000))
+            try cluster.must("m1", "secret", "create", "s\(number)", "-", input: "v")
             flags += ["--secret", "s\(number)"]
         }
         #expect(try create("web", flags).code == 0)
         try cluster.waitRunning("m1", "web", 10)
 
+        // The values outgrow the tasks' file systems, and a new session is sent all of them at once.
+        for number in 1...14 {
+            try cluster.must("m1", "secret", "update", "s\(number)", "-", input: String(repeating: "v", count: 500_000))
+        }
+        func isDelivered() throws -> Bool {
+            try eventually(within: 120) {
+                try cluster.conclave("m1", "secret", "ls").lines.count { $0.contains("10/10") } == 14
+            }
+        }
+        #expect(try isDelivered())
+        let options = try cluster.must("m1", "exec", "web.1", "grep", " /run/secrets ", "/proc/self/mountinfo")
+        #expect(options.contains("noexec") && (options.contains("noswap") || options.contains("ramfs")), "\(options)")
+        cluster.stop("w1")
+        try cluster.must("m1", "secret", "update", "s1", "-", input: "last")
+        try cluster.start("w1")
+        #expect(try isDelivered())
+
         let refusals = [
             (try create("many", variables(1) + ["--replicas", "100000"]), "no room for service many"),
+            (
+                try create(
+                    "huge",
+                    (0..<30).flatMap { ["--env", "E\($0)=" + String(repeating: "x", count: 50_000)] } + variables(25)),
+                "the request has"
+            ),
             (
                 try create("long", (1...9).flatMap { ["--placement-pref", "spread=node.labels.l\($0)"] }),
                 "9 placement preferences"
@@ -59,7 +83,11 @@ struct SizesTests {
         for _ in 0..<Caution.crashes {
             await #expect(processExitsWith: .failure) { [path = path as String, words = words as [String]] in
                 let duty = Duty(.saving, try #require(ServiceID(words[0])), UInt64(words[1]).map { Revision($0) })
-                try CrashFile(path).open().during(duty) { _ = words[words.count] }
+                let (caution, loop) = (try CrashFile(path).open(), Loop())
+                // On a thread of its own, as a snapshot is written.
+                let thread = loop.makeSerial("snapshots", bound: 1)
+                thread.submit({ caution.during(duty) { _ = words[words.count] } }, done: {})
+                _ = loop.run(until: { thread.pending == 0 }, limit: .seconds(20))
             }
         }
         try cluster.start("m1")

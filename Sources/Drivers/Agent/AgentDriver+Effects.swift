@@ -165,7 +165,7 @@ extension AgentDriver {
             refreshMounts(id, generation)
         } catch {
             let isLate = error.code != ENOSPC || tries >= Self.patience
-            if isLate, !isTold { deliver(.runner(id, .publishFailed(generation: generation, "\(error)"))) }
+            if isLate, !isTold { tellUnshown(id, generation, error) }
             let pause = min(60, max(1, tries - Self.patience))
             environment.time.after(.seconds(pause)) { [weak self] in
                 self?.publish(id, generation, tries: tries + 1, isTold: isTold || isLate)
@@ -183,14 +183,16 @@ extension AgentDriver {
                 unshown[id] = nil
                 return deliver(.runner(id, .published(generation: generation)))
             }
-            if tries == 0 {
-                notice("task \(id) lacks a new file: \(error)")
-                deliver(.runner(id, .publishFailed(generation: generation, "\(error)")))
-            }
+            if tries == 0 { tellUnshown(id, generation, error) }
             environment.time.after(.seconds(min(60, tries + 1))) { [weak self] in
                 self?.refreshMounts(id, generation, tries: tries + 1)
             }
         }
+    }
+
+    private func tellUnshown(_ id: TaskID, _ generation: UInt64, _ error: SystemError) {
+        notice("task \(id) lacks a new file: \(error)")
+        deliver(.runner(id, .publishFailed(generation: generation, "\(error)")))
     }
 
     // MARK: - End

@@ -38,6 +38,17 @@ enum MemoryMount {
         return .plain
     }
 
+    /// Raises the size of the tmpfs at `folder` to `bytes`; ramfs has none.
+    static func grow(_ folder: String, to bytes: Int) throws(RunnerError) {
+        var facts = statvfs()
+        guard unsafe statvfs(folder, &facts) == 0 else { throw .system("measure \(folder)", errno) }
+        guard facts.f_blocks > 0, facts.f_blocks * facts.f_frsize < bytes else { return }
+        let flags = 32 | facts.f_flag & (2 | 4 | 8)  // MS_REMOUNT, and what it has of MS_NOSUID, MS_NODEV, MS_NOEXEC
+        guard unsafe "size=\(bytes)".withCString({ unsafe Glibc.mount(nil, folder, nil, flags, $0) }) == 0 else {
+            throw .system("enlarge \(folder)", errno)
+        }
+    }
+
     static func protection(of kind: Kind) -> SecretsFileSystem.Protection {
         switch kind {
         case .locked, .ram: .secure

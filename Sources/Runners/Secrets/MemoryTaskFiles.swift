@@ -43,7 +43,7 @@ package final class MemoryTaskFiles: TaskFiles {
         precondition(systems[task] == nil, "the files of task \(task) are prepared a second time")
         do {
             let system = try SecretsFileSystem.mount(
-                at: path(task), capacity: SecretsFileSystem.capacity(for: files.reduce(0) { $0 + $1.count }),
+                at: path(task), capacity: SecretsFileSystem.capacity(for: files),
                 demand: required ? .required : .preferred, allowsPrograms: files.contains { $0.mode & 0o111 != 0 })
             systems[task] = system
         } catch {
@@ -54,17 +54,13 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     package func adopt(_ task: TaskID) -> TaskFolders? {
-        // How large it was made is not noted anywhere; only ramfs, which has no size of its own, is counted by it.
-        guard
-            let system = SecretsFileSystem.adopt(
-                at: path(task), capacity: Self.adoptedCapacity, now: time.now)
-        else { return nil }
+        guard let system = SecretsFileSystem.adopt(at: path(task), capacity: 0, now: time.now) else { return nil }
+        // How large it was made is noted nowhere; smaller files than these must find room beside them too.
+        try? system.grow(to: 2 * system.usedBytes)
         systems[task] = system
         collect(after: system)
         return folders(system)
     }
-
-    private static let adoptedCapacity = SecretsFileSystem.capacity(for: 16 << 20)
 
     package func protection(of task: TaskID) -> Protection {
         systems[task].map { Self.protection($0.protection) } ?? .unspecified
@@ -79,6 +75,7 @@ package final class MemoryTaskFiles: TaskFiles {
         let others = files.filter { $0.tree == .configs }
         let wanted = others.compactMap { Config($0) }
         do throws(RunnerError) {
+            try system.grow(to: SecretsFileSystem.capacity(for: files))
             let staged = try system.stage(secrets, in: .secrets, now: time.now)
             // A secret among the configs is not kept for comparison.
             if configs[task] != wanted || wanted.count < others.count {
@@ -100,7 +97,7 @@ package final class MemoryTaskFiles: TaskFiles {
         configs[task] = nil
         if let system = systems.removeValue(forKey: task) {
             system.wipe()
-        } else if let left = SecretsFileSystem.adopt(at: path(task), capacity: Self.adoptedCapacity, now: time.now) {
+        } else if let left = SecretsFileSystem.adopt(at: path(task), capacity: 0, now: time.now) {
             left.wipe()
         }
     }

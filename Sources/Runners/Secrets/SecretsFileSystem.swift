@@ -39,19 +39,19 @@ package final class SecretsFileSystem {
 
     /// How long a generation outlives its replacement.
     package static let retention = Duration.seconds(5)
-    /// Files in one set; more make no sense for one task.
-    package static let mostFiles = 512
+    /// Files in one set: a service's 512, each of which may have two places.
+    package static let mostFiles = 1024
 
     /// The absolute path of the file system.
     package let folder: String
     /// Bytes of content that it may hold, old generations included.
-    package let capacity: Int
+    package private(set) var capacity: Int
     package let protection: Protection
     private var trees: [Generations]
 
-    /// Room for `bytes` of current content, two older generations of it and what files cost beside it.
-    package static func capacity(for bytes: Int) -> Int {
-        max(4 << 20, (bytes + 512 * 4096) * 3)
+    /// Room for `files`, two older generations of them, and for many generations of small ones.
+    package static func capacity(for files: [TaskFile]) -> Int {
+        3 * files.reduce(2 << 20) { $0 + Generations.cost($1.count) }
     }
 
     private init(folder: String, capacity: Int, protection: Protection, trees: [Generations]) {
@@ -105,6 +105,13 @@ package final class SecretsFileSystem {
 
     /// Bytes of content now held, old generations included.
     package var usedBytes: Int { trees.reduce(0) { $0 + $1.usedBytes } }
+
+    /// Raises the capacity to `bytes`, if it is less: values grow under a running task.
+    package func grow(to bytes: Int) throws(RunnerError) {
+        guard bytes > capacity else { return }
+        try MemoryMount.grow(folder, to: bytes)
+        capacity = bytes
+    }
 
     /// Writes the whole set `files` as a new generation of `tree` that nobody reads yet.
     ///

@@ -46,7 +46,7 @@ enum TaskListing {
             let name = isBare ? "\(task.serviceID).\(position(task))" : name(task)
             let digest = task.imageDigest.isEmpty ? ImageName(status.imageDigest).digest : task.imageDigest
             let program = ServiceCommands.program(task.spec, digest: digest, full: isFull)
-            let error = reason(task, status, now: session.now).quotedError(full: isFull)
+            let error = undelivered(shown) ?? reason(task, status, now: session.now).quotedError(full: isFull)
             listing.append(
                 id: task.id.description,
                 [
@@ -89,6 +89,13 @@ enum TaskListing {
 
     private static func position(_ task: StoredTask) -> String {
         task.slot > 0 ? "\(task.slot)" : task.boundNode.description
+    }
+
+    /// Why a running task lacks a new version of one of its secrets.
+    private static func undelivered(_ shown: ShownTask) -> String? {
+        guard shown.task?.status?.state == .running, let failed = shown.held.first(where: { $0.stage == .failed })
+        else { return nil }
+        return "a new value has not arrived: \(failed.error)"
     }
 
     /// Why a task waits or failed; of one that follows a failed one, when it will be tried.
