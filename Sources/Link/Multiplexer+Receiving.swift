@@ -84,6 +84,8 @@ extension Multiplexer {
         if type == .request {
             var reply = Reply()
             reply.failure = failure
+            // A manager asks again by itself: its clients have no part in this connection's load.
+            if mostRequests == Self.requestsOfManager { reply.failure?.code = .notLeader }
             send(.reply, stream: stream, flags: [.end, .response], reply.encoded())
         } else {
             send(.failure, stream: stream, flags: [.end, .error, .response], failure.encoded())

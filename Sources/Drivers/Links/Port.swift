@@ -40,6 +40,8 @@ class Port {
     var isFull: Bool { false }
     /// Bytes of all streams that the connection has not taken yet.
     var queuedBytes: Int { 0 }
+    /// Whether large messages must wait: many at once would pass what a peer may leave unread, and end the channel.
+    var isCongested: Bool { queuedBytes >= Multiplexer.mostQueuedBytes / 4 }
     func closeStream(_ stream: UInt32) {}
     /// The port for snapshots and programs to the same node: this one, unless it has one for them or can get it.
     /// `done` is called once, perhaps at once; `nil`: there is none to be had now.

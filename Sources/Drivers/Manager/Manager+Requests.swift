@@ -75,6 +75,7 @@ extension Manager {
                 reply.result = .token(try shownToken(get.role))
                 return pending.answer(reply)
             }
+            if pending.port?.isCongested == true { return requests.waitForRoom(pending) }
             let asked = pending.isForwarded ? pending.request.via : identity.nodeID
             requests.pass(try Gateway(store).read(pending.request, observations(), asked: asked), to: pending, self)
         } catch {

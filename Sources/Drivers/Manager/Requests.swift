@@ -153,7 +153,7 @@ extension Requests {
     func take(_ request: Request, from port: Port, stream: UInt32, _ manager: Manager) {
         var request = request
         guard waiting.count + forwarded.count < Self.mostInFlight else {
-            return refuse(Failure(.unavailable, "the manager is busy", try: "again in a second"), port, stream)
+            return refuse(Self.busy, port, stream)
         }
         let isForwarded = port.node != .none
         let isKnownOwn = !isForwarded && request.known == .zero
@@ -237,7 +237,7 @@ extension Requests {
             if let leader = manager.leaderNode, leader != manager.identity.nodeID,
                 let peer = manager.links.peers[leader], peer.isOpen
             {
-                return forward(pending, to: peer)
+                return peer.isCongested ? waitForRoom(pending) : forward(pending, to: peer)
             }
             if case .leaveCluster? = pending.request.operation, let peer = manager.anyManager {
                 return forward(pending, to: peer)
@@ -260,6 +260,13 @@ extension Requests {
     func wait(_ pending: Pending) {
         waiting.append(pending)
     }
+
+    func waitForRoom(_ pending: Pending) {
+        pending.reason = Self.busy
+        wait(pending)
+    }
+
+    private static let busy = Failure(.unavailable, "the manager is busy", try: "again in a second")
 
     private func giveUp(_ pending: Pending) {
         // Who sent it on asks again until its own time is over.
