@@ -187,6 +187,8 @@ extension Daemon {
             }
             let address = try advertised(wish.advertise)
             let name = try nodeName(wish.name)
+            // A row that the cluster has made for nothing would keep this name from the next attempt.
+            try state.checkRoom()
             let parts = makeParts()
             phase = .entering
             let joining = Joining(

@@ -162,7 +162,16 @@ struct SandboxTests {
         let cluster = try TestCluster("full")
         defer { cluster.tearDown() }
         try shell("mkdir -p w1/state; mount -t tmpfs -o size=1m,nr_inodes=100,mode=700 state w1/state", in: cluster)
-        try cluster.form(managers: ["m1"], workers: ["w1"])
+        try cluster.form(managers: ["m1"])
+        try cluster.start("w1")
+        // A join that the disk refuses leaves no row, whose name would be in the way of the next one.
+        let token = try #require(try cluster.conclave("m1", "swarm", "join-token", "-q", "worker").lines.first)
+        try shell("! cat /dev/zero >w1/state/fill", in: cluster)
+        #expect(
+            try cluster.conclave("w1", "swarm", "join", "--token", token, cluster.address("m1")).errors.contains(
+                "No space left"))
+        try shell("rm w1/state/fill", in: cluster)
+        try cluster.must("w1", "swarm", "join", "--token", token, cluster.address("m1"))
         cluster.stop("w1")
         // Without inodes no folder can be made, as on a disk without blocks.
         try shell(
