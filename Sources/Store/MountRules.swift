@@ -18,7 +18,9 @@ enum MountRules {
     private static func check(_ mount: Mount) throws(Failure) {
         let parts = mount.target.split(separator: "/").filter { $0 != "." }
         guard mount.target.hasPrefix("/"), !parts.contains("..") else {
-            throw Failure(.invalid, "invalid mount target, must be an absolute path: \(mount.target)")
+            throw Failure(
+                .invalid, "invalid mount target, must be an absolute path: \(mount.target)",
+                try: "a path that begins with / and has no ..")
         }
         guard !parts.isEmpty else { throw Failure(.invalid, "invalid specification: destination can't be '/'") }
         for folder in ["secrets", "configs"] where parts == ["run", Substring(folder)] {

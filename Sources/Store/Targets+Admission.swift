@@ -40,7 +40,7 @@ extension Targets {
         func folderFailure(_ why: String) -> Failure {
             Failure(
                 .invalid, "invalid target '\(use.path)': it is a folder or a mount point", why: why,
-                try: "name a file, such as target=\(use.path)/\(use.name)")
+                try: "another path; in a folder, a file such as target=\(use.path)/\(use.name)")
         }
         if let folder = folders.first(where: { parts(of: $0).starts(with: own) }) {
             throw folderFailure("a task needs \(folder)")

@@ -41,7 +41,8 @@ package enum Targets {
         let result = parts.joined(separator: "/")
         guard !parts.isEmpty, isClean, result.utf8.count <= StoreLimits.targetBytes, name.utf8.last != 0x2f else {
             throw Failure(
-                .invalid, "invalid target '\(name)': it must name a file under \(kind.directory)",
+                .invalid,
+                "invalid target '\(name)': it must name a file" + (isElsewhere ? "" : " under \(kind.directory)"),
                 why: "no part of it may begin with '..', be longer than \(StoreLimits.componentBytes) bytes or have "
                     + "control characters")
         }

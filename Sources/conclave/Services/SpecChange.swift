@@ -23,7 +23,7 @@ enum SpecChange {
         try changePlacement(&task, session)
         try SpecFlags.apply(&task, session)
         try RegistryAuth.give(&task, session)
-        if parsed.has("force") { task.forceUpdate += 1 }
+        if parsed.has("force") { task.forceUpdate &+= 1 }
         spec.task = task
         try UpdateFlags.apply(&spec, session)
         return spec
@@ -124,7 +124,7 @@ enum SpecChange {
             if let image = parsed.text("image") {
                 // The same tag again asks what it is by now.
                 let isSame = ImageName(image) == ImageName(container.image)
-                container.lookup = isSame && ImageName(image).digest == nil ? container.lookup + 1 : 0
+                container.lookup = isSame && ImageName(image).digest == nil ? container.lookup &+ 1 : 0
                 container.image = image
             }
             RegistryAuth.keep(task.container, in: &container)
