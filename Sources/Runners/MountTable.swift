@@ -37,6 +37,9 @@ struct MountTable: Equatable {
         }
     }
 
+    /// Where a procfs is mounted. Each leads to the files of other tasks, as `PID/root/run/secrets`.
+    var processViews: [String] { mounts.filter { $0.type == "proc" }.map(\.point) }
+
     /// The topmost mount exactly at `path`.
     func last(at path: String) -> Mount? {
         byPoint[path].map { mounts[$0] }
@@ -68,7 +71,8 @@ struct MountTable: Equatable {
     static func rest(of path: String, below folder: String) -> String? {
         if path == folder { return "" }
         let prefix = folder == "/" ? "/" : folder + "/"
-        return path.hasPrefix(prefix) ? String(path.dropFirst(prefix.count)) : nil
+        guard path.utf8.starts(with: prefix.utf8) else { return nil }
+        return String(decoding: path.utf8.dropFirst(prefix.utf8.count), as: UTF8.self)
     }
 
     private static func join(_ folder: String, _ rest: String) -> String {

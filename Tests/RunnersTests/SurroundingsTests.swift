@@ -75,6 +75,79 @@ import Testing
         }
     }
 
+    /// Runs `script` with `mounts`, and returns its output or why it did not start.
+    private func outcome(_ mounts: [Mount], _ script: String = "echo ran", on node: TestNode) throws -> String {
+        var task = try node.launch(script)
+        task.spec.program = ProgramSpec()
+        task.spec.program?.mounts = mounts
+        defer { #expect(node.finish(task) == []) }
+        do { try node.start(task) } catch { return "\(error)" }
+        if case .failed(let reason) = node.end(task) { return reason }
+        return node.log(task)
+    }
+
+    private func link(_ path: String, to target: String) { #expect(unsafe symlink(target, path) == 0) }
+
+    @Test func `no spelling and no link puts a mount over the sandbox's own places`() throws {
+        let node = try TestNode()
+        let shared = node.scratch.folder("shared", mode: 0o777)
+        link("\(shared)/up", to: "..")
+        link("\(shared)/out", to: "/oldroot\(shared)")
+        link("\(node.scratch.path)/top", to: "/")
+        let spellings = ["//proc", "/./proc", "//proc/.", "/tmp/../proc", "/proc\0x", "/dev/\u{301}", "/."]
+        for target in spellings + ["\(node.scratch.path)/top/proc", "\(shared)/up"] {
+            #expect(try outcome([bind(shared, target)], on: node).contains("nothing can be mounted"), "\(target)")
+        }
+        for target in ["/mnt/up", "/mnt/up/proc", "/mnt/out/made"] {
+            let said = try outcome([bind(shared, "/mnt"), bind(shared, target)], on: node)
+            #expect(said == "cannot mount at \(target): the path has a link in it")
+        }
+        #expect(!exists("\(shared)/made"))
+    }
+
+    @Test func `a mount point is made on the host only where the task's user could make it`() throws {
+        let node = try TestNode()
+        for (name, mode) in [("open", mode_t(0o777)), ("closed", 0o775)] {
+            let folder = node.scratch.folder(name, mode: mode)
+            let mounts = [bind(folder, "/mnt", readOnly: false), bind("/etc/passwd", "/mnt/a/b")]
+            let said = try outcome(mounts, "head -c 4 /mnt/a/b", on: node)
+            #expect(said == (name == "open" ? "root" : "cannot mount at /mnt/a/b: Permission denied"))
+            #expect(exists("\(folder)/a") == (name == "open"))
+        }
+    }
+
+    @Test func `a mount follows only the links that nobody but root can change`() throws {
+        let node = try TestNode()
+        let data = node.scratch.folder("data", mode: 0o755)
+        node.scratch.write("data/file", "shown", mode: 0o644)
+        let folders: [(String, mode_t)] = [("own", 0o755), ("open", 0o777), ("open/in", 0o755), ("sticky", 0o1777)]
+        for (name, mode) in folders {
+            let source = "\(node.scratch.folder(name, mode: mode))/link"
+            link(source, to: name == "own" ? "../data" : data)
+            let said = try outcome([bind(source, "/var/run/in")], "cat /run/in/file", on: node)
+            #expect(said.contains(name == "own" ? "shown" : "is a link that others"), "\(name)")
+        }
+    }
+
+    @Test func `a source that becomes a link after the daemon's check is not mounted`() throws {
+        let node = try TestNode()
+        let source = "\(node.scratch.path)/swapped"
+        link(source, to: node.state)
+        var sandbox = Sandbox(statusDescriptor: 3, helperDescriptor: 4)
+        sandbox.mounts = [bind("\(source)/tasks", "/mnt")]
+        let report = opened("\(node.scratch.path)/report", O_WRONLY | O_CREAT | O_CLOEXEC)
+        defer { close(report) }
+        var request = SpawnRequest(
+            program: try Helper.path(on: node.host),
+            arguments: ["helper", "start"] + sandbox.sourceOptions + ["--", "/bin/true", "true"], environment: [])
+        request.descriptors = [(child: 2, ours: report)]
+        let helper = try node.host.processes.spawn(request)
+        var hasEnded = false
+        helper.onExit { _ in hasEnded = true }
+        withExtendedLifetime(helper) { node.wait { hasEnded } }
+        #expect(text("\(node.scratch.path)/report")?.contains("the path has a link in it") == true)
+    }
+
     @Test func `what a sandbox can't do is refused with its name`() throws {
         let rules = ProcessRules(masks: [])
         func refusal(_ change: (inout TaskSpec, inout ProgramSpec) -> Void) -> String {

@@ -1,6 +1,6 @@
 // The helper: what has to happen between the daemon and a task's program, where no Swift can run.
 //
-//   start OPTION… -- PATH WORD…     outside, first: hides other tasks' files, becomes bwrap
+//   start OPTION… -- PATH WORD…     outside, first: hides other tasks' files, opens the spec's mounts, becomes bwrap
 //   init  OPTION… -- PROGRAM ARG…   process 1 of the sandbox: runs PROGRAM without any privilege, keeps its log
 //   enter OPTION… -- PROGRAM ARG…   joins a task's namespaces, runs PROGRAM without any privilege, and waits
 //   watch OPTION…                   waits for a task's end, then wipes and unmounts its files if nobody did
@@ -10,6 +10,7 @@
 // Own failures end with 125, a program that cannot be executed with 126, one that is not there with 127.
 #include "kernel.h"
 #include "drop.h"
+#include "mounts.h"
 #include "init.h"
 #include "enter.h"
 #include "watch.h"

@@ -131,6 +131,7 @@ __attribute__((noreturn)) static void init_main(char **words, char **environment
     struct drop drop;
     struct output output = {-1, -1, 0, 0};
     int ok = 1, cover_count = 0, ends[2];
+    char **options = words;
     const char *value;
     long result;
     drop_defaults(&drop);
@@ -139,13 +140,15 @@ __attribute__((noreturn)) static void init_main(char **words, char **environment
         else if ((value = after(*words, "kept="))) output.kept = (long)number(&value, &ok);
         else if ((value = after(*words, "cover=")) && cover_count < MOST_COVERS) covers[cover_count++].target = value;
         else if ((value = after(*words, "with=")) && cover_count > 0) covers[cover_count - 1].source = value;
-        else ok = drop_option(&drop, *words);
+        else if (!after(*words, "mount=") && !after(*words, "nested=")) ok = drop_option(&drop, *words);
         if (!ok) fail(&drop, "an option of the helper is wrong", 0, 125);
     }
     if (*words == 0 || words[1] == 0 || drop.has_user != 3 || output.log < 0)
         fail(&drop, "log, user or command is missing", 0, 125);
     drop.command = words + 1;
 
+    // First, since a change of the file system user makes a process dumpable where `fs.suid_dumpable` says so.
+    attach_mounts(&drop, options);
     // `prlimit` asks for no capability where all IDs are the caller's. No task has two different group IDs.
     if ((result = CALL3(setresgid, 65534, 0, 0)) < 0) fail(&drop, "cannot change the group", result, 125);
     forbid_tracing(&drop);

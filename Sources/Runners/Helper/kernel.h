@@ -6,6 +6,7 @@
 #include <linux/errno.h>
 #include <linux/fcntl.h>
 #include <linux/mount.h>
+#include <linux/openat2.h>
 #include <linux/poll.h>
 #include <linux/prctl.h>
 #include <linux/sched.h>
@@ -18,6 +19,8 @@
 
 typedef unsigned long word;
 typedef unsigned char byte;
+
+enum { MOVE_BY_DESCRIPTORS = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH };
 
 #if defined(__x86_64__)
 static inline long kernel(long number, word a, word b, word c, word d, word e) {

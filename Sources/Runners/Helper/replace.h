@@ -11,11 +11,10 @@
 // The container owns every folder and link on the way to the target. So the path is resolved once, inside the
 // container's root, the result must be a mount of an `old` file, and all further calls go by descriptor. This process
 // joins the mount namespace alone: the container's processes can't see it.
-#include <linux/openat2.h>
 
 /// Exit codes, as `MountedFiles` reads them. Any other is an `errno`, and no mount has changed.
 enum { REPLACED = 0, TARGET_IS_LINK = 200, TARGET_IS_FOREIGN = 201, OLD_FILE_STAYS = 202 };
-enum { MOVE_BY_DESCRIPTORS = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH, MOVE_BENEATH = 0x200 };
+enum { MOVE_BENEATH = 0x200 };
 
 static long or_leave(long result) {
     if (result < 0) leave((int)-result);

@@ -7,13 +7,15 @@
 __attribute__((noreturn)) static void start_main(char **words, char **environment) {
     struct drop drop;
     const char *tasks = 0, *keep = 0, *value;
+    char **options = words;
     long result;
     drop_defaults(&drop);
     drop.report = 2;
     for (; *words != 0 && !same(*words, "--"); words++) {
         if ((value = after(*words, "tasks="))) tasks = value;
         else if ((value = after(*words, "keep="))) keep = value;
-        else fail(&drop, "an option of the helper is wrong", 0, 125);
+        else if (!same(*words, "read-only") && !after(*words, "bind=") && !after(*words, "size=") && !after(*words, "memory="))
+            fail(&drop, "an option of the helper is wrong", 0, 125);
     }
     if (*words == 0 || words[1] == 0 || words[2] == 0 || (tasks == 0) != (keep == 0))
         fail(&drop, "the sandbox's program is missing", 0, 125);
@@ -35,6 +37,7 @@ __attribute__((noreturn)) static void start_main(char **words, char **environmen
         CALL1(close, own);
         CALL1(chdir, "/");
     }
+    detach_mounts(&drop, options);
     // The program's path, then its words.
     result = CALL3(execve, words[1], words + 2, environment);
     fail(&drop, "bwrap cannot be executed", result, 125);

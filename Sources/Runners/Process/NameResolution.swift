@@ -16,8 +16,7 @@ enum NameResolution {
     }
 
     static func isFolder(_ path: String) -> Bool {
-        var facts = stat()
-        return unsafe lstat(path, &facts) == 0 && facts.st_mode & S_IFMT == S_IFDIR
+        HostPath.facts(of: path).map { $0.st_mode & S_IFMT } == S_IFDIR
     }
 
     /// `path` with every link followed; `nil`: there is nothing.

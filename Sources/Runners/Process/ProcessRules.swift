@@ -3,7 +3,7 @@ import Seams
 
 /// What a program of the host can't have, and what it must not be shown.
 struct ProcessRules {
-    /// All paths that lead to directories of daemons.
+    /// All paths that lead to directories of daemons, or to a procfs.
     let masks: [String]
 
     /// - Throws: naming what can't be had, and why.
@@ -24,33 +24,50 @@ struct ProcessRules {
     /// Places that are the sandbox's own.
     private static let taken = ["/proc", "/sys", "/dev", "/run/secrets", "/run/configs"]
 
-    /// The mounts, with the paths of their sources without links.
+    /// The mounts, with sources and targets as `HostPath` resolves them.
     ///
     /// - Throws: naming what can't be mounted, and why.
     func checked(_ mounts: [Mount]) throws(SystemError) -> [Mount] {
         var all: [Mount] = []
-        for mount in mounts { all.append(try checked(mount)) }
+        for var mount in mounts {
+            mount.target = try Self.target(mount.target, after: all)
+            all.append(try withCheckedSource(mount))
+        }
         return all
     }
 
-    private func checked(_ mount: Mount) throws(SystemError) -> Mount {
-        guard mount.target.hasPrefix("/"), mount.target != "/",
-            !Self.taken.contains(where: { MountTable.rest(of: mount.target, below: $0) != nil })
-        else { throw Self.error("nothing can be mounted at \(mount.target)") }
+    private static func target(_ path: String, after earlier: [Mount]) throws(SystemError) -> String {
+        let refusal = "nothing can be mounted at \(path)"
+        let target: String
+        do { target = try HostPath.resolve(path, covered: taken + ["/tmp", "/run"] + earlier.map(\.target)) } catch {
+            throw Self.error("\(refusal): \(error)")
+        }
+        guard target != "/", !taken.contains(where: { MountTable.rest(of: target, below: $0) != nil }) else {
+            throw error("\(refusal): the place is the sandbox's own")
+        }
+        return target
+    }
+
+    private func withCheckedSource(_ mount: Mount) throws(SystemError) -> Mount {
         switch mount.type {
         case .tmpfs: return mount
         case .bind:
             guard mount.propagation.isEmpty || mount.propagation == "rprivate" else {
                 throw Self.error("a mount of a program of the host is rprivate, not \(mount.propagation)")
             }
-            guard mount.source.hasPrefix("/"), let source = NameResolution.resolved(mount.source) else {
+            let source: String
+            do { source = try HostPath.resolve(mount.source, covered: masks) } catch {
+                throw Self.error("\(mount.source) can't be mounted: \(error)")
+            }
+            guard HostPath.facts(of: source) != nil else {
                 throw Self.error("there is no \(mount.source) on this node")
             }
             let isShown = masks.contains {
                 MountTable.rest(of: $0, below: source) != nil || MountTable.rest(of: source, below: $0) != nil
             }
             guard !isShown else {
-                throw Self.error("\(mount.source) would show a daemon's own directory to the task")
+                throw Self.error(
+                    "\(mount.source) would show a daemon's own directory or the host's processes to the task")
             }
             var checked = mount
             checked.source = source

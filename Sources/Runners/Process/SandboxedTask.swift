@@ -115,9 +115,10 @@ final class SandboxedTask: KeptTask {
                 drop.append("cgroup=\(child)")
             }
             let sandbox = try sandbox(account, drop: drop)
+            let start = ["conclave-start", "start"] + hiding + sandbox.sourceOptions
             var request = SpawnRequest(
                 program: helper,
-                arguments: ["conclave-start", "start"] + hiding + ["--", bubblewrap, "bwrap"] + sandbox.arguments(),
+                arguments: start + ["--", bubblewrap, "bwrap"] + sandbox.arguments(),
                 // Never the task's: it would steer bwrap's own libraries, as root.
                 environment: ["PATH=/usr/bin:/bin", "LANG=C"])
             request.directory = "/"
@@ -160,7 +161,8 @@ final class SandboxedTask: KeptTask {
         if !program.hosts.isEmpty {
             files.append(("hosts", (SmallFile.text("/etc/hosts") ?? "").appending(lines: program.hosts)))
         }
-        for (name, text) in files {
+        // Process 1 mounts these by path, with all capabilities, while the task runs.
+        for (name, text) in files where !sandbox.isLeftToSpec("/etc/\(name)") {
             let path = "\(launch.stateDirectory)/\(name)"
             try replace(path, Array(text.utf8), mode: 0o444)
             sandbox.ownFiles[name] = path

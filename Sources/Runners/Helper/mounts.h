@@ -1,0 +1,113 @@
+// The mounts of a task's spec. bwrap never sees them: it follows links, and finds the helper by a path that they could cover.
+//
+// `start` makes each a detached mount while the host's paths are in view, and `init` attaches it before the program is
+// forked. Neither follows a link, so the paths that the daemon has checked are the places that are used. Needs Linux 5.12.
+
+/// Mount number n passes through bwrap as the descriptor `FIRST_MOUNT + n`.
+enum { FIRST_MOUNT = 64 };
+
+__attribute__((noreturn)) static void fail_at_path(const struct drop *drop, const char *what, const char *path, long error) {
+    char line[200];
+    word at = 0;
+    while (*what != 0) line[at++] = *what++;
+    while (*path != 0 && at < 160) line[at++] = *path++;
+    for (const char *why = error == -ELOOP ? ": the path has a link in it" : ""; *why != 0; why++) line[at++] = *why;
+    line[at] = 0;
+    fail(drop, line, error == -ELOOP ? 0 : error, 125);
+}
+
+static long open_without_links(long folder, const char *path) {
+    struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS};
+    return CALL4(openat2, folder, path, &how, sizeof how);
+}
+
+/// A detached copy of `path` with all that is mounted below it, or an error.
+static long copy_tree(const char *path) {
+    long source = open_without_links(AT_FDCWD, path);
+    if (source < 0) return source;
+    long tree = CALL3(open_tree, source, "", OPEN_TREE_CLONE | AT_EMPTY_PATH | AT_RECURSIVE);
+    CALL1(close, source);
+    return tree;
+}
+
+/// A detached tmpfs, or an error. `bytes` is decimal, and null for the kernel's default; `mode` is octal.
+static long make_memory(const char *mode, const char *bytes) {
+    long context = CALL2(fsopen, "tmpfs", 0);
+    if (context < 0) return context;
+    long result = CALL5(fsconfig, context, FSCONFIG_SET_STRING, "mode", mode, 0);
+    if (result == 0 && bytes != 0) result = CALL5(fsconfig, context, FSCONFIG_SET_STRING, "size", bytes, 0);
+    if (result == 0) result = CALL2(fsconfig, context, FSCONFIG_CMD_CREATE);
+    if (result == 0) result = CALL1(fsmount, context);
+    CALL1(close, context);
+    return result;
+}
+
+/// Makes the mounts of the options up to `--`: each is `[read-only] bind=PATH` or `[read-only] [size=BYTES] memory=MODE`.
+static void detach_mounts(const struct drop *drop, char **words) {
+    const char *bytes = 0, *value;
+    for (int next = FIRST_MOUNT, read_only = 0; !same(*words, "--"); words++) {
+        if (same(*words, "read-only")) read_only = MOUNT_ATTR_RDONLY;
+        if ((value = after(*words, "size="))) bytes = value;
+        const char *path = after(*words, "bind="), *mode = after(*words, "memory=");
+        if (path == 0 && mode == 0) continue;
+        struct mount_attr flags = {.attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | read_only};
+        long tree = path != 0 ? copy_tree(path) : make_memory(mode, bytes), result = tree;
+        if (result >= 0) result = CALL5(mount_setattr, tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &flags, sizeof flags);
+        if (result >= 0) result = CALL3(dup3, tree, next++, 0);
+        if (result < 0) fail_at_path(drop, "cannot mount ", path != 0 ? path : "a tmpfs", result);
+        CALL1(close, tree);
+        bytes = 0;
+        read_only = 0;
+    }
+}
+
+/// Makes an empty folder or file with the rights of `user`, or of root if that is null. Returns 0 or an error.
+static long make_entry(long folder, const char *name, int is_folder, const struct drop *user) {
+    if (user != 0) {
+        long result = CALL2(setgroups, user->group_count, user->groups);
+        if (result < 0) return result;
+        CALL1(setfsgid, user->gid);
+        CALL1(setfsuid, user->uid);
+    }
+    long result = is_folder ? CALL3(mkdirat, folder, name, 0755) : CALL4(mknodat, folder, name, S_IFREG | 0444, 0);
+    CALL1(setfsuid, 0);
+    CALL1(setfsgid, 0);
+    return result == -EEXIST ? 0 : result;
+}
+
+/// Opens the absolute `path`, which has no `..`, or returns an error. Missing parts are made as by `make_entry`.
+static long open_mount_point(const char *path, int is_folder, const struct drop *user) {
+    long place = open_without_links(AT_FDCWD, "/");
+    while (place >= 0 && *path == '/') {
+        char name[256];
+        word count = 0;
+        for (path++; *path != 0 && *path != '/'; path++) {
+            if (count == sizeof name - 1) return -ENAMETOOLONG;
+            name[count++] = *path;
+        }
+        name[count] = 0;
+        long next = open_without_links(place, name);
+        if (next == -ENOENT && (next = make_entry(place, name, is_folder || *path != 0, user)) == 0)
+            next = open_without_links(place, name);
+        CALL1(close, place);
+        place = next;
+    }
+    return place;
+}
+
+/// Attaches the mounts in their order. Each has an option `mount=PATH`, or `nested=PATH` if the path lies in a bind
+/// mount: a mount point there is made on the host, so only where the task's user could make it.
+static void attach_mounts(const struct drop *drop, char **words) {
+    CALL1(umask, 022);
+    for (int tree = FIRST_MOUNT; !same(*words, "--"); words++) {
+        const char *nested = after(*words, "nested="), *path = nested != 0 ? nested : after(*words, "mount=");
+        if (path == 0) continue;
+        struct statx facts = {0};
+        long point = CALL5(statx, tree, "", AT_EMPTY_PATH, STATX_TYPE, &facts);
+        if (point == 0) point = open_mount_point(path, S_ISDIR(facts.stx_mode), nested != 0 ? drop : 0);
+        long result = point < 0 ? point : CALL5(move_mount, tree, "", point, "", MOVE_BY_DESCRIPTORS);
+        if (result < 0) fail_at_path(drop, "cannot mount at ", path, result);
+        CALL1(close, point);
+        CALL1(close, tree++);
+    }
+}

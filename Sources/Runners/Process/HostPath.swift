@@ -1,0 +1,66 @@
+import Glibc
+
+/// Resolves paths of the host for a privileged step, which then follows no link itself.
+enum HostPath {
+    /// As many as the kernel follows.
+    private static let mostLinks = 40
+
+    /// The absolute `path` without links, `.`, `..` and empty parts. It need not exist.
+    ///
+    /// - Parameter covered: folders in which the host's links don't count, since a sandbox has something else there.
+    /// - Throws: when the path leads through a link that anybody but root could have put there.
+    static func resolve(_ path: String, covered: [String] = []) throws(RunnerError) -> String {
+        guard path.utf8.first == UInt8(ascii: "/"), !path.utf8.contains(0), path.utf8.count < PATH_MAX else {
+            throw .refused("it is not a valid absolute path")
+        }
+        var walked: [String] = []
+        var ahead = parts(of: path)[...]
+        var links = 0
+        while let name = ahead.popFirst() {
+            if name == ".." {
+                _ = walked.popLast()
+                continue
+            }
+            let folder = walked.last ?? ""
+            let place = "\(folder)/\(name)"
+            guard let facts = facts(of: place), facts.st_mode & S_IFMT == S_IFLNK,
+                !covered.contains(where: { MountTable.rest(of: place, below: $0) != nil })
+            else {
+                walked.append(place)
+                continue
+            }
+            guard facts.st_uid == 0, onlyRootWrites(["/"] + walked) else {
+                throw .refused("\(place) is a link that others than root can change; name the path that it leads to")
+            }
+            links += 1
+            guard links <= mostLinks, let target = try Folder("\(folder)/").target(of: name) else {
+                throw .system("follow \(place)", ELOOP)
+            }
+            if target.utf8.first == UInt8(ascii: "/") { walked = [] }
+            ahead = (parts(of: target) + ahead)[...]
+        }
+        return walked.last ?? "/"
+    }
+
+    /// `nil`: nothing is at `path`.
+    static func facts(of path: String) -> stat? {
+        var facts = stat()
+        return unsafe lstat(path, &facts) == 0 ? facts : nil
+    }
+
+    /// Whether only root decides what is in the last of `folders`, each of which is in the one before it.
+    /// A sticky folder protects root's folders in it, but anybody may move one of root's links there.
+    private static func onlyRootWrites(_ folders: [String]) -> Bool {
+        folders.allSatisfy { folder in
+            guard let facts = facts(of: folder), facts.st_uid == 0, facts.st_mode & S_IFMT == S_IFDIR else {
+                return false
+            }
+            return facts.st_mode & 0o022 == 0 || (facts.st_mode & S_ISVTX != 0 && folder != folders.last)
+        }
+    }
+
+    /// Split by bytes, as the kernel does: a slash and a combining mark are one `Character`.
+    private static func parts(of path: String) -> [String] {
+        path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }.filter { $0 != "." }
+    }
+}
