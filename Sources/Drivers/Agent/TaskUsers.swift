@@ -1,3 +1,4 @@
+import Glibc
 import Model
 import Seams
 
@@ -65,11 +66,23 @@ package struct TaskUsers: Hashable, Sendable {
 
     /// The IDs that a row gives out: `name:first:count`, `name:x:uid:gid:…` or `name:x:gid:…`.
     private static func ids(of row: [String], in path: String) -> [Range<Int>] {
-        let numbers = row.map { UInt64($0).map { Int(min($0, 1 << 32)) } }
         guard path.hasPrefix("/etc/sub") else {
-            return numbers.dropFirst(2).prefix(path == "/etc/passwd" ? 2 : 1).compactMap(\.self).map { $0..<$0 + 1 }
+            let fields = row.dropFirst(2).prefix(path == "/etc/passwd" ? 2 : 1)
+            return fields.map { number($0, base: 10) }.map { $0..<$0 + 1 }
         }
-        guard let first = numbers[1], let count = numbers[2] else { return [] }
-        return [first..<first + count]
+        // Shadow's tools take hexadecimal and octal numbers; container engines read `010` as ten.
+        return [0, 10].map { (base: Int32) in
+            let first = number(row[1], base: base)
+            return first..<first + number(row[2], base: base)
+        }
+    }
+
+    /// The number that C reads at the start of `field`, with blanks and a sign; 0 without one, and at most 2³².
+    private static func number(_ field: String, base: Int32) -> Int {
+        // Newer C libraries know binary numbers too.
+        let binary = base == 0 ? field.lowercased().split(separator: "0b", omittingEmptySubsequences: false) : []
+        let isBinary = binary.count == 2 && binary[0].allSatisfy { !$0.isNumber }
+        let value = unsafe strtoull(isBinary ? binary.joined() : field, nil, isBinary ? 2 : base)
+        return Int(min(value, 1 << 32))
     }
 }

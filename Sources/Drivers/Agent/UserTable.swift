@@ -68,7 +68,9 @@ enum UserTable {
             guard error.code == ENOENT else { throw error }
             return []
         }
-        return String(decoding: bytes, as: UTF8.self).split(separator: "\n").filter { !$0.hasPrefix("#") }
+        // By bytes: a carriage return and a line feed are one `Character`.
+        return bytes.array.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+            .filter { !$0.hasPrefix("#") }
             .map { $0.split(separator: ":", omittingEmptySubsequences: false).map { String($0) } }
             .filter { $0.count >= 3 }
     }
