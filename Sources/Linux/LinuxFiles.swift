@@ -81,6 +81,14 @@ package final class LinuxFiles: Files {
         return names.sorted()
     }
 
+    package func space(of path: String) -> (taken: UInt64, free: UInt64)? {
+        var (file, disk) = (stat(), statvfs())
+        guard unsafe lstat(path, &file) == 0, unsafe statvfs(path, &disk) == 0 else { return nil }
+        let free = UInt64(disk.f_bavail).multipliedReportingOverflow(by: UInt64(disk.f_frsize))
+        // A file system without a bound has no blocks.
+        return (UInt64(file.st_blocks) * 512, disk.f_blocks == 0 || free.overflow ? .max : free.partialValue)
+    }
+
     package func status(_ path: String) throws(SystemError) -> FileStatus? {
         var status = stat()
         guard unsafe lstat(path, &status) == 0 else {

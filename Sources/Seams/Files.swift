@@ -35,6 +35,9 @@ package protocol Files: AnyObject, Sendable {
     func list(_ path: String) throws(SystemError) -> [String]
     /// `nil`: nothing there.
     func status(_ path: String) throws(SystemError) -> FileStatus?
+    /// The bytes that `path` takes of its disk, holes not counted, and those that are free there for any user.
+    /// `nil`: nothing is there, or the disk does not tell.
+    func space(of path: String) -> (taken: UInt64, free: UInt64)?
     /// Removes a file, link, socket or empty directory; `false`: nothing was there.
     @discardableResult func remove(_ path: String) throws(SystemError) -> Bool
     /// Removes a directory and all below it, without crossing into another file system.

@@ -47,6 +47,7 @@ struct SandboxTests {
             printf 'root:x:0:0::/root:\nann:x:1000:100:Ann\351:/home/ann:\nhalt:x:7:0::/:' >etc/passwd
             printf 'root:x:0:\nshadow:x:42:ann\nvideo:x:44:\nusers:x:100:\n' >etc/group
             printf 'ann:100000:65536\nbob:165536:65536\n' >etc/subuid
+            printf 'hex:0x100000:0xa\r\noctal:010000000:10\nblank: +3000000: 10\n' >>etc/subuid
             printf 'eve:500000:10\n' >etc/subgid
             """#, in: cluster)
         return [
@@ -129,7 +130,8 @@ struct SandboxTests {
 
     @Test(arguments: [
         ("200000-265535", "/etc/subuid gives some of them to bob"), ("500009-600000", "/etc/subgid"),
-        ("900-1000", "/etc/passwd"), ("44-44", "/etc/group"),
+        ("900-1000", "/etc/passwd"), ("44-44", "/etc/group"), ("1048585-1048590", "to hex"),
+        ("2097152-2097152", "to octal"), ("3000009-3000010", "to blank"),
     ])
     func `a daemon does not start with IDs for tasks that somebody else has`(range: String, reason: String) throws {
         let cluster = try TestCluster("range")
@@ -156,6 +158,42 @@ struct SandboxTests {
         try #require(try shown() == expected)
         try shell("cd etc; for file in passwd group hosts; do cp $file new; mv new $file; done", in: cluster)
         #expect(try eventually { try shown() == expected })
+    }
+
+    @Test func `no procfs of the host is shown, by a mount or where it is`() throws {
+        let cluster = try TestCluster("procfs", below: "/var/tmp")
+        defer { cluster.tearDown() }
+        try shell("umask 022; mkdir -p jail/proc", in: cluster)
+        let jail = "\(cluster.base.path)/jail"
+        let script = "mount -t proc proc \(jail)/proc && exec \"$@\""
+        try cluster.start("m1", through: ["/usr/bin/unshare", "-m", "sh", "-c", script, "sh"])
+        try cluster.form(managers: ["m1"])
+        for (number, source) in ["/proc", "/proc/self/root/usr", jail, "\(jail)/proc/1"].enumerated() {
+            try create("s\(number)", ["--mount", "type=bind,source=\(source),target=/mnt"] + Self.sleep, in: cluster)
+            #expect(try outcome(of: "s\(number)", in: cluster).contains("the host's processes"), "\(source)")
+        }
+        try create("web", Self.sleep, in: cluster)
+        try cluster.waitRunning("m1", "web", 1)
+        #expect(try cluster.must("m1", "exec", "web.1", "ls", "\(jail)/proc") == "")
+    }
+
+    @Test func `the logs of tasks that are gone give way when the disk is short of room`() throws {
+        let cluster = try TestCluster("room")
+        defer { cluster.tearDown() }
+        try shell("mkdir -p w1/state; mount -t tmpfs -o size=8m,mode=700 state w1/state", in: cluster)
+        try cluster.form(managers: ["m1"], workers: ["w1"])
+        let logs = cluster.folder("w1").appending(path: "state/logs").path
+        func sizes() throws -> [Int] {
+            try FileManager.default.contentsOfDirectory(atPath: logs).filter { $0.hasSuffix(".log") }
+                .compactMap { FileManager.default.contents(atPath: "\(logs)/\($0)")?.count }
+        }
+        let loud = ["--process", "--", "sh", "-c", "yes | head -c 1500000; exec sleep 1000000"]
+        try create("web", ["--constraint", "node.role==worker", "--replicas", "4"] + loud, in: cluster)
+        try #require(try eventually { try sizes().reduce(0, +) == 6_000_000 })
+        try cluster.must("m1", "service", "rm", "web")
+        try #require(try eventually { try sizes().count == 1 })
+        try shell("! cat /dev/zero >w1/state/fill", in: cluster)
+        #expect(try eventually { try sizes().isEmpty })
     }
 
     @Test func `a worker that starts with a full disk says so, and runs programs once there is room`() throws {

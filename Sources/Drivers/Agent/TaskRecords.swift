@@ -17,6 +17,7 @@ final class TaskRecords {
     private var queues: [TaskID: [Step]] = [:]
     /// Tasks that are gone and whose output is kept, the oldest first.
     private var ended: [TaskID] = []
+    private var isWatchingLogs = false
 
     init(_ environment: any Environment, _ options: AgentDriver.Options) {
         self.environment = environment
@@ -28,8 +29,11 @@ final class TaskRecords {
 
     /// A task with its secrets and environment is far smaller.
     private static let mostBytes = 4 << 20
-    /// Logs of tasks that are gone: one gibibyte at the process runner's bound.
+    /// Logs of tasks that are gone, and their bytes together: sixteen logs of the greatest size.
     private static let mostEnded = 64
+    private static let mostEndedBytes: UInt64 = 256 << 20
+    /// How often those logs are held against the disk's room, which others use up too.
+    private static let logPause = Duration.seconds(2)
 
     /// Reads all notes, in ascending order; without a note where it can't be read.
     func load(done: @escaping ([(id: TaskID, note: TaskNote?)]) -> Void) {
@@ -51,6 +55,7 @@ final class TaskRecords {
         } done: { [self] result in
             let live = Set(result.found.map(\.id))
             ended = result.old.filter { !live.contains($0) }.sorted()
+            watchLogs()
             done(result.found)
         }
     }
@@ -58,6 +63,8 @@ final class TaskRecords {
     func save(_ id: TaskID, _ note: TaskNote, done: @escaping (SystemError?) -> Void) {
         let files = environment.files
         let folder = options.folder(of: id)
+        // A task whose note was unreadable is removed and then begins again.
+        ended.removeAll { $0 == id }
         enqueue(
             id,
             (
@@ -80,13 +87,12 @@ final class TaskRecords {
         ended.append(id)
         let outdated = ended.prefix(max(0, ended.count - Self.mostEnded)).map { options.logPath(of: $0) }
         ended.removeFirst(outdated.count)
+        watchLogs()
         enqueue(
             id,
             (
                 work: {
-                    for log in outdated {
-                        for suffix in ["", ".times"] { _ = try? files.remove(log + suffix) }
-                    }
+                    for log in outdated { Self.removeLog(log, files) }
                     do throws(SystemError) {
                         try files.removeTree(folder)
                         return nil
@@ -95,6 +101,53 @@ final class TaskRecords {
                     }
                 }, done: done
             ))
+    }
+
+    /// Trims the logs of tasks that are gone after each pause, for as long as there are any.
+    private func watchLogs() {
+        guard !isWatchingLogs, !ended.isEmpty else { return }
+        isWatchingLogs = true
+        environment.time.after(Self.logPause) { [weak self] in
+            guard let self else { return }
+            let files = environment.files
+            let folder = options.logsFolder
+            let logs = ended.map { self.options.logPath(of: $0) }
+            environment.work.job {
+                Self.trim(logs, in: folder, files)
+            } done: { [self] gone in
+                self.ended.removeAll { gone.contains(self.options.logPath(of: $0)) }
+                self.isWatchingLogs = false
+                self.watchLogs()
+            }
+        }
+    }
+
+    /// Keeps the newest of `logs` that fit into `mostEndedBytes`, and into a quarter of the room that the disk would
+    /// have without them: on a manager it is the disk of the cluster's log.
+    ///
+    /// - Returns: the logs that are gone.
+    private static func trim(_ logs: [String], in folder: String, _ files: any Files) -> Set<String> {
+        let sizes = logs.map { log -> UInt64? in
+            guard let taken = files.space(of: log)?.taken else { return nil }
+            return taken + (files.space(of: log + ".times")?.taken ?? 0)
+        }
+        let free = files.space(of: folder)?.free ?? .max
+        let taken: UInt64 = sizes.compactMap(\.self).reduce(0, +)
+        var room = min(mostEndedBytes, free / 4 + taken / 4)
+        var gone: Set<String> = []
+        for (log, size) in zip(logs, sizes).reversed() {
+            if let size, size <= room {
+                room -= size
+            } else {
+                removeLog(log, files)
+                gone.insert(log)
+            }
+        }
+        return gone
+    }
+
+    private static func removeLog(_ log: String, _ files: any Files) {
+        for suffix in ["", ".times"] { _ = try? files.remove(log + suffix) }
     }
 
     private static func make(_ folder: String, _ files: any Files) throws(SystemError) {

@@ -91,6 +91,8 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
             .map { String($0.dropFirst(path.utf8.count + 1)) }.sorted()
     }
 
+    package func space(of path: String) -> (taken: UInt64, free: UInt64)? { nil }
+
     package func status(_ path: String) throws(SystemError) -> FileStatus? {
         if directories.contains(path) {
             return FileStatus(kind: .directory, mode: 0o700, uid: 0, gid: 0, size: 0)
