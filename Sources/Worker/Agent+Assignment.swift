@@ -6,7 +6,7 @@ import Wire
 
 extension Agent {
     mutating func assigned(_ assignment: Assignment, at now: Moment, _ effects: inout [Effect]) {
-        // A link between managers outlives a session, and may still bring parts of its assignment.
+        // A link may outlive a session, and still bring parts of its assignment.
         if !isActive, assignment.session == lastSession, lastSession != .none { return }
         guard session == .active(assignment.session) else { return breach(at: now, &effects) }
         let isInOrder =

@@ -4,8 +4,13 @@ import Model
 
 extension Agent {
     mutating func connected(at now: Moment, _ effects: inout [Effect]) {
-        guard session == .dialling else { return }
+        if session == .dialling { register(at: now, &effects) }
+    }
+
+    private mutating func register(at now: Moment, _ effects: inout [Effect]) {
         session = .registering
+        owesDescription = false
+        nextHeartbeat = nil
         asked = now
         answerDue = now + Self.answerTimeout
         var register = Register()
@@ -75,17 +80,17 @@ extension Agent {
         backOff = min(backOff * 2, Self.longestPause)
     }
 
-    /// A session tells at its beginning what its node can do, so there is a new one.
-    mutating func described(_ description: NodeDescription, at now: Moment, _ effects: inout [Effect]) {
+    mutating func described(_ description: NodeDescription) {
         guard description != self.description else { return }
         self.description = description
-        switch session {
-        case .idle, .dialling: return
-        case .registering, .active:
-            effects.append(.hangUp)
-            lost(at: now, &effects)
-            redial = now
-        }
+        owesDescription = true
+    }
+
+    /// Only `Register` carries a description, so a new session begins: on the same link, whose streams go on.
+    ///
+    /// An outstanding answer is awaited first, since the lease runs from the one request that is under way (D2).
+    mutating func sendDescription(at now: Moment, _ effects: inout [Effect]) {
+        if owesDescription, isActive, answerDue == nil { register(at: now, &effects) }
     }
 
     mutating func dialNext(at now: Moment, _ effects: inout [Effect]) {

@@ -9,6 +9,8 @@ import Model
 ///      ▲                │                        │                          │
 ///      └──────lost──────┴──────────lost──────────┴───────────lost───────────┘
 ///
+/// A new description leads from active back to registering.
+///
 /// A lost connection does not end the lease, and the lease's end does not end the tasks unless their service says
 /// so: a worker cut off goes on with what it holds. Whatever takes time (opening values, mounting, running, reading
 /// records) is an effect; its result comes back as an event.
@@ -126,6 +128,8 @@ package struct Agent {
     var asked = Moment.zero
     var nextHeartbeat: Moment?
     var answerDue: Moment?
+    /// Whether the description changed since the last `Register`.
+    var owesDescription = false
 
     // The assignment.
     var applied: UInt64 = 0
@@ -179,10 +183,11 @@ package struct Agent {
             opened(task, secret, version, value, at: now, &effects)
         case .runner(let task, let event): runner(task, event, at: now, &effects)
         case .checked(let task, let number, let result): checked(task, number, result, at: now, &effects)
-        case .described(let description): described(description, at: now, &effects)
+        case .described(let description): described(description)
         case .wake: wake(at: now, &effects)
         case .leave: for id in order { end(id, at: now, &effects) }
         }
+        sendDescription(at: now, &effects)
         sendReport(&effects)
         effects.append(contentsOf: nextWake())
         checkInvariants(of: event.task.map { [$0] } ?? order)

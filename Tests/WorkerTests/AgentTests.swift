@@ -717,7 +717,7 @@ extension [Agent.Effect] {
         #expect(bench.agent.task(task.id)?.values.isEmpty == true)
     }
 
-    @Test func `a node that can do something else registers anew, and loses no task`() {
+    @Test func `a node that can do something else registers anew on the same link, and loses no task`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1)
@@ -725,14 +725,24 @@ extension [Agent.Effect] {
         var description = bench.agent.description
         #expect(bench.step(.described(description)).names.isEmpty)
         description.runners = ["container"]
-        #expect(bench.step(.described(description)).names == ["hangUp"])
-        #expect(bench.step(.wake).names == ["dial"])
-        let effects = bench.step(.connected)
+        let effects = bench.step(.described(description))
         for case .register(let register) in effects {
             #expect(register.description?.runners == ["container"])
             #expect(register.tasks.first?.status?.state == .running)
         }
         #expect(effects.names == ["register"])
+
+        // A further change waits for the answer, and the old session's assignment is no breach.
+        description.runners = []
+        #expect(bench.step(.described(description)).names.isEmpty)
+        var late = Assignment()
+        late.session = bench.agent.lastSession
+        #expect(bench.step(.assigned(late)).names.isEmpty)
+        var answer = Registered()
+        answer.session = SessionID(high: 9, low: 9)
+        answer.leaseMilliseconds = 15_000
+        #expect(bench.step(.registered(answer)).names == ["register"])
+        #expect(bench.step(.registered(answer)).names.isEmpty)
     }
 
     @Test func `a task that is starting is not shown half of an assignment`() {

@@ -126,7 +126,13 @@ package final class AgentDriver {
         for runner in runners {
             runner.begin(keeping: tasks) { [weak self] in
                 guard let self else { return }
+                let before = description.runners
                 NodeFacts.describe(runners, in: &description)
+                for each in runners where before.contains(each.name) != (each.unavailable == nil) {
+                    notice(
+                        "\(each.name) tasks " + (each.unavailable.map { "can't be started: \($0)" } ?? "can be started")
+                    )
+                }
                 deliver(.described(description))
             }
         }
