@@ -219,7 +219,11 @@ final class Dial: Dialing {
     }
 
     private func connected(_ descriptor: Descriptor) {
-        do throws(SystemError) { finish(.success(try loop.adopt(descriptor, address))) } catch {
+        do throws(SystemError) {
+            let stream = try loop.adopt(descriptor, address)
+            if case .unix = address { stream.hasLocalServer = true }
+            finish(.success(stream))
+        } catch {
             finish(.failure(error))
         }
     }

@@ -9,6 +9,9 @@ final class Stream: Connection {
     let peer: SocketAddress
     let credentials: Credentials?
     private(set) var pendingBytes = 0
+    /// Whether the peer is a server on a Unix socket. It may answer and close without reading all that was sent: the
+    /// rest is then dropped, and the answer is read to its end.
+    var hasLocalServer = false
 
     private let loop: Loop
     private let poll: Poll
@@ -135,7 +138,7 @@ final class Stream: Connection {
         wasDisturbed = true
         if isSocket {
             let code = cl_socket_error(poll.descriptor)
-            if code != 0 { return fail(SystemError("read from", peer.description, code: code)) }
+            if code != 0, !isEarlyClose(code) { return fail(SystemError("read from", peer.description, code: code)) }
         } else if !canRead {
             return fail(SystemError("write to", peer.description, code: EPIPE))
         }
@@ -165,7 +168,7 @@ final class Stream: Connection {
                 events?.received(bytes)
                 // A short read has emptied the socket; the next arrival wakes the loop again.
                 if count < wanted { return }
-            } else if count == 0 {
+            } else if count == 0 || isEarlyClose(errno) {
                 hasEnded = true
                 watch()
                 if isSocket { events?.receivedEnd() } else { finish(.ended) }
@@ -193,6 +196,12 @@ final class Stream: Connection {
                     waitsForRoom = true
                     watch()
                     return
+                }
+                if isEarlyClose(errno), !hasEnded {
+                    advance(by: pendingBytes)
+                    // No `drained`: the writer would only send more.
+                    owesDrained = false
+                    break
                 }
                 fail(SystemError("write to", peer.description, code: errno))
                 return
@@ -275,6 +284,8 @@ final class Stream: Connection {
             first += 1
         }
     }
+
+    private func isEarlyClose(_ code: Int32) -> Bool { hasLocalServer && (code == EPIPE || code == ECONNRESET) }
 
     private func fail(_ error: SystemError) {
         finish(.failed(error))

@@ -127,6 +127,25 @@ import Testing
         listener.close()
     }
 
+    @Test(arguments: [false, true])
+    func `a local server's answer is read although it closed with input unread`(isPaused: Bool) throws {
+        let loop = Loop()
+        let scratch = TemporaryFolder()
+        let (listener, server, client) = try pair(loop, .unix(path: scratch["s"]))
+        let here = Recorder()
+        client.start(here)
+        if isPaused { client.pause() }
+        client.write([Bytes([UInt8](repeating: 1, count: 8 << 20))])
+        server.write([Bytes(utf8: "answer")])
+        server.close()
+        #expect(loop.run { client.pendingBytes == 0 })
+        client.resume()
+        #expect(loop.run { here.hasEnded || here.reason != nil })
+        #expect(here.text == "answer" && here.reason == nil)
+        client.abort()
+        listener.close()
+    }
+
     @Test func `a reset reaches a connection that is paused`() throws {
         let loop = Loop()
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))

@@ -49,6 +49,10 @@ struct EngineTests {
         #expect(result.end == .ended(code: 7))
         #expect(result.output == "typed\ngood day more\n")
         #expect(result.errors == "bad\n")
+        var early = ExecLaunch("head -n 1; exit 3")
+        early.wantsInput = true
+        let unread = node.exec(task, early) { $0.input(Bytes(utf8: String(repeating: "line\n", count: 1 << 20))) }
+        #expect(unread.end == .ended(code: 3) && unread.output == "line\n")
         var user = ExecLaunch("id -u; pwd")
         user.user = "app"
         user.directory = "/etc"
