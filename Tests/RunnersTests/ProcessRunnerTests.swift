@@ -167,6 +167,12 @@ struct ProcessRunnerTests {
         #expect(ran.end == .ended(code: 7))
         #expect(ran.output == "200007\nweb-1\nhello")
         #expect(ran.errors.hasSuffix("0000000000000000\n"))
+        // Neither a silent nor a talkative child holds up the end, and a slow reader loses nothing.
+        let parent = node.exec(task, ExecLaunch("sleep 600 & yes >&2 & seq 5000; exit 7")) { session in
+            session.pauseOutput()
+            node.host.time.after(.seconds(1)) { session.resumeOutput() }
+        }
+        #expect(parent.end == .ended(code: 7) && parent.output.split(separator: "\n").count == 5000)
         var input = ExecLaunch("cat")
         input.wantsInput = true
         let echoed = node.exec(task, input) {

@@ -22,10 +22,16 @@ final class ExecSession: Execution {
     private var control: (any Connection)?
     private var standardInput: (any Connection)?
     private var outputs: [any Connection] = []
-    private var openOutputs = 0
+    /// The pipes of `outputs` that have not ended.
+    private var openOutputs: [Descriptor: any Connection] = [:]
+    /// How many more bytes are read of each pipe; no entry: all until its end.
+    private var remainingBytes: [Descriptor: Int] = [:]
     private var code: Int32?
     private var reason: String?
     private var isReported = false
+
+    /// How long the program's children may write after its end: time for a filter to finish.
+    private static let outputGrace = Duration.milliseconds(500)
 
     init(runner: ProcessRunner, events: @escaping (ExecEvent) -> Void) {
         self.runner = runner
@@ -95,6 +101,7 @@ final class ExecSession: Execution {
             helper = spawned
             spawned.onExit { status in
                 self.code = status.code ?? 125
+                self.runner.host.time.after(Self.outputGrace) { [weak self] in self?.limitOutputs() }
                 self.conclude()
             }
             ours = [input, output, errors, orders, report]
@@ -110,21 +117,23 @@ final class ExecSession: Execution {
         standardInput = try open(ours.removeFirst(), ExecStream { if $0 == .drained { self.events?(.inputDrained) } })
         if !launch.wantsInput { standardInput?.close() }
         for isError in [false, true] {
-            openOutputs += 1
+            let pipe = ours.removeFirst()
             outputs.append(
                 try open(
-                    ours.removeFirst(),
+                    pipe,
                     ExecStream { event in
                         switch event {
                         case .bytes(let bytes):
                             let event: ExecEvent = isError ? .errorOutput(bytes) : .output(bytes)
                             if let events = self.events { events(event) } else { event.wipe() }
+                            if let rest = self.remainingBytes[pipe] { self.limit(pipe, toBytes: rest - bytes.count) }
                         case .drained: break
                         case .closed:
-                            self.openOutputs -= 1
+                            self.openOutputs[pipe] = nil
                             self.conclude()
                         }
                     }))
+            openOutputs[pipe] = outputs.last
         }
         control = try open(ours.removeFirst(), ExecStream { _ in })
         let watch = EndOfStreamBox()
@@ -177,9 +186,23 @@ final class ExecSession: Execution {
         conclude()
     }
 
+    /// A child in the background may keep the pipes open for ever. All unread output of the program itself is in them
+    /// by now, so that much is still read, however slow the asker is.
+    private func limitOutputs() {
+        for pipe in openOutputs.keys.sorted() {
+            var unread: Int32 = 0
+            if unsafe ioctl(pipe, UInt(FIONREAD), &unread) == 0 { limit(pipe, toBytes: Int(unread)) }
+        }
+    }
+
+    private func limit(_ pipe: Descriptor, toBytes count: Int) {
+        remainingBytes[pipe] = count
+        if count <= 0 { openOutputs[pipe]?.abort() }
+    }
+
     /// The end comes after all output, the program's own word on it, and the helper's code.
     private func conclude() {
-        guard let code, isReported, openOutputs == 0, let events else { return }
+        guard let code, isReported, openOutputs.isEmpty, let events else { return }
         self.events = nil
         control?.abort()
         standardInput?.abort()

@@ -11,7 +11,8 @@ enum ExecCommand {
             Run a program inside a running task, on whatever node it is.
 
             TASK is an ID, the beginning of one, or SERVICE.SLOT. What follows it belongs to the program, whose exit \
-            code is that of this command.
+            code is that of this command. Children that it leaves in the background are not waited for: redirect \
+            their output, which is closed shortly after the program's end.
             """,
         examples: [
             Example("conclave exec web.1 cat /run/secrets/db-password", "Read what the task reads"),
