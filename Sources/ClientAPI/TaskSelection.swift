@@ -29,10 +29,11 @@ struct TaskSelection {
             filteredNodes = found
         }
         for reference in list.services {
-            guard let service = try? store.findService(reference) else {
+            do throws(Failure) {
+                services.insert(try store.findService(reference).id)
+            } catch  where error.code == .notFound {
                 throw Failure(.notFound, "no such service: \(reference)")
             }
-            services.insert(service.id)
         }
         for reference in list.nodes { nodes.insert(try store.findNode(reference).id) }
         for reference in list.references { tasks.insert(try store.findTask(reference).id) }

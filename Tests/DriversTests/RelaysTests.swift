@@ -43,6 +43,28 @@ import Wire
         return (client, port.sent.last { $0.type == .execStart }?.stream ?? 0)
     }
 
+    @Test func `a task on a node without a session is not said to have stopped`() throws {
+        let port = try bench.worker()
+        let task = try bench.run([port], isRunning: false)[0]
+        #expect(begin(port, task).client.last(.execExit, ExecExit.self)?.failure?.code == .conflict)
+        bench.manager.closed(port)
+        #expect(begin(port, task).client.last(.execExit, ExecExit.self)?.failure?.code == .unavailable)
+    }
+
+    @Test func `logs of an ambiguous task prefix are refused as ambiguous`() throws {
+        let id = try bench.run([try bench.worker()])[0]
+        var twin = try bench.manager.store.findTask(id.description)
+        twin.id = TaskID(high: id.high, low: id.low ^ 1)
+        (twin.slot, twin.nodeID) = (2, .none)
+        var change = TaskChange()
+        (change.id, change.create) = (twin.id, twin)
+        var command = ChangeTasks()
+        command.changes = [change]
+        try bench.commit(.changeTasks(command))
+        let failure = #expect(throws: Failure.self) { try bench.manager.store.logSources(String(id.short.prefix(4))) }
+        #expect(failure?.message.contains("is ambiguous") == true)
+    }
+
     @Test func `a worker's last word of the greatest size is passed on with its task's ID`() throws {
         let port = try bench.worker()
         let tasks = try bench.run([port])

@@ -72,9 +72,10 @@ private struct Shown {
 
 @Test func `a task that outlived a newer one counts, and is listed first`() {
     var shown = Shown(replicas: 1, update: .rollbackCompleted, message: "rollback completed")
-    shown.add(1, .failed, desired: .shutdown, revision: Index(3))
+    shown.add(1, .failed, desired: .shutdown, error: "exit 3", revision: Index(3))
     shown.add(1, .running)
-    #expect(shown.progress().outcome == .rolledBack("rollback completed"))
+    let cause = "update rolled back due to failure or early termination of task \(TaskID(high: 1, low: 0)): exit 3"
+    #expect(shown.progress().outcome == .rolledBack(cause))
     #expect(TaskListing.activeFirst(shown.tasks).map(\.task?.status?.state) == [.running, .failed])
 }
 

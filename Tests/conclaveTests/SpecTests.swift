@@ -212,6 +212,14 @@ private func complaint(_ body: () throws -> Void) -> String {
     #expect(complaint { _ = try changed(spec, "--secret-rm", String(db.short.prefix(3))) }.contains("does not use"))
 }
 
+@Test(arguments: [[0xff, 0xfe], []] as [[UInt8]])
+func `an --env-file in UTF-16 is refused for its encoding`(mark: [UInt8]) throws {
+    let file = FileManager.default.temporaryDirectory.appending(path: "conclave-test-env-\(UUID())")
+    try Data(mark + "A=1".utf8.flatMap { [$0, 0] }).write(to: file)
+    defer { try? FileManager.default.removeItem(at: file) }
+    #expect(complaint { _ = try created("--env-file", file.path, "centos") }.contains("is not text in UTF-8"))
+}
+
 @Test func `any line of --env-file may begin with a byte order mark`() throws {
     let file = FileManager.default.temporaryDirectory.appending(path: "conclave-test-env-\(UUID())")
     try Data("\u{feff}A=1\r\n\u{feff}# a remark\n\u{feff}B=2\n".utf8).write(to: file)

@@ -297,10 +297,12 @@ extension ReplicatedStore {
             let service = try findService(reference)
             return (service.id, tasks(of: service.id).filter { $0.nodeID != .none })
         } catch  where error.code == .notFound {
-            guard let task = try? findTask(reference) else {
+            do throws(Failure) {
+                let task = try findTask(reference)
+                return (nil, task.nodeID == .none ? [] : [task])
+            } catch  where error.code == .notFound {
                 throw Failure(.notFound, "no such task or service: \(reference)")
             }
-            return (nil, task.nodeID == .none ? [] : [task])
         }
     }
 }

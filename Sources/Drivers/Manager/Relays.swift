@@ -117,9 +117,13 @@ final class Relays {
     ) throws(Failure) -> (task: TaskID, worker: Port) {
         let task = try manager.store.findTask(reference)
         let status = leading.dispatcher.observed[task.id] ?? task.status
-        guard status?.state == .running else { throw Failure(.conflict, "task \(reference) is not running") }
-        guard let worker = leading.port(of: task.nodeID) else {
-            throw Failure(.unavailable, "the node of task \(reference) can't be reached")
+        let worker = leading.port(of: task.nodeID)
+        // Without its node's session nobody knows whether a task runs.
+        if worker == nil, task.nodeID != .none, task.state <= .running {
+            throw Failure(.unavailable, "the node of task \(reference) can't be reached", try: "conclave node ls")
+        }
+        guard status?.state == .running, let worker else {
+            throw Failure(.conflict, "task \(reference) is not running")
         }
         return (task.id, worker)
     }

@@ -60,10 +60,11 @@ enum StatsCommand {
         do throws(Failure) {
             return try TaskCommands.list(request, session).filter(isRunning)
         } catch  where error.code == .notFound {
-            guard let tasks = try? TaskCommands.find(reference, session) else {
+            do throws(Failure) {
+                return try TaskCommands.find(reference, session)
+            } catch  where error.code == .notFound {
                 throw Failure(.notFound, "no such task or service: \(reference)")
             }
-            return tasks
         }
     }
 

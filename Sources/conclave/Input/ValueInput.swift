@@ -100,8 +100,13 @@ enum ValueInput {
         try withDescriptor(path) { (descriptor) throws(Failure) in
             var buffer = [UInt8](repeating: 0, count: configBytes)
             let count = try fill(&buffer, from: descriptor, path)
-            guard count < configBytes, let text = String(validating: buffer[..<count], as: UTF8.self) else {
-                throw Failure(.invalid, "\(path.printable) is not a text of less than \(configBytes) bytes")
+            guard count < configBytes else {
+                throw Failure(.invalid, "\(path.printable) has more than \(configBytes - 1) bytes")
+            }
+            guard let text = String(validating: buffer[..<count], as: UTF8.self), !text.utf8.contains(0) else {
+                throw Failure(
+                    .invalid, "\(path.printable) is not text in UTF-8",
+                    try: "convert it, for example with iconv -f UTF-16 -t UTF-8")
             }
             // With the ends of Windows' lines, which are one character.
             return text.split { $0 == "\n" || $0 == "\r\n" }.map { String($0.drop { $0 == "\u{feff}" }) }

@@ -45,7 +45,8 @@ struct ServiceProgress {
         }
         let status = service.updateStatus ?? UpdateStatus()
         let isWhole = done == total && current.count == done
-        let cause = Self.cause(status.message, tasks)
+        let cause =
+            status.state == .rollbackCompleted ? Self.rollbackCause(service, tasks) : Self.cause(status.message, tasks)
         outcome = Self.outcome(service, status, cause, isWhole, wasAsked)
         if status.state == .rollbackStarted { rollback = status.message + (cause.isEmpty ? "" : ": \(cause)") }
         if outcome == .underWay, let lost = current.first(where: { Self.isLost($0.task, service) })?.task {
@@ -60,7 +61,7 @@ struct ServiceProgress {
         switch status.state {
         case .paused: return .failed("service update paused: \(status.message)", why: cause)
         case .rollbackPaused: return .failed("service rollback paused: \(status.message)", why: cause)
-        case .rollbackCompleted where !wasAsked && isWhole: return .rolledBack(status.message)
+        case .rollbackCompleted where !wasAsked && isWhole: return .rolledBack(cause.isEmpty ? status.message : cause)
         // The leader watches the tasks of an update; what it calls completed is.
         case .completed, .rollbackCompleted: return isWhole ? .running(verifyMilliseconds: 0) : .underWay
         case .updating, .rollbackStarted: return .underWay
@@ -103,6 +104,19 @@ struct ServiceProgress {
     /// Why the task failed that the message of an update names; empty: it names none.
     private static func cause(_ message: String, _ tasks: [ShownTask]) -> String {
         tasks.compactMap(\.task).first { message.contains($0.id.description) }?.status?.error ?? ""
+    }
+
+    /// How a task of the abandoned spec ended; empty: none is left. A completed rollback's message names no task.
+    private static func rollbackCause(_ service: Service, _ tasks: [ShownTask]) -> String {
+        let others = tasks.compactMap(\.task).filter { !isCurrent($0, service) }
+        let abandoned = others.map(\.serviceRevision).max()
+        let ended = others.first {
+            $0.serviceRevision == abandoned && [.complete, .failed, .rejected].contains($0.state)
+        }
+        guard let ended else { return "" }
+        let error = ended.status?.error ?? ""
+        return "update rolled back due to failure or early termination of task \(ended.id)"
+            + (error.isEmpty ? "" : ": \(error)")
     }
 
     private static func isCurrent(_ task: StoredTask, _ service: Service) -> Bool {
