@@ -285,7 +285,7 @@ final class Stream: Connection {
         }
     }
 
-    private func isEarlyClose(_ code: Int32) -> Bool { hasLocalServer && (code == EPIPE || code == ECONNRESET) }
+    private func isEarlyClose(_ code: Int32) -> Bool { hasLocalServer && [EPIPE, ECONNRESET].contains(abs(code)) }
 
     private func fail(_ error: SystemError) {
         finish(.failed(error))
