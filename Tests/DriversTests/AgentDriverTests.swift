@@ -278,13 +278,18 @@ import Wire
         let bench = AgentBench()
         #expect(bench.register())
         bench.fake.unavailable = "the engine went away"
+        var lines: [String] = []
+        bench.driver.notice = { lines.append($0) }
+        bench.driver.inform = bench.driver.notice
         bench.fake.changed()
-        #expect(bench.wait { bench.link.dialled.count == 2 })
-        bench.driver.connected()
         #expect(bench.wait { bench.link.count(.register) == 2 })
+        #expect(bench.link.dialled.count == 1)
         let register = bench.link.last(.register, Register.self)
         #expect(register?.description?.runners == [])
         #expect(register?.description?.attributes["fake-unavailable"] == "the engine went away")
+        bench.fake.unavailable = nil
+        bench.fake.changed()
+        #expect(lines == ["fake tasks can't be started: the engine went away", "fake tasks can be started"])
     }
 
     @Test func `the next agent knows since when a task runs that had only just started`() throws {

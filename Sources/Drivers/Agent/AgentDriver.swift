@@ -34,6 +34,8 @@ package final class AgentDriver {
     package private(set) var description: NodeDescription
     /// Told of what went wrong and needs no answer, in a line; never a value. Nothing by default.
     package var notice: (String) -> Void = { _ in }
+    /// The same for good news.
+    package var inform: (String) -> Void = { _ in }
 
     let environment: any Environment
     let runners: [any Runner]
@@ -129,9 +131,11 @@ package final class AgentDriver {
                 let before = description.runners
                 NodeFacts.describe(runners, in: &description)
                 for each in runners where before.contains(each.name) != (each.unavailable == nil) {
-                    notice(
-                        "\(each.name) tasks " + (each.unavailable.map { "can't be started: \($0)" } ?? "can be started")
-                    )
+                    if let reason = each.unavailable {
+                        notice("\(each.name) tasks can't be started: \(reason)")
+                    } else {
+                        inform("\(each.name) tasks can be started")
+                    }
                 }
                 deliver(.described(description))
             }

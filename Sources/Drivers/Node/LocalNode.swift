@@ -88,6 +88,7 @@ final class LocalNode {
             environment: parts.environment, runners: parts.runners, taskFiles: parts.taskFiles,
             nodeName: identity.name, options: parts.agentOptions, description: description,
             sealKey: sealKey.publicKey.bytes, link: self)
+        agent.inform = { [logger = parts.logger] in logger.info($0) }
         agent.notice = { [logger = parts.logger] in logger.warning($0) }
         self.agent = agent
     }
