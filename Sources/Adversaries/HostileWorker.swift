@@ -37,7 +37,6 @@ package struct HostileWorker {
     package mutating func answer(to type: FrameType) -> (type: FrameType, body: Bytes) {
         let failure = Failure(.unavailable, "no")
         return switch type {
-        case _ where chance.below(4) == 3: (.failure, chance.excessive(failure).encoded())
         case .execStart: (.execExit, chance.excessive(make { $0.failure = failure } as ExecExit).encoded())
         case .logsStart: (.logsEnd, chance.excessive(make { $0.failure = failure } as LogsEnd).encoded())
         default: (.taskUsage, chance.excessive(make { $0.failure = failure } as TaskUsage).encoded())

@@ -11,7 +11,7 @@ import Worker
 extension ClusterSimulation {
     /// Beside the usual users, one asks for the greatest sizes while a worker answers with them.
     ///
-    /// Each is answered, no daemon ends, and no message is made that can't be sent. All hosts then start again from what
+    /// Each is answered, no daemon ends, the leader stays, and every message fits. All hosts then start again from what
     /// they have stored, the greedy user's objects are removed, and the others find theirs as they left them.
     package func bearGreed(requests: Int) throws(Failure) {
         thinking = 4_000_000
@@ -21,6 +21,7 @@ extension ClusterSimulation {
         var hostile = HostileWorker(Generator(seed: world.random.next()))
         let liar = workers[0]
         liar.isHostile = true
+        let terms = leaders.count
         for _ in 0..<requests {
             let opening =
                 world.below(4) == 0 ? user.opening() : (.request, user.request(node: liar.host.name).encodedForWiping())
@@ -42,6 +43,7 @@ extension ClusterSimulation {
             let pause = world.now + 200_000
             while world.now < pause { try advance() }
         }
+        guard leaders.count == terms else { throw failure("the leader has lost its term") }
         try restartAll()
         try removeGreedyObjects()
         try settle()

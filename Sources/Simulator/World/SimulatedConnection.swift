@@ -186,6 +186,8 @@ final class SimulatedConnection: Connection {
             pendingBytes -= piece.count
         }
         if !segment.isEmpty { transmit(.data(Bytes(segment))) }
+        // A writer of so much may hold more back until `drained`; after small writes the event would only cost time.
+        if segment.count >= Self.window / 4 { wasFull = true }
         if unsent.isEmpty {
             if isEnded, !isLast { transmit(.end) }
             if wasFull {
