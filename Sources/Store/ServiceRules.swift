@@ -45,6 +45,9 @@ extension ServiceSpec {
         for (what, count, most) in bounds where count > most {
             throw Failure(.invalid, "service \(name) has \(count) \(what); at most \(most) are allowed")
         }
+        guard task?.program?.hosts.contains(where: { $0.utf8.contains(UInt8(ascii: "\n")) }) != true else {
+            throw Failure(.invalid, "an entry for /etc/hosts must be one line")
+        }
         try Targets.admit(self)
     }
 }

@@ -53,6 +53,7 @@ struct SizesTests {
 
         let refusals = [
             (try create("many", variables(1) + ["--replicas", "100000"]), "no room for service many"),
+            (try create("lines", ["--add-host", "a\nb:1.2.3.4"]), "must be one line"),
             (
                 try create(
                     "huge",

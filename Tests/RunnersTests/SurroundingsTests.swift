@@ -94,7 +94,7 @@ import Testing
         link("\(shared)/up", to: "..")
         link("\(shared)/out", to: "/oldroot\(shared)")
         link("\(node.scratch.path)/top", to: "/")
-        let spellings = ["//proc", "/./proc", "//proc/.", "/tmp/../proc", "/proc\0x", "/dev/\u{301}", "/."]
+        let spellings = ["//proc", "/./proc", "//proc/.", "/tmp/../proc", "/proc\0x", "/dev/\u{301}", "/.", "/run"]
         for target in spellings + ["\(node.scratch.path)/top/proc", "\(shared)/up"] {
             #expect(try outcome([bind(shared, target)], on: node).contains("nothing can be mounted"), "\(target)")
         }
@@ -114,6 +114,14 @@ import Testing
             #expect(said == (name == "open" ? "root" : "cannot mount at /mnt/a/b: Permission denied"))
             #expect(exists("\(folder)/a") == (name == "open"))
         }
+    }
+
+    @Test func `an outer mount that is named later does not hide a read-only one inside it`() throws {
+        let node = try TestNode()
+        let (outer, inner) = (node.scratch.folder("out", mode: 0o777), node.scratch.folder("out/conf", mode: 0o777))
+        let said = try outcome(
+            [bind(inner, "/mnt/conf"), bind(outer, "/mnt", readOnly: false)], "touch /mnt/a /mnt/conf/b", on: node)
+        #expect(exists("\(outer)/a") && !exists("\(inner)/b"), "\(said)")
     }
 
     @Test func `a mount follows only the links that nobody but root can change`() throws {

@@ -11,7 +11,8 @@ __attribute__((noreturn)) static void fail_at_path(const struct drop *drop, cons
     word at = 0;
     while (*what != 0) line[at++] = *what++;
     while (*path != 0 && at < 160) line[at++] = *path++;
-    for (const char *why = error == -ELOOP ? ": the path has a link in it" : ""; *why != 0; why++) line[at++] = *why;
+    const char *why = error == -ELOOP ? ": the path has a link in it" : error == -EROFS ? ": create it on the host first" : "";
+    while (*why != 0) line[at++] = *why++;
     line[at] = 0;
     fail(drop, line, error == -ELOOP ? 0 : error, 125);
 }

@@ -24,12 +24,13 @@ struct ProcessRules {
     /// Places that are the sandbox's own.
     private static let taken = ["/proc", "/sys", "/dev", "/run/secrets", "/run/configs"]
 
-    /// The mounts, with sources and targets as `HostPath` resolves them.
+    /// The mounts, with sources and targets as `HostPath` resolves them; outer ones first, as an engine orders them.
     ///
     /// - Throws: naming what can't be mounted, and why.
     func checked(_ mounts: [Mount]) throws(SystemError) -> [Mount] {
         var all: [Mount] = []
-        for var mount in mounts {
+        func depth(_ mount: Mount) -> Int { mount.target.split(separator: "/").count { $0 != "." } }
+        for var mount in mounts.sorted(by: { depth($0) < depth($1) }) {
             mount.target = try Self.target(mount.target, after: all)
             all.append(try withCheckedSource(mount))
         }
@@ -44,6 +45,10 @@ struct ProcessRules {
         }
         guard target != "/", !taken.contains(where: { MountTable.rest(of: target, below: $0) != nil }) else {
             throw error("\(refusal): the place is the sandbox's own")
+        }
+        if let hidden = (taken + earlier.map(\.target)).first(where: { MountTable.rest(of: $0, below: target) != nil })
+        {
+            throw error("\(refusal): it would hide \(hidden)")
         }
         return target
     }
@@ -62,7 +67,7 @@ struct ProcessRules {
             guard HostPath.facts(of: source) != nil else {
                 throw Self.error("there is no \(mount.source) on this node")
             }
-            let isShown = masks.contains {
+            let isShown = (masks + [DaemonRegistry.standard]).contains {
                 MountTable.rest(of: $0, below: source) != nil || MountTable.rest(of: source, below: $0) != nil
             }
             guard !isShown else {
