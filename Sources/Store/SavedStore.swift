@@ -69,6 +69,8 @@ package struct SavedStore: Sendable {
             }[...]
     }
 
+    /// Making the stream, which backups need too; `Duty(.saving)` is writing it to a snapshot.
+    static let duty = Duty(.saving, ServiceID.none, Revision(1))
     static let format: UInt32 = 1
     static let requestsAtOnce = 256
 
@@ -77,9 +79,14 @@ package struct SavedStore: Sendable {
     ///
     /// - Throws: `integrity`, naming the object that could not be loaded again; the stream is of no use then.
     package mutating func next() throws(Failure) -> SavedPiece? {
+        guard !caution.omits(Self.duty) else {
+            throw Failure(
+                .integrity, "the cluster's state can't be saved", why: "this manager crashed on it again and again",
+                try: "keep a copy of a stopped manager's state directory, and please report this")
+        }
         while pending.count < StoreLimits.pieceBytes {
             guard let envelope = sealed.first else {
-                guard try caution.during(Duty(.saving), { () throws(Failure) in try advance() }) else { break }
+                guard try caution.during(Self.duty, { () throws(Failure) in try advance() }) else { break }
                 continue
             }
             // What is pending goes first: the order is the stream's.

@@ -54,6 +54,12 @@ struct FootprintTests {
         #expect(hand.store.footprint == 0)
     }
 
+    @Test func `a stream that has crashed its daemon three times is refused the fourth`() {
+        var saved = hand.store.snapshot(
+            Caution(after: Array(repeating: Crash(in: SavedStore.duty, at: .zero), count: 3)))
+        #expect(throws: Failure.self) { try saved.next() }
+    }
+
     @Test mutating func `a refusal that quotes much is remembered with its beginning and its verdict`() throws {
         var spec = hand.spec("web")
         spec.task?.container = ContainerSpec()
