@@ -72,7 +72,7 @@ struct LimitsTests {
 
     @Test func `the program alone counts for the number of processes, and exec counts too`() throws {
         let node = try TestNode(cgroups: TestCgroups())
-        var task = try node.launch("echo ready; sleep 600; :")
+        var task = try node.launch("sleep 600 & echo ready; wait")
         task.limits.processes = 3
         try node.start(task)
         node.waitLog(task, "ready")

@@ -37,7 +37,8 @@ final class TestNode: RunnerNode<ProcessRunner> {
     /// Waits until the task has written `text` to its log, or has ended.
     func waitLog(_ launch: TaskLaunch, _ text: String) {
         wait {
-            log(launch).contains(text)
+            // The program may write before the runner has heard of its start, and until then takes no `exec`.
+            events[launch.task] != nil && log(launch).contains(text)
                 || !(events[launch.task] ?? []).allSatisfy { if case .started = $0 { true } else { false } }
         }
     }
