@@ -69,6 +69,7 @@ struct AssignmentPlan {
             addFiles(of: task)
             add(filled)
         } catch {
+            newBytes -= task.encodedSize
             refused.append((task.id, error.why.isEmpty ? error.message : "\(error.message): \(error.why)"))
         }
     }

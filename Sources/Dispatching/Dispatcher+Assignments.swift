@@ -28,8 +28,9 @@ extension Dispatcher {
         let plan = AssignmentPlan(for: node, session, store, observed: observed, caution)
         reject(plan.refused, of: node, session.id, time, &effects)
         hold(plan.withheld.filter { !isShown($0) }, of: node, store)
-        session.isDirty = plan.isPartial
         let steps = plan.steps
+        // A plan of refusals alone would be made again and again: their commit brings the next one.
+        session.isDirty = plan.isPartial && !steps.isEmpty
         guard session.number == 0 || !steps.isEmpty else { return }
         session.sent = plan.content
         session.number += 1
@@ -58,7 +59,6 @@ extension Dispatcher {
         assignment.more = session.outgoing?.isEmpty == false
         if !assignment.more { session.outgoing = nil }
         effects.append(.send(channel, .assignment(assignment)))
-        session.undrainedBytes += assignment.encodedSize
         guard assignment.more || session.undrainedBytes >= Self.partBytes else { return }
         (session.isWaiting, session.undrainedBytes) = (true, 0)
         effects.append(.drain(node, session.id))
@@ -85,9 +85,11 @@ extension Dispatcher {
                 task.desired = current.desired
                 change = AssignmentChange(.task(task))
             }
-            bytes += change?.fieldBytes ?? 0
+            let size = change?.fieldBytes ?? 0
+            bytes += size
             guard bytes <= Self.partBytes || changes.isEmpty else { break }
             session.outgoing?.removeFirst()
+            session.undrainedBytes += size
             if let change { changes.append(change) }
             guard case .value(let request) = step else { continue }
             session.sealed.removeValue(forKey: request.key)

@@ -224,6 +224,23 @@ import Testing
         #expect(effects.sealRequests.isEmpty)
     }
 
+    @Test func `large tasks are rejected a few at a time, and the task behind them is sent afterwards`() {
+        var bench = Bench()
+        let bad = [bench.addTask(1, on: bench.one), bench.addTask(2, on: bench.one), bench.addTask(3, on: bench.one)]
+        for task in bad {
+            bench.change(task) {
+                $0.spec?.program?.hostname = "/{{.Node.ID}}"
+                $0.spec?.program?.environment = ["A=" + String(repeating: "a", count: 600_000)]
+            }
+        }
+        _ = bench.addTask(4, on: bench.one, uses: false)
+        #expect(bench.register(bench.one, 1).1.commits.map(\.id) == [bad[0], bad[1]])
+        for task in bad.prefix(2) { bench.end(task) }
+        let effects = bench.step(.changed([bench.one]))
+        #expect(effects.commits.map(\.id) == [bad[2]])
+        #expect(effects.assignments.map(\.kinds) == [["task"]])
+    }
+
     @Test func `what runs already goes on though its placeholders can't be filled in any more`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
