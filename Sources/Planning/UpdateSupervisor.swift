@@ -171,8 +171,7 @@ struct UpdateSupervisor {
                 reason: "task \(waiting.id), which waits for a node: \(waiting.status?.error ?? "")")
         }
         guard attempts.isEmpty, let task = place.stopping.first else { return nil }
-        let grace = task.spec?.program?.stopGraceMilliseconds ?? 10_000
-        let (limit, isHuge) = grace.addingReportingOverflow(PlanLimits.stoppingMilliseconds)
+        let (limit, isHuge) = task.graceMilliseconds.addingReportingOverflow(PlanLimits.stoppingMilliseconds)
         let asked = task.meta?.updated ?? .zero
         return Obstacle(
             end: max(view.isAhead(asked) ? .zero : asked, view.begun).adding(milliseconds: isHuge ? .max : limit),

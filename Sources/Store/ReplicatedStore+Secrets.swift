@@ -250,8 +250,7 @@ extension ReplicatedStore {
 extension StoredTask {
     /// When a task is killed whose last change was the request to stop; rounded up to a second.
     fileprivate var graceEnd: Timestamp {
-        let grace = spec?.program?.stopGraceMilliseconds ?? 10_000
-        let seconds = (meta?.updated ?? .zero).rawValue / 1_000_000_000 + grace / 1000 + 1
+        let seconds = (meta?.updated ?? .zero).rawValue / 1_000_000_000 + graceMilliseconds / 1000 + 1
         return Timestamp(seconds: min(seconds, .max / 1_000_000_000))
     }
 }

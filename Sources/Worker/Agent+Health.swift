@@ -45,7 +45,7 @@ extension Agent {
             watched.removeAll { $0 == id }
             guard !held.isStopping else { return }
             tasks[id]?.complaint = "task: unhealthy: \(why)"
-            effects.append(.stop(id, graceMilliseconds: held.graceMilliseconds))
+            effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds))
         }
     }
 }

@@ -107,7 +107,7 @@ extension Agent {
         switch held.phase {
         case .starting, .running:
             tasks[id]?.isStopping = true
-            effects.append(.stop(id, graceMilliseconds: held.graceMilliseconds))
+            effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds))
         case .preparing:
             tasks[id]?.isStopping = true  // `prepared` or `failed` will come, and then it is cleaned.
         case .accepted, .ready:

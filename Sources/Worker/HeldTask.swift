@@ -67,8 +67,6 @@ package struct HeldTask: Sendable {
     func holds(_ secret: SecretID, _ version: UInt64, _ value: SecretBox) -> Bool {
         values.contains { $0.secretID == secret && $0.version == version && $0.value == value }
     }
-
-    var graceMilliseconds: UInt64 { task.spec?.program?.stopGraceMilliseconds ?? 10_000 }
 }
 
 /// A value that a task needs, in locked memory.

@@ -98,4 +98,7 @@ public struct StoredTask: Message {
 extension StoredTask {
     /// The image that its node fetches; `nil`: it is a program of the host.
     public var image: String? { spec?.container.map { ImageName.pinned($0.image, imageDigest) } }
+
+    /// The time that the task has between the stop signal and the kill.
+    package var graceMilliseconds: UInt64 { (spec?.program ?? ProgramSpec()).graceMilliseconds }
 }

@@ -98,7 +98,7 @@ enum ServiceShowing {
             "User": .string(program.user), "Groups": Showing.strings(program.groups),
             "Hostname": .string(program.hostname), "Hosts": Showing.strings(program.hosts),
             "StopSignal": .string(program.stopSignal.isEmpty ? "SIGTERM" : program.stopSignal),
-            "StopGracePeriod": nanoseconds(program.stopGraceMilliseconds ?? 10_000),
+            "StopGracePeriod": nanoseconds(program.graceMilliseconds),
             "TTY": .bool(program.terminal), "OpenStdin": .bool(program.openInput),
             "ReadOnly": .bool(program.readOnly), "CapabilityAdd": Showing.strings(program.capabilitiesAdded),
             "CapabilityDrop": Showing.strings(program.capabilitiesDropped),
