@@ -58,3 +58,13 @@ struct Broken: Error, CustomStringConvertible {
         if !truth { throw Broken(description()) }
     }
 }
+
+extension FuzzTarget {
+    /// Seeds for a target that reads its input as a row of choices; they are the same in every run.
+    static func randomSeeds(_ count: UInt64, bytes: Int) -> [Bytes] {
+        (0..<count).map { seed in
+            var chance = SplitMix(seed: seed)
+            return Bytes((0..<bytes).map { _ in UInt8(truncatingIfNeeded: chance.next()) })
+        }
+    }
+}

@@ -11,12 +11,7 @@ extension FuzzTarget {
     /// The store keeps its invariants after each command, and the manager that restarts stays equal to one that never did.
     static let commands = FuzzTarget(
         name: "commands",
-        seeds: {
-            (UInt64(0)..<32).map { seed in
-                var chance = SplitMix(seed: seed)
-                return Bytes((0..<1024).map { _ in UInt8(truncatingIfNeeded: chance.next()) })
-            }
-        },
+        seeds: { randomSeeds(32, bytes: 1024) },
         run: { (input) throws(Broken) in
             var life = unsafe StoreLife(Input(input))
             try life.play()

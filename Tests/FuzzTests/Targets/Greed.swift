@@ -16,12 +16,7 @@ extension FuzzTarget {
     /// Every message and entry that the cores make of them fits, and the store is saved and loaded again.
     static let greed = FuzzTarget(
         name: "greed",
-        seeds: {
-            (UInt64(0)..<4).map { seed in
-                var chance = SplitMix(seed: seed)
-                return Bytes((0..<512).map { _ in UInt8(truncatingIfNeeded: chance.next()) })
-            }
-        },
+        seeds: { randomSeeds(4, bytes: 512) },
         run: { (input) throws(Broken) in
             var cores = unsafe JoinedCores([UInt8](input))
             try cores.play(rounds: min(12, 4 + input.count / 64))
