@@ -1,4 +1,5 @@
 import Model
+import Text
 
 extension Targets {
     /// Folders that every container has, or that lead to the task's own files.
@@ -15,12 +16,12 @@ extension Targets {
         let references =
             program.secrets.map { (kind: Kind.secret, name: $0.secretName, target: $0.target) }
             + program.configs.map { (kind: Kind.config, name: $0.configName, target: $0.target) }
-        let mounts = program.mounts.map { (parts: parts(of: $0.target), mount: $0) }
+        let mounts = program.mounts.map { (parts: $0.target.pathParts, mount: $0) }
         var uses: [Use] = []
         for (kind, name, target) in references {
             // Apply refuses a malformed target, in Swarm's words.
             guard let path = try? normalised(target?.name ?? "", kind, elsewhere: task.container != nil) else { return }
-            guard parts(of: path).count <= FilePlace.mostParts else {
+            guard path.pathParts.count <= FilePlace.mostParts else {
                 throw Failure(
                     .invalid, "invalid target '\(path)': it is too deep",
                     why: "a target has at most \(FilePlace.mostParts) parts", try: "a shorter path")
@@ -35,21 +36,20 @@ extension Targets {
         try check(uses)
     }
 
-    private static func admit(_ use: Use, beside mounts: [(parts: [Substring], mount: Mount)]) throws(Failure) {
-        let own = parts(of: use.absolute)
+    private static func admit(_ use: Use, beside mounts: [(parts: [String], mount: Mount)]) throws(Failure) {
+        let own = use.absolute.pathParts
         func folderFailure(_ why: String) -> Failure {
             Failure(
                 .invalid, "invalid target '\(use.path)': it is a folder or a mount point", why: why,
                 try: "another path; in a folder, a file such as target=\(use.path)/\(use.name)")
         }
-        if let folder = folders.first(where: { parts(of: $0).starts(with: own) }) {
+        if let folder = folders.first(where: { $0.pathParts.starts(with: own) }) {
             throw folderFailure("a task needs \(folder)")
         }
         for (parts, mount) in mounts {
             if parts.starts(with: own) { throw folderFailure("the service has a mount at \(mount.target)") }
-            guard use.path.hasPrefix("/"), own.starts(with: parts), mount.propagation.hasSuffix("shared") else {
-                continue
-            }
+            let isBelow = own.starts(with: parts) || resolved(own).starts(with: resolved(parts))
+            guard isBelow, mount.propagation.hasSuffix("shared") else { continue }
             throw Failure(
                 .invalid, "invalid target '\(use.path)': it is below the shared mount \(mount.target)",
                 why: "the \(use.kind.rawValue) would appear on the host too, and stay there",
@@ -57,5 +57,8 @@ extension Targets {
         }
     }
 
-    private static func parts(of path: String) -> [Substring] { path.split(separator: "/").filter { $0 != "." } }
+    /// A path as most images resolve it: `/var/run` is a link to `/run`.
+    private static func resolved(_ parts: [String]) -> ArraySlice<String> {
+        parts.dropFirst(parts.starts(with: ["var", "run"]) ? 1 : 0)
+    }
 }

@@ -26,6 +26,7 @@ private struct TargetHost {
             for folder in \(shared)/data \(volume); do
                 mkdir -p $folder/sub; echo precious >$folder/db; echo dear >$folder/sub/db
             done
+            touch \(shared)/data/.containerenv  # Podman mounts a file of its own at /run/.containerenv.
             mkdir \(shared)/var; ln -s ../run \(shared)/var/run; chmod -R a+rX \(shared) \(volume)
             """)
     }
@@ -60,9 +61,9 @@ private struct TargetHost {
     }
 
     /// Whether each of `paths` in the service's task comes to hold `value`.
-    func shows(_ value: String, at paths: [String], in service: String) throws -> Bool {
+    func shows(_ value: String, at paths: [String], in service: String, slot: Int = 1) throws -> Bool {
         try eventually(within: 30) {
-            try cluster.conclave("m1", arguments: ["exec", "\(service).1", "cat"] + paths).output
+            try cluster.conclave("m1", arguments: ["exec", "\(service).\(slot)", "cat"] + paths).output
                 == String(repeating: value, count: paths.count)
         }
     }
@@ -120,6 +121,38 @@ extension ContainersTests {
         #expect(
             changes.count == 1 && changes.allSatisfy { $0.contains("/data/new f ") && $0.hasSuffix(" .") }, "\(changes)"
         )
+    }
+
+    @Test(arguments: RealEngine.kinds)
+    func `a mount over the run folder hides no secret, and gets no mount point that is not needed`(_ kind: String)
+        throws
+    {
+        let host = try TargetHost(kind)
+        defer { host.tearDown() }
+        try host.setUp()
+        let before = try host.contents()
+        func mounts(_ target: String) -> [String] {
+            ["var,target=/var", "data,target=\(target)"].map { "--mount=type=bind,source=\(host.shared)/\($0)" }
+        }
+        let monitors = [("run", "/run,readonly"), ("link", "/var/run,readonly"), ("open", "/var/run")]
+        for (name, target) in monitors {
+            let created = try host.create(name, mounts(target) + secretFlags(["/key", "/run/db"]))
+            try #require(created.code == 0, "\(created.all)")
+        }
+        let closed = try host.create("closed", mounts("/var/run,readonly") + ["--secret=k"])
+        #expect(closed.errors.contains("the folder /run/secrets is missing in a read-only mount"), "\(closed.all)")
+        for target in ["/run", "/var/run"] {
+            let refused = try host.create("shared", mounts("\(target),bind-propagation=rshared") + ["--secret=k"])
+            #expect(refused.code == 2 && refused.errors.contains("below the shared mount"), "\(refused.all)")
+        }
+        #expect(try host.contents() == before)
+
+        // An engine draws the order of mounts anew for each container.
+        let created = try host.create("many", mounts("/var/run") + ["--secret=k", "--replicas=6"])
+        try #require(created.code == 0, "\(created.all)")
+        try host.cluster.must("m1", "secret", "update", "k", "-", input: "two")
+        for (name, _) in monitors { #expect(try host.shows("two", at: ["/key", "/run/db"], in: name)) }
+        for slot in 1...6 { #expect(try host.shows("two", at: ["/run/secrets/k"], in: "many", slot: slot)) }
     }
 
     @Test(arguments: RealEngine.kinds)

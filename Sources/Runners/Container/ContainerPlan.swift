@@ -104,14 +104,10 @@ struct ContainerPlan {
 
     /// The service's mounts and the task's own files. Engines mount shorter targets first, whatever the order here.
     private var mounts: [JSON] {
-        var mounts = program.mounts.map { Self.mount($0) }
-        let folders = [(launch.secretsDirectory, "/run/secrets"), (launch.configsDirectory, "/run/configs")]
-        for (source, target) in folders + MountedFile.all(of: launch).map({ ($0.source, $0.target) }) {
-            guard let source else { continue }
-            mounts.append(
-                ["Type": "bind", "Source": JSON(source), "Target": JSON(target), "ReadOnly": true])
-        }
-        return mounts
+        program.mounts.map { Self.mount($0) }
+            + ContainerLayout(launch).binds.map {
+                ["Type": "bind", "Source": JSON($0.source), "Target": JSON($0.target), "ReadOnly": true]
+            }
     }
 
     private static func mount(_ mount: Mount) -> JSON {

@@ -17,6 +17,7 @@ final class ContainerTask: KeptTask {
     }
 
     let launch: TaskLaunch
+    private let layout: ContainerLayout
     let mountedFiles: MountedFiles
     /// The engine's ID of the container; `nil`: it is not known to be there.
     var id: String? { record?.id }
@@ -46,7 +47,8 @@ final class ContainerTask: KeptTask {
         self.launch = launch
         self.runner = runner
         stopSignal = launch.stopSignal
-        mountedFiles = MountedFiles(launch, host: runner.host, options: runner.options)
+        layout = ContainerLayout(launch)
+        mountedFiles = MountedFiles(layout.files, host: runner.host, options: runner.options)
     }
 
     private var host: any Host { runner.host }
@@ -81,7 +83,7 @@ final class ContainerTask: KeptTask {
             if let unavailable = runner.unavailable { throw Self.error(unavailable) }
             try Self.check(credentials)
             guard !plan.container.image.isEmpty else { throw Self.error("there is no image") }
-            do throws(RunnerError) { try mountedFiles.prepareSources() } catch { throw Self.error("\(error)") }
+            do throws(RunnerError) { try layout.prepareSources() } catch { throw Self.error("\(error)") }
         } catch {
             host.time.atEndOfTurn { done(.failure(error)) }
             return
@@ -205,7 +207,7 @@ final class ContainerTask: KeptTask {
         guard let id, let engine = runner.engine else { preconditionFailure("task \(launch.task) is not ready") }
         do {
             // New values may have come while the image was fetched, and many programs read them only once.
-            try mountedFiles.prepareSources()
+            try layout.prepareSources()
         } catch {
             host.time.atEndOfTurn { self.fail("\(error)") }
             return
@@ -214,7 +216,7 @@ final class ContainerTask: KeptTask {
             switch result {
             // An engine that did not answer may have started it.
             case .success, .failure(.unreachable): self.conclude(since: self.host.time.now)
-            case .failure(let error): self.fail(self.mountedFiles.explain(startFailure: "\(error)"))
+            case .failure(let error): self.fail(self.layout.explain(startFailure: "\(error)"))
             }
         }
     }
@@ -253,10 +255,8 @@ final class ContainerTask: KeptTask {
     /// says nothing: so what the container has is looked at. What can't be seen, since the program is over or has
     /// changed its root, is not held against it.
     static func stale(_ launch: TaskLaunch, in pid: Int32) -> String? {
-        for (ours, theirs) in [
-            (launch.secretsDirectory, "/run/secrets"), (launch.configsDirectory, "/run/configs"),
-        ] {
-            guard let ours, let expected = FolderIdentity(ours),
+        for (ours, theirs) in ContainerLayout(launch).folders {
+            guard let expected = FolderIdentity(ours),
                 let found = FolderIdentity("/proc/\(pid)/root\(theirs)")
             else { continue }
             if found != expected {

@@ -1,6 +1,5 @@
 import Glibc
 import Model
-import Seams
 
 /// A secret or config that is mounted at an absolute target of a container.
 ///
@@ -19,19 +18,17 @@ struct MountedFile: Equatable {
     /// The task's file system in memory, on the host.
     private let memory: String
     private let number: Int
+    /// Where the container sees the folder of the file's tree.
+    private let treeFolder: String
 
     private static let parent = "mounted"
     private static let mountedPin = "file"
 
-    /// The mounted files of a task, in the order of its references.
-    static func all(of launch: TaskLaunch) -> [MountedFile] {
-        guard let memory = launch.memoryFolder, let program = launch.spec.program else { return [] }
-        let places =
-            program.secrets.flatMap { FilePlace.all(of: $0.target?.name ?? "", in: .secrets) }
-            + program.configs.flatMap { FilePlace.all(of: $0.target?.name ?? "", in: .configs) }
-        return places.enumerated().compactMap { number, place in
-            place.mountPoint.map { MountedFile(target: $0, place: place, memory: memory, number: number) }
-        }
+    /// `nil`: the place has no mount point.
+    init?(_ place: FilePlace, number: Int, memory: String, treeFolder: String) {
+        guard let target = place.mountPoint else { return nil }
+        (self.target, self.place, self.number) = (target, place, number)
+        (self.memory, self.treeFolder) = (memory, treeFolder)
     }
 
     /// The path on the host that the engine mounts.
@@ -43,7 +40,7 @@ struct MountedFile: Equatable {
     func prepareSource() throws(RunnerError) {
         try Folder(memory).make(Self.parent, mode: 0o700)
         try Folder("\(memory)/\(Self.parent)").make("\(number)", mode: 0o700)
-        try Folder(folder).link("link", to: "\(place.tree.folder)/..data/\(place.path)")
+        try Folder(folder).link("link", to: "\(treeFolder)/..data/\(place.path)")
         if let pin = try pinCurrent() { try keepOnly(pin) }
     }
 

@@ -25,25 +25,10 @@ final class MountedFiles {
     private static let targetIsLink: Int32 = 200
     private static let targetIsForeign: Int32 = 201
 
-    init(_ launch: TaskLaunch, host: any Host, options: ContainerRunner.Options) {
-        files = MountedFile.all(of: launch)
+    init(_ files: [MountedFile], host: any Host, options: ContainerRunner.Options) {
+        self.files = files
         self.host = host
         self.options = options
-    }
-
-    /// Puts the current files where the engine mounts them from. Only for a container that has not started.
-    func prepareSources() throws(RunnerError) {
-        for file in files { try file.prepareSource() }
-    }
-
-    /// Why the engine did not start the container, in plain words if the cause is a target.
-    func explain(startFailure reason: String) -> String {
-        guard let target = files.first(where: { reason.contains($0.source) })?.target else { return reason }
-        if reason.lowercased().contains("not a directory") {
-            return "the target \(target) is a folder in the container, or below a file; name a file as target"
-        }
-        guard reason.lowercased().contains("read-only file system") else { return reason }
-        return "the target \(target) is missing in a read-only mount; create an empty file there to mount it on"
     }
 
     /// The container runs. A round begins in any case: an earlier agent may have died within one.

@@ -1,4 +1,5 @@
 import Glibc
+import Text
 
 /// Resolves paths of the host for a privileged step, which then follows no link itself.
 enum HostPath {
@@ -14,7 +15,7 @@ enum HostPath {
             throw .refused("it is not a valid absolute path")
         }
         var walked: [String] = []
-        var ahead = parts(of: path)[...]
+        var ahead = path.pathParts[...]
         var links = 0
         while let name = ahead.popFirst() {
             if name == ".." {
@@ -37,7 +38,7 @@ enum HostPath {
                 throw .system("follow \(place)", ELOOP)
             }
             if target.utf8.first == UInt8(ascii: "/") { walked = [] }
-            ahead = (parts(of: target) + ahead)[...]
+            ahead = (target.pathParts + ahead)[...]
         }
         return walked.last ?? "/"
     }
@@ -59,8 +60,4 @@ enum HostPath {
         }
     }
 
-    /// Split by bytes, as the kernel does: a slash and a combining mark are one `Character`.
-    private static func parts(of path: String) -> [String] {
-        path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }.filter { $0 != "." }
-    }
 }

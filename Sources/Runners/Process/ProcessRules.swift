@@ -1,5 +1,6 @@
 import Model
 import Seams
+import Text
 
 /// What a program of the host can't have, and what it must not be shown.
 struct ProcessRules {
@@ -29,8 +30,7 @@ struct ProcessRules {
     /// - Throws: naming what can't be mounted, and why.
     func checked(_ mounts: [Mount]) throws(SystemError) -> [Mount] {
         var all: [Mount] = []
-        func depth(_ mount: Mount) -> Int { mount.target.split(separator: "/").count { $0 != "." } }
-        for var mount in mounts.sorted(by: { depth($0) < depth($1) }) {
+        for var mount in mounts.sorted(by: { $0.target.pathParts.count < $1.target.pathParts.count }) {
             mount.target = try Self.target(mount.target, after: all)
             all.append(try withCheckedSource(mount))
         }

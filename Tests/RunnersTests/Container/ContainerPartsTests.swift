@@ -193,7 +193,7 @@ import Wire
         }
         launch.spec.program = program
         launch.configsDirectory = "/memory/configs"
-        let files = MountedFile.all(of: launch)
+        let files = ContainerLayout(launch).files
         #expect(files.map(\.target) == ["/etc/app.conf"])
         #expect(files.map(\.source) == ["/memory/mounted/0/file"])
     }
