@@ -10,11 +10,12 @@ extension Consensus {
             return
         }
         reads.age += 1
-        // Nobody hears of a candidacy before its own vote is stored: on a slow disk another one would only begin the same
-        // wait again.
-        if role == .candidate, durableTerm < term { elapsed = 0 }
+        if isStoringTerm, leader == .none {
+            // The wait for the own disk does not count, and the others' disks are given twice as long.
+            timeout = min(timeout + 3, elapsed + Self.mostPatience * settings.electionTicks)
+        }
         guard elapsed >= timeout else { return }
-        if mayCampaign {
+        if mayCampaign, !isStoringTerm {
             preCampaign(&effects)
         } else if leader != .none, configuration.voters.isEmpty {
             // It waits for its first state, and looks for another leader at the managers that it knows of from elsewhere.
@@ -25,6 +26,13 @@ extension Consensus {
             refuseReads(&effects)
         }
     }
+
+    /// Whether the term is still on its way to the disk. Such a member neither asks for pre-votes nor answers them: a newer
+    /// term would undo the election under way, and this member's vote in it would have to wait for the same disk.
+    private var isStoringTerm: Bool { durableTerm < term }
+
+    /// Election timeouts that a member with a slow disk waits for an election's outcome, at most.
+    private static let mostPatience: UInt64 = 30
 
     private mutating func tickAsLeader(_ effects: inout [Effect]) {
         for place in progress.indices { progress[place].silence += 1 }
@@ -96,6 +104,7 @@ extension Consensus {
         leader = newLeader
         drawTimeout()
         votes.removeAll(keepingCapacity: true)
+        shelvedVotes = []
         progress.removeAll(keepingCapacity: true)
         successor = nil
         uncommittedBytes = 0
@@ -103,7 +112,9 @@ extension Consensus {
     }
 
     mutating func preCampaign(_ effects: inout [Effect]) {
+        let cast = role == .candidate ? votes : shelvedVotes
         enter(term, .preCandidate, leader: .none, &effects)
+        shelvedVotes = cast
         votes.append((id, true))
         for voter in configuration.members where configuration.isVoter(voter) && voter != id {
             effects.append(.send(candidacy(.preVote, before: voter, term.next)))
@@ -113,9 +124,6 @@ extension Consensus {
 
     mutating func campaign(transfer: Bool, _ effects: inout [Effect]) {
         enter(term.next, .candidate, leader: .none, &effects)
-        // The others' disks may need longer than the last ones were given.
-        timeout += min(unanswered, 7) * settings.electionTicks
-        unanswered += 1
         vote = id
         isHardStateDirty = true
         for voter in configuration.members where configuration.isVoter(voter) && voter != id {
@@ -136,7 +144,6 @@ extension Consensus {
 
     mutating func tally(_ effects: inout [Effect]) {
         let result = configuration.result { member in votes.first { $0.member == member }?.yes }
-        if role == .candidate, result != .pending { unanswered = 0 }
         switch (role, result) {
         case (.preCandidate, .won): campaign(transfer: false, &effects)
         case (.candidate, .won): becomeLeader(&effects)
@@ -177,6 +184,7 @@ extension Consensus {
 
     /// Answers without changing anything: not the term, not the vote, not the clock.
     mutating func receivePreVote(_ request: RaftMessage, _ effects: inout [Effect]) {
+        guard !isStoringTerm else { return }
         let granted = request.term > term && isUpToDate(request)
         // A grant repeats the asked term; a refusal tells ours, which a candidate that fell behind must follow.
         var answer = response(.preVoteResponse, to: request.from)
@@ -186,6 +194,12 @@ extension Consensus {
     }
 
     mutating func receiveVoteResponse(_ answer: RaftMessage, asked: Role, _ effects: inout [Effect]) {
+        if asked == .candidate, !answer.refused, !shelvedVotes.isEmpty {
+            // The voter's disk is slow. A pre-vote has changed nothing, so the candidacy goes on.
+            let cast = shelvedVotes
+            enter(term, .candidate, leader: .none, &effects)
+            votes = cast
+        }
         // A late answer to the pre-vote says nothing about the vote.
         guard role == asked else { return }
         if asked == .preCandidate, !answer.refused, answer.term != term.next { return }

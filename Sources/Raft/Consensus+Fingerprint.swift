@@ -95,7 +95,8 @@ extension Consensus {
             index = index.next
         }
         print.mix(configurations[0].value)
-        for (member, yes) in votes {
+        print.mix(votes.count)
+        for (member, yes) in votes + shelvedVotes {
             print.mix(member.rawValue)
             print.mix(yes)
         }

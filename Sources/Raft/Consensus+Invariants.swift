@@ -16,6 +16,7 @@ extension Consensus {
         if let newest = tickets.last { precondition(newest.id + 1 == pending.id, "R10: next is \(pending.id)") }
         precondition(!(pending.snapshot != nil && !pending.entries.isEmpty), "R10: snapshot and entries in a batch")
         checkConfigurations()
+        precondition(shelvedVotes.isEmpty || role == .preCandidate && vote == id, "R1: a \(role) keeps old votes")
         precondition(doubt == nil || role == .follower, "R14: \(role), though the log once went to \(doubt!)")
         switch role {
         case .follower: precondition(progress.isEmpty && votes.isEmpty, "a follower keeps no counts")

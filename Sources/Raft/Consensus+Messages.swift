@@ -66,7 +66,6 @@ extension Consensus {
         }
         if role != .follower || leader != newLeader { becomeFollower(term, leader: newLeader, &effects) }
         elapsed = 0
-        unanswered = 0
         return true
     }
 

@@ -49,9 +49,9 @@ package struct Consensus: Sendable {
     var elapsed: UInt64 = 0
     var timeout: UInt64 = 0
     var heartbeatElapsed: UInt64 = 0
-    /// Candidacies in a row that ended before enough answers came.
-    var unanswered: UInt64 = 0
     var votes: [(member: MemberID, yes: Bool)] = []
+    /// At a pre-candidate: the votes of its candidacy in this term, which timed out and which a late vote resumes.
+    var shelvedVotes: [(member: MemberID, yes: Bool)] = []
     var isReceivingSnapshot = false
 
     // A leader's own.

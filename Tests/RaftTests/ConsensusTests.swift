@@ -301,9 +301,12 @@ import Testing
 
 // MARK: - Slow disks
 
-/// Elects one of `count` members whose disks take `ticks` for everything that waits; the ticks that it took, or `nil`.
-private func electionTime(of count: UInt64, ticks: Int) -> Int? {
-    var cluster = Cluster(voters: Array(1...count))
+/// The ticks until a leader has committed its first entry, or `nil`.
+///
+/// - Parameter delays: for each member, the ticks that its disk takes for everything that waits; `nil`: the member is down.
+private func electionTime(delays: [Int?]) -> Int? {
+    var cluster = Cluster(voters: Array(1...UInt64(delays.count)))
+    func delay(_ id: MemberID) -> Int? { delays[Int(id.rawValue) - 1] }
     /// What each disk is busy with, until when, and what waits.
     var disks = [MemberID: (busy: [Consensus.Batch], until: Int, waiting: [Consensus.Batch])]()
     for id in cluster.order { disks[id] = ([], 0, []) }
@@ -317,6 +320,7 @@ private func electionTime(of count: UInt64, ticks: Int) -> Int? {
     }
     for now in 0..<4000 {
         for id in cluster.order {
+            guard let ticks = delay(id) else { continue }
             step(id, .tick)
             if !disks[id]!.busy.isEmpty, now >= disks[id]!.until {
                 let done = disks[id]!.busy
@@ -332,13 +336,17 @@ private func electionTime(of count: UInt64, ticks: Int) -> Int? {
         }
         let letters = mail
         mail = []
-        for letter in letters { step(letter.to, .received(letter)) }
-        if cluster.members.values.contains(where: \.isLeader) { return now }
+        for letter in letters where delay(letter.to) != nil { step(letter.to, .received(letter)) }
+        if cluster.members.values.contains(where: \.hasCommittedOwnTerm) { return now }
     }
     return nil
 }
 
-@Test(arguments: [1, 3] as [UInt64], [0, 8, 15, 25, 60])
-func `a leader is found however slow the disks are`(members: UInt64, ticks: Int) {
-    #expect(electionTime(of: members, ticks: ticks) != nil)
+/// Each member's disk is slow (s), fast (f) or hangs (h), or the member is down (-).
+@Test(arguments: ["s", "sss", "ss-", "sf-", "fs-", "ssf", "hff", "fhs", "sssss", "ssss-", "sss--", "ffs--", "hhfsf"])
+func `an election takes only a few writes, however slow the disks are`(disks: String) {
+    for ticks in [0, 8, 15, 25, 60, 120] {
+        let time = electionTime(delays: disks.map { ["s": ticks, "f": 0, "h": 10_000][$0] })
+        #expect(time ?? .max <= 8 * ticks + 80, "with \(ticks) ticks for a write")
+    }
 }

@@ -93,6 +93,22 @@ import Testing
     #expect(lone.core.role == .candidate)
 }
 
+@Test func `a late vote elects a candidate that timed out, but not a leader that stepped down`() {
+    var lone = Lone()
+    func timeOut() {
+        for _ in 0..<4 * lone.core.settings.electionTicks { lone.step(.tick) }
+        #expect(lone.core.role == .preCandidate)
+    }
+    timeOut()
+    lone.hear(.preVoteResponse, from: 2, term: 2)
+    timeOut()
+    lone.hear(.voteResponse, from: 2, term: 2)
+    #expect(lone.core.isLeader && lone.core.term == Term(2))
+    timeOut()
+    for voter: UInt64 in [2, 3] { lone.hear(.voteResponse, from: voter, term: 2) }
+    #expect(lone.core.role == .preCandidate)
+}
+
 @Test func `a second candidate of a term gets no vote, the first gets it again`() {
     var lone = Lone()
     #expect(lone.hear(.vote, from: 2, term: 2).map(\.refused) == [false])

@@ -35,6 +35,12 @@ func `a manager that was away while all others were replaced finds the new ones`
     #expect(first.digest == second.digest)
 }
 
+/// More seeds by `Tools/simulate --slow-disks`.
+@Test(arguments: 1...3)
+func `managers whose disks take seconds for a write elect a leader and keep it`(seed: Int) throws {
+    try ClusterSimulation(seed: UInt64(seed), managers: 3).electOnSlowDisks()
+}
+
 /// More by `Tools/simulate --greed`.
 @Test(arguments: 1...2)
 func `a greedy user and a hostile worker end no daemon and harm no other user`(seed: Int) throws {

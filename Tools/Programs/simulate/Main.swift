@@ -10,13 +10,14 @@ import Simulator
 ///     simulate --cluster [--seed N] [--seeds N] [--seconds N]  daemons, for so many seconds of faults each
 ///     simulate --lost-node [--seed N] [--seeds N]              daemons, of which one is lost and returns
 ///     simulate --absence [--seed N] [--seeds N]                one is away while all other managers are replaced
+///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
 ///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
 ///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of duty, 1 to 6
 @main
 struct Main {
     static let usage = """
         usage: simulate [--members | --cluster | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
-               simulate (--greed [--requests N] | --fault KIND) [--seed N] [--seeds N] [--trace]
+               simulate (--greed [--requests N] | --fault KIND | --slow-disks) [--seed N] [--seeds N] [--trace]
                simulate explore [--states N | --search N --path N]
         """
 
@@ -33,7 +34,9 @@ struct Main {
                 isTraced = true
                 continue
             }
-            if ["explore", "--members", "--cluster", "--lost-node", "--absence", "--greed"].contains(name) {
+            if ["explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks"].contains(
+                name)
+            {
                 kind = name
                 continue
             }
@@ -67,6 +70,11 @@ struct Main {
             runCluster(seeds, kind, "", managers: 5, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.replaceOthers()
+            }
+        case "--slow-disks":
+            runCluster(seeds, kind, "", managers: 3, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.electOnSlowDisks()
             }
         case "--greed":
             let requests = options["--requests"]!
