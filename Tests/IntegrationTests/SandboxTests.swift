@@ -18,11 +18,6 @@ struct SandboxTests {
         """,
     ]
 
-    private func shell(_ script: String, in cluster: TestCluster) throws {
-        let ran = try run("/bin/sh", ["-ec", "cd \(cluster.base.path); \(script)"])
-        try #require(ran.code == 0, "\(ran.all)")
-    }
-
     private func create(_ name: String, _ words: [String], in cluster: TestCluster) throws {
         let made = try cluster.conclave("m1", arguments: ["service", "create", "--detach", "--name", name] + words)
         try #require(made.code == 0, "\(made.all)")
@@ -41,7 +36,7 @@ struct SandboxTests {
 
     /// Makes the folder `etc` with a few accounts, and returns a launcher for which that folder is `/etc`.
     private func makeAccounts(in cluster: TestCluster) throws -> [String] {
-        try shell(
+        try cluster.shell(
             #"""
             umask 022; mkdir etc; cp /etc/ld.so.cache etc; touch etc/hosts
             printf 'root:x:0:0::/root:\nann:x:1000:100:Ann\351:/home/ann:\nhalt:x:7:0::/:' >etc/passwd
@@ -49,7 +44,7 @@ struct SandboxTests {
             printf 'ann:100000:65536\nbob:165536:65536\n' >etc/subuid
             printf 'hex:0x100000:0xa\r\noctal:010000000:10\nblank: +3000000: 10\n' >>etc/subuid
             printf 'eve:500000:10\n' >etc/subgid
-            """#, in: cluster)
+            """#)
         return [
             "/usr/bin/unshare", "-m", "sh", "-c", "mount --bind \(cluster.base.path)/etc /etc && exec \"$@\"", "sh",
         ]
@@ -59,7 +54,7 @@ struct SandboxTests {
     func `no way out is open to a task, its health check or exec`(user: [String]) throws {
         let cluster = try TestCluster("doors", below: "/var/tmp")
         defer { cluster.tearDown() }
-        try shell("mkdir srv; mount -t tmpfs srv srv; mount --make-shared srv; mkdir srv/late", in: cluster)
+        try cluster.shell("mkdir srv; mount -t tmpfs srv srv; mount --make-shared srv; mkdir srv/late")
         try sandboxProbe.write(to: cluster.base.appending(path: "probe"), atomically: false, encoding: .utf8)
         try cluster.start("m1", ["--allow-root-tasks"], through: Self.login)
         try cluster.form(managers: ["m1"])
@@ -70,7 +65,7 @@ struct SandboxTests {
         try create(
             "web", user + health + ["--process", "--", "sh", "-c", "\(probe("task")); sleep 1000000"], in: cluster)
         try cluster.waitRunning("m1", "web", 1)
-        try shell("mount -t tmpfs late srv/late; touch srv/late/file", in: cluster)
+        try cluster.shell("mount -t tmpfs late srv/late; touch srv/late/file")
         try cluster.must("m1", "exec", "web.1", "sh", "-c", "touch /tmp/go; \(probe("exec"))")
         for report in ["task", "health", "exec"] {
             var lines: [String] = []
@@ -96,7 +91,7 @@ struct SandboxTests {
         try cluster.waitRunning("m1", "web", 1)
         let task = try cluster.must("m1", "service", "ps", "-q", "--no-trunc", "web")
         cluster.kill("m1")
-        try shell("touch go", in: cluster)
+        try cluster.shell("touch go")
         let log = cluster.folder("m1").appending(path: "state/logs/\(task).log").path
         var facts = stat()
         let isWritten = eventually(within: 60) { unsafe stat(log, &facts) == 0 && facts.st_size == 60_000_005 }
@@ -156,14 +151,14 @@ struct SandboxTests {
         }
         let expected = ["conclave-task", "conclave-task", "/tmp", "10.0.0.1 db"]
         try #require(try shown() == expected)
-        try shell("cd etc; for file in passwd group hosts; do cp $file new; mv new $file; done", in: cluster)
+        try cluster.shell("cd etc; for file in passwd group hosts; do cp $file new; mv new $file; done")
         #expect(try eventually { try shown() == expected })
     }
 
     @Test func `no procfs of the host is shown, by a mount or where it is`() throws {
         let cluster = try TestCluster("procfs", below: "/var/tmp")
         defer { cluster.tearDown() }
-        try shell("umask 022; mkdir -p jail/proc", in: cluster)
+        try cluster.shell("umask 022; mkdir -p jail/proc")
         let jail = "\(cluster.base.path)/jail"
         let script = "mount -t proc proc \(jail)/proc && exec \"$@\""
         try cluster.start("m1", through: ["/usr/bin/unshare", "-m", "sh", "-c", script, "sh"])
@@ -180,7 +175,7 @@ struct SandboxTests {
     @Test func `the logs of tasks that are gone give way when the disk is short of room`() throws {
         let cluster = try TestCluster("room")
         defer { cluster.tearDown() }
-        try shell("mkdir -p w1/state; mount -t tmpfs -o size=8m,mode=700 state w1/state", in: cluster)
+        try cluster.shell("mkdir -p w1/state; mount -t tmpfs -o size=8m,mode=700 state w1/state")
         try cluster.form(managers: ["m1"], workers: ["w1"])
         let logs = cluster.folder("w1").appending(path: "state/logs").path
         func sizes() throws -> [Int] {
@@ -192,34 +187,53 @@ struct SandboxTests {
         try #require(try eventually { try sizes().reduce(0, +) == 6_000_000 })
         try cluster.must("m1", "service", "rm", "web")
         try #require(try eventually { try sizes().count == 1 })
-        try shell("! cat /dev/zero >w1/state/fill", in: cluster)
+        try cluster.shell("! cat /dev/zero >w1/state/fill")
         #expect(try eventually { try sizes().isEmpty })
+    }
+
+    @Test func `a start that meets the full disk at any of its files says so, and leaves no process`() throws {
+        let cluster = try TestCluster("nearly-full")
+        defer { cluster.tearDown() }
+        try cluster.shell("mkdir -p w1/state; mount -t tmpfs -o size=1m,mode=700 state w1/state")
+        try cluster.form(managers: ["m1"], workers: ["w1"])
+        var shown = ""
+        for blocks in 1...12 where !shown.contains("Running") {
+            try cluster.shell("cd w1/state; ! cat /dev/zero >fill; truncate -s -\(4 * blocks)K fill")
+            try create("web", ["--constraint=node.role==worker", "--restart-condition=none"] + Self.sleep, in: cluster)
+            shown = try outcome(of: "web", in: cluster)
+            #expect(shown.contains("Running") || shown.contains("No space left"), "\(blocks) blocks: \(shown)")
+            try cluster.shell("rm w1/state/fill")
+            try cluster.must("m1", "service", "rm", "web")
+            let tasks = cluster.folder("w1").appending(path: "state/tasks").path
+            try #require(try eventually { try FileManager.default.contentsOfDirectory(atPath: tasks).isEmpty })
+        }
+        #expect(shown.contains("Running"))
+        #expect(eventually { cluster.sandboxes().count == cluster.daemons.count })
     }
 
     @Test func `a worker that starts with a full disk says so, and runs programs once there is room`() throws {
         let cluster = try TestCluster("full")
         defer { cluster.tearDown() }
-        try shell("mkdir -p w1/state; mount -t tmpfs -o size=1m,nr_inodes=100,mode=700 state w1/state", in: cluster)
+        try cluster.shell("mkdir -p w1/state; mount -t tmpfs -o size=1m,nr_inodes=100,mode=700 state w1/state")
         try cluster.form(managers: ["m1"])
         try cluster.start("w1")
         // A join that the disk refuses leaves no row, whose name would be in the way of the next one.
         let token = try #require(try cluster.conclave("m1", "swarm", "join-token", "-q", "worker").lines.first)
-        try shell("! cat /dev/zero >w1/state/fill", in: cluster)
+        try cluster.shell("! cat /dev/zero >w1/state/fill")
         #expect(
             try cluster.conclave("w1", "swarm", "join", "--token", token, cluster.address("m1")).errors.contains(
                 "No space left"))
-        try shell("rm w1/state/fill", in: cluster)
+        try cluster.shell("rm w1/state/fill")
         try cluster.must("w1", "swarm", "join", "--token", token, cluster.address("m1"))
         cluster.stop("w1")
         // Without inodes no folder can be made, as on a disk without blocks.
-        try shell(
-            "cd w1/state; mkdir fill; ! cat /dev/zero >fill/0; cd fill; touch $(seq 100) || true",
-            in: cluster)
+        try cluster.shell(
+            "cd w1/state; mkdir fill; ! cat /dev/zero >fill/0; cd fill; touch $(seq 100) || true")
         try cluster.start("w1")
         try create("web", ["--constraint", "node.role==worker", "--restart-delay", "200ms"] + Self.sleep, in: cluster)
         let shown = try outcome(of: "web", in: cluster)
         #expect(shown.contains("No space left on device"))
-        try shell("rm -r w1/state/fill", in: cluster)
+        try cluster.shell("rm -r w1/state/fill")
         try cluster.waitRunning("m1", "web", 1)
     }
 }

@@ -19,6 +19,22 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
+    @Test func `a monitor that ends before it has told of its child leaves no child`() throws {
+        let scratch = Scratch()
+        let monitor = "\(scratch.path)/bwrap"
+        try SmallFile.replace(monitor, Array("#!/bin/sh\nsleep 100 & printf $! >$0.child\n".utf8), mode: 0o700)
+        let node = try TestNode(bubblewrap: monitor)
+        let task = try node.launch("true")
+        try node.start(task)
+        #expect(node.end(task) == .failed(reason: "the sandbox could not be made"))
+        let pid = try #require(text("\(scratch.path)/bwrap.child").flatMap { Int32($0) })
+        let child = try? node.host.processes.adopt(pid: pid, startTime: nil)
+        var isGone = child == nil
+        child?.onExit { _ in isGone = true }
+        node.wait { isGone }
+        #expect(node.finish(task) == [])
+    }
+
     @Test func `a program that is not there or not executable fails with the reason`() throws {
         let node = try TestNode()
         for (program, reason) in [("nonesuch", "not found"), ("/etc/passwd", "cannot be executed")] {

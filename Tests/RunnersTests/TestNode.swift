@@ -5,12 +5,13 @@ import Seams
 
 /// A node that runs programs of the host.
 final class TestNode: RunnerNode<ProcessRunner> {
-    init(allowsRoot: Bool = false, cgroups: any Cgroups = NoCgroups()) throws {
+    init(allowsRoot: Bool = false, cgroups: any Cgroups = NoCgroups(), bubblewrap: String? = nil) throws {
         let host = TestHost(cgroups: cgroups)
         try super.init(host: host, patience: .seconds(20)) { scratch, state in
             var options = ProcessRunner.Options(stateDirectory: state)
             options.registry = DaemonRegistry("\(scratch.path)/registry")
             options.allowsRoot = allowsRoot
+            if let bubblewrap { options.bubblewrap = [bubblewrap] }
             return ProcessRunner(host: host, options: options)
         }
     }

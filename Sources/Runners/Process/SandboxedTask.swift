@@ -77,7 +77,9 @@ final class SandboxedTask: KeptTask {
     private func spawn(_ bubblewrap: String) throws(SystemError) {
         let processes = host.processes
         group = host.cgroups.find(ProcessRunner.groupName(launch.task))
-        for path in [statusPath, reportPath, recordPath] { _ = unsafe unlink(path) }
+        for path in [reportPath, recordPath] { _ = unsafe unlink(path) }
+        // This takes the disk's block now: bwrap ends without a word when it can't write its status.
+        try replace(statusPath, [UInt8(ascii: "\n")])
         let helper = try Helper.path(on: host)
         let account = TaskAccount(uid: launch.uid, gid: launch.gid)
         try replace(environmentPath, account.addingHome(to: launch.environment).flatMap { Array($0.utf8) + [0] })
@@ -131,7 +133,11 @@ final class SandboxedTask: KeptTask {
             record.groups = launch.groups
             record.monitor = .init(pid: spawned.pid, startTime: spawned.startTime)
             save()
-            spawned.onExit { [weak self] _ in self?.monitorEnded() }
+            spawned.onExit { [weak self, pid = spawned.pid] _ in
+                // A child that bwrap has not yet told of waits for it for ever, and only its process group leads to it.
+                if let self, reaper == nil { Glibc.kill(-pid, SIGKILL) }
+                self?.monitorEnded()
+            }
         } catch {
             processes.closeDescriptor(pipe.read)
             throw error

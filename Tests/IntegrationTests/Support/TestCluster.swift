@@ -136,6 +136,12 @@ final class TestCluster: @unchecked Sendable {
         return finished.output.hasSuffix("\n") ? String(finished.output.dropLast()) : finished.output
     }
 
+    /// Runs a script that must succeed, in the cluster's folder.
+    func shell(_ script: String) throws {
+        let ran = try run("/bin/sh", ["-ec", "cd \(base.path); \(script)"])
+        try #require(ran.code == 0, "\(ran.all)")
+    }
+
     /// Makes a cluster: the first manager initialises it, the others join; all are ready when it returns.
     func form(managers: [String], workers: [String] = []) throws {
         for node in managers + workers where daemons[node] == nil { try start(node) }
