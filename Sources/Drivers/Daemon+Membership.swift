@@ -187,9 +187,9 @@ extension Daemon {
             }
             let address = try advertised(wish.advertise)
             let name = try nodeName(wish.name)
-            // A row that the cluster has made for nothing would keep this name from the next attempt.
-            try state.checkRoom()
             let parts = makeParts()
+            // A row that the cluster has made for nothing would keep this name from the next attempt.
+            try state.checkRoom(logBytes: token.role == .manager ? 2 * parts.logSizes.segmentBytes : 0)
             phase = .entering
             let joining = Joining(
                 environment: environment, token: token, request: wish,

@@ -12,7 +12,8 @@ extension Failure {
     init(refusal: Consensus.Refusal) {
         switch refusal {
         case .notLeader: self.init(.notLeader, "this manager does not lead")
-        case .transferring: self.init(.unavailable, "leadership is being handed over", try: "again in a second")
+        // With this code the request waits for the next leader.
+        case .transferring: self.init(.notLeader, "leadership is being handed over", try: "again in a second")
         case .tooLarge(let bytes): self.init(.invalid, "the change is too large (\(bytes) bytes)")
         case .busy: self.init(.unavailable, "too many changes are under way", try: "again in a second")
         case .full:

@@ -43,9 +43,9 @@ extension Manager {
         proposal.time = environment.time.wallClock
         proposal.command = command
         pending.attempts += 1
-        if proposal.request != .none { requests.underWay.insert(proposal.request) }
+        if proposal.request != .none { requests.underWay[proposal.request] = pending }
         member.propose(proposal, sealed: sealed) { [weak self] result in
-            self?.requests.underWay.remove(proposal.request)
+            self?.requests.underWay[proposal.request] = nil
             switch result {
             case .failure(let failure) where failure.code == .notLeader:
                 if pending.isForwarded { pending.fail(failure) } else { self?.requests.wait(pending) }

@@ -112,7 +112,7 @@ final class Requests {
     private var waiting: [Pending] = []
     private var unsealed: [Unsealed] = []
     /// Requests that this manager proposed, and of which it does not know yet what became.
-    var underWay: Set<RequestID> = []
+    var underWay: [RequestID: Pending] = [:]
 
     /// Requests that wait or are forwarded, of all connections together; one more is answered `busy`. A single
     /// connection's are bounded by its multiplexer.
@@ -286,16 +286,28 @@ extension Requests {
         // A manager that stays is brought in again, whatever became of its request.
         if case .leaveCluster? = pending.request.operation { isLeaving = true }
         guard pending.attempts > 0, pending.request.isChange, !isLeaving else { return pending.fail(failure) }
-        pending.fail(
-            Failure(
-                .unknownOutcome, "it is not known whether this was done",
-                why: "a leader was asked, and no answer came in time", try: "look at what there is now"))
+        pending.fail(Self.unknown(why: "a leader was asked, and no answer came in time"))
+    }
+
+    private static func unknown(why: String) -> Failure {
+        Failure(.unknownOutcome, "it is not known whether this was done", why: why, try: "look at what there is now")
+    }
+
+    /// Answers clients whose time is over while their entry waits for disks. A forwarder does that for its own clients.
+    private func expireProposed(at now: Moment, _ manager: Manager) {
+        let late = underWay.values.filter { !$0.isDone && !$0.isForwarded && now >= $0.deadline }
+        let cause =
+            manager.member.consensus.hasRoom ? "too few managers have stored it yet" : "the leader's disk is full"
+        for pending in late.sorted(by: { $0.request.id < $1.request.id }) {
+            pending.fail(Self.unknown(why: "\(cause); the change may still be made later"))
+        }
     }
 
     /// Looks again at what waited for a leader, or waits for its answer.
     func retry(_ manager: Manager) {
         let now = manager.environment.time.now
         takeBack { _, forwarded in now >= forwarded.pending.deadline }
+        expireProposed(at: now, manager)
         guard !waiting.isEmpty else { return }
         let all = waiting
         waiting = []
@@ -386,7 +398,7 @@ extension Requests {
         // First of all: what the request itself changed when it was asked before would refuse it now (S5).
         if answerAgain(pending, manager) { return }
         // Asked again while it is in the log and not yet applied: nothing that could be said of it now would be true.
-        if underWay.contains(pending.request.id) {
+        if underWay[pending.request.id] != nil {
             pending.attempts += 1
             return wait(pending)
         }

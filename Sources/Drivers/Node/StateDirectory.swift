@@ -182,11 +182,11 @@ final class StateDirectory {
         return try files.list(at("log")).contains { $0.hasPrefix("seg-") }
     }
 
-    /// Tries whether the disk takes as much as the small files of a new node need.
-    func checkRoom() throws(Failure) {
+    /// Tries whether the disk takes as much as a new node needs: its small files, and `logBytes`.
+    func checkRoom(logBytes: Int) throws(Failure) {
         defer { _ = try? files.remove(at("probe")) }
         do throws(SystemError) {
-            try files.replace(at("probe"), with: Bytes([UInt8](repeating: 1, count: 65_536)), mode: 0o600)
+            try files.replace(at("probe"), with: Bytes([UInt8](repeating: 1, count: 65_536 + logBytes)), mode: 0o600)
         } catch {
             throw Failure(.unspecified, "the node's state can't be written", why: "\(error)")
         }

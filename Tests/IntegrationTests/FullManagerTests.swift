@@ -1,0 +1,39 @@
+import Foundation
+import Testing
+
+/// What a client is told by a manager whose disk is full.
+@Suite(.serialized, .enabled(if: isRoot, "mounts need root"))
+struct FullManagerTests {
+    private func mountDisk(of node: String, megabytes: Int, in cluster: TestCluster) throws {
+        try cluster.shell("mkdir -p \(node)/state; mount -t tmpfs -o size=\(megabytes)m,mode=700 state \(node)/state")
+    }
+
+    @Test func `a change that waits for the disk is answered in time, as one that may still be made`() throws {
+        let cluster = try TestCluster("full-leader")
+        defer { cluster.tearDown() }
+        try mountDisk(of: "m1", megabytes: 60, in: cluster)
+        try cluster.form(managers: ["m1"])
+        try cluster.shell("cat /dev/zero >m1/state/fill || true")
+        let value = String(repeating: "v", count: 500_000)
+        var (count, last) = (0, Finished(code: 0, output: "", errors: ""))
+        while last.code == 0, count < 200 {
+            count += 1
+            last = try cluster.conclave("m1", "--timeout=5s", "secret", "create", "s\(count)", "-", input: value)
+        }
+        #expect(last.errors.contains("it is not known") && last.errors.contains("disk is full"), "\(last.all)")
+        try cluster.shell("rm m1/state/fill")
+        #expect(try eventually { try cluster.conclave("m1", "secret", "inspect", "s\(count)").code == 0 })
+    }
+
+    @Test func `a manager without room for a log gets no row`() throws {
+        let cluster = try TestCluster("full-joiner")
+        defer { cluster.tearDown() }
+        try mountDisk(of: "m2", megabytes: 2, in: cluster)
+        try cluster.form(managers: ["m1"])
+        try cluster.start("m2")
+        let token = try cluster.must("m1", "swarm", "join-token", "-q", "manager")
+        let refused = try cluster.conclave("m2", "swarm", "join", "--token", token, cluster.address("m1"))
+        #expect(refused.errors.contains("No space left"), "\(refused.all)")
+        #expect(try cluster.must("m1", "node", "ls", "--format", "{{.Hostname}}") == "m1")
+    }
+}
