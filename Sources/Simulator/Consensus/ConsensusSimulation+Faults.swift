@@ -101,7 +101,7 @@ extension ConsensusSimulation {
         if !isHealed {
             switch random.next() % 8 {
             case 0, 1: damageDisk(of: member)
-            case 2, 3: isOldCopy = restoreBackup(of: member)
+            case 2...6: isOldCopy = restoreBackup(of: member)
             default: break
             }
         }
@@ -118,7 +118,7 @@ extension ConsensusSimulation {
         }
     }
 
-    private mutating func crash(_ member: MemberID) {
+    mutating func crash(_ member: MemberID) {
         counts.crashes += 1
         cutPower(of: member)
         schedule.plan(at: schedule.now + random.next() % 3000, .restart(member))
@@ -276,8 +276,8 @@ extension ConsensusSimulation {
     /// All that people may ask for, also at once, and also what makes no sense.
     private mutating func changeMembers(at leader: MemberID) throws(Failure) {
         guard let configuration = hosts[place(leader)].core?.configuration else { return }
-        var wishes: [MemberChange] = []
-        let count = random.next() % 2 == 0 ? 2 + random.next() % 4 : 1
+        var wishes = jointWishes(in: configuration)
+        let count = !wishes.isEmpty ? 0 : random.next() % 2 == 0 ? 2 + random.next() % 4 : 1
         for _ in 0..<count {
             if let wish = wish(in: configuration, leader), !wishes.contains(where: { $0.member == wish.member }) {
                 wishes.append(wish)
@@ -287,6 +287,17 @@ extension ConsensusSimulation {
         let changes = counts.changes
         try step(leader, .change(wishes, note: Bytes(), context: 0))
         if counts.changes > changes { noteChange(wishes, in: configuration) }
+    }
+
+    /// Now and then a change that independent wishes seldom add up to: two voters go, or a learner replaces one.
+    private mutating func jointWishes(in configuration: Configuration) -> [MemberChange] {
+        guard let voter = any(of: configuration.voters) else { return [] }
+        let others = configuration.voters.filter { $0 != voter }
+        switch random.next() % 4 {
+        case 0 where others.count > 1: return any(of: others).map { [.remove(voter), .remove($0)] } ?? []
+        case 1, 2: return any(of: configuration.learners).map { [.makeVoter($0), .remove(voter)] } ?? []
+        default: return []
+        }
     }
 
     private mutating func noteChange(_ wishes: [MemberChange], in configuration: Configuration) {

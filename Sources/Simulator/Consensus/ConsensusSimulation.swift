@@ -51,6 +51,8 @@ package struct ConsensusSimulation {
         case applied(MemberID, life: UInt64, Index)
         case snapshot(Transfer)
         case outcome(Transfer, isThere: Bool)
+        /// The power fails while a batch is written.
+        case powerCut(MemberID, life: UInt64)
         case restart(MemberID)
         case resume(MemberID)
         case room(MemberID)
@@ -239,6 +241,7 @@ package struct ConsensusSimulation {
             guard isAlive(transfer.from, transfer.life), !postpones(event, at: transfer.from) else { return }
             hosts[place(transfer.from)].offered[transfer.to] = nil
             try step(transfer.from, .snapshotSent(to: transfer.to, index: isThere ? transfer.mark.index : nil))
+        case .powerCut(let member, let life): if isAlive(member, life), !isHealed { crash(member) }
         case .restart(let member): if !isUp(member), member != missing || !isHealed { try restart(member) }
         case .resume(let member): try resume(member)
         case .room(let member): try makeRoom(at: member)
@@ -315,6 +318,10 @@ package struct ConsensusSimulation {
             let delay = hosts[at].isSlow ? 20 + random.next() % 400 : 1 + random.next() % 5
             // First in, first out: each completion takes the oldest.
             schedule.plan(at: schedule.now + delay, .synchronised(member, life: hosts[at].life))
+            // Most writes take milliseconds: a crash at a random time hardly ever tears one.
+            if batch.entries.count > 1, random.next() % 32 == 0 {
+                schedule.plan(at: schedule.now + random.next() % delay, .powerCut(member, life: hosts[at].life))
+            }
         case .apply(let entries): try apply(entries, at: member)
         case .install(let mark):
             counts.installs += 1
