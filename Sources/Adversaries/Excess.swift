@@ -21,4 +21,9 @@ extension Generator {
         let odd = withEnds(message, odds: pick([0, 6, 24]))
         return below(3) == 0 ? odd : stretched(odd, to: pick(Self.bounds) - pick([0, 16, 512]))
     }
+
+    /// As `excessive`, but every other message is so full that a manager who passes it on can add nothing.
+    mutating func brimming<M: Message>(_ message: M) -> M {
+        below(2) == 0 ? excessive(message) : stretched(message, to: Limits.messageBytes)
+    }
 }

@@ -9,6 +9,8 @@ package struct GreedyUser {
     /// The deployment that pieces are put into, and how many it was sent.
     private var deployment = (id: DeploymentID(high: 1, low: 1), pieces: UInt64(0))
     private var asked = 0
+    /// Whether the last request removed a service: most requests need one, so the next makes it again.
+    private var hasRemoved = false
 
     /// What the names of their objects begin with.
     package static let prefix = "greedy"
@@ -22,7 +24,11 @@ package struct GreedyUser {
         switch asked {
         case 1: request.operation = .putSecret(secret(Self.prefix + "0"))
         case 2: request.operation = .putConfig(config(Self.prefix + "0"))
-        case 3: request.operation = .putService(make { $0.spec = service(Self.prefix + "0") })
+        case _ where asked == 3 || hasRemoved:
+            hasRemoved = false
+            request.operation = .putService(make { $0.spec = service(Self.prefix + "0") })
+        case _ where chance.below(4) == 3:
+            request.operation = .replaceService(make { ($0.reference, $0.spec) = (Self.prefix + "0", utmostService()) })
         default:
             request.operation = operation(node)
             return chance.excessive(request)
@@ -37,7 +43,7 @@ package struct GreedyUser {
         var logs: LogsStart = make { ($0.reference, $0.tail) = (name(), 1) }
         let usage: GetUsage = make { $0.task = task }
         switch chance.below(3) {
-        case 0: return (.execStart, chance.excessive(exec).encoded())
+        case 0: return (.execStart, chance.brimming(exec).encoded())
         case 1: return (.getUsage, chance.excessive(usage).encoded())
         default:
             logs = chance.excessive(logs)
@@ -55,7 +61,9 @@ package struct GreedyUser {
         case 3...9: return .replaceService(make { ($0.reference, $0.spec) = (name, service(name)) })
         case 10: return .replaceService(make { ($0.reference, $0.replicas) = (name, replicas()) })
         case 11: return .replaceService(make { ($0.reference, $0.rollback) = (name, true) })
-        case 12: return .deleteService(make { $0.reference = name })
+        case 12:
+            hasRemoved = true
+            return .deleteService(make { $0.reference = name })
         case 13: return .putSecret(secret(name))
         case 14, 15: return .replaceSecret(make { ($0.reference, $0.value) = (Self.prefix + "0", secret(name).value) })
         case 16: return .putConfig(config(name))
@@ -99,6 +107,25 @@ package struct GreedyUser {
             put.spec = make { ($0.name, $0.labels) = (name, labels) }
             put.data = [1]
         }
+    }
+
+    /// A spec that is likely to be accepted, at the greatest size or with one part's numbers at their ends.
+    ///
+    /// A request that is stretched anywhere is mostly refused, and reaches neither planner nor agent.
+    private mutating func utmostService() -> ServiceSpec {
+        var spec = service(Self.prefix + "0")
+        guard var task = spec.task, var program = task.program else { return spec }
+        switch chance.below(8) {
+        case 0, 1: program.health = chance.withEnds(make { $0.test = ["CMD", "true"] }, odds: 2)
+        case 2: task.restart = task.restart.map { chance.withEnds($0, odds: 3) }
+        case 3: spec.update = spec.update.map { chance.withEnds($0, odds: 3) }
+        default:
+            let room = StoreLimits.specBytes - spec.encodedSize - 512
+            program.environment.append("B=" + String(repeating: "b", count: room))
+        }
+        task.program = program
+        spec.task = task
+        return spec
     }
 
     /// With every part that a process may have, since only a part that is there is stretched.

@@ -26,8 +26,12 @@ package struct HostileWorker {
         (register.tasks, register.held) = (reports, held)
         let report: ReportTasks = make { ($0.session, $0.tasks, $0.held) = (session, reports, held) }
         let applied: AssignmentApplied = make { ($0.session, $0.held) = (session, held) }
-        return switch chance.below(4) {
+        // Stretched as a whole, a registration mostly grows in its reports.
+        var boastful = register
+        boastful.description = register.description.map { chance.stretched($0, to: 2 * StoreLimits.descriptionBytes) }
+        return switch chance.below(5) {
         case 0: (.register, chance.excessive(register).encoded())
+        case 4: (.register, boastful.encoded())
         case 1: (.assignmentApplied, chance.excessive(applied).encoded())
         default: (.reportTasks, chance.excessive(report).encoded())
         }
@@ -37,9 +41,9 @@ package struct HostileWorker {
     package mutating func answer(to type: FrameType) -> (type: FrameType, body: Bytes) {
         let failure = Failure(.unavailable, "no")
         return switch type {
-        case .execStart: (.execExit, chance.excessive(make { $0.failure = failure } as ExecExit).encoded())
-        case .logsStart: (.logsEnd, chance.excessive(make { $0.failure = failure } as LogsEnd).encoded())
-        default: (.taskUsage, chance.excessive(make { $0.failure = failure } as TaskUsage).encoded())
+        case .execStart: (.execExit, chance.brimming(make { $0.failure = failure } as ExecExit).encoded())
+        case .logsStart: (.logsEnd, chance.brimming(make { $0.failure = failure } as LogsEnd).encoded())
+        default: (.taskUsage, chance.brimming(make { $0.failure = failure } as TaskUsage).encoded())
         }
     }
 }

@@ -36,17 +36,34 @@ extension ClusterSimulation {
             guard answer != SimulatedClient.unknown else { throw failure("\(asked) is not answered") }
             if case .failure(let refusal)? = answer {
                 note("\(asked): \(refusal.message.prefix(80))")
+                if refusal != refusal.bounded { throw failure("\(asked) is refused in \(refusal.encodedSize) bytes") }
             } else {
                 note("\(asked): done")
             }
             if world.below(4) == 0 { lie(as: &hostile, at: liar) }
             let pause = world.now + 200_000
             while world.now < pause { try advance() }
+            try checkWorkersWords()
         }
         guard leaders.count == terms else { throw failure("the leader has lost its term") }
         try restartAll()
         try removeGreedyObjects()
         try settle()
+    }
+
+    /// No manager keeps more of a worker's words than their bounds allow.
+    private func checkWorkersWords() throws(Failure) {
+        for daemon in managers.compactMap(\.daemon) {
+            guard let store = daemon.store else { continue }
+            let descriptions = store.allNodes.compactMap(\.description?.encodedSize)
+            if let bytes = descriptions.max(), bytes > StoreLimits.descriptionBytes {
+                throw failure("a node's description of \(bytes) bytes is kept")
+            }
+            let statuses = store.tasks.flatMap { [$0.value.status, daemon.observed($0.key)] }
+            for case let status? in statuses where status != status.bounded {
+                throw failure("a task's status of \(status.encodedSize) bytes is kept")
+            }
+        }
     }
 
     private func lie(as hostile: inout HostileWorker, at node: SimulatedNode) {

@@ -1,4 +1,4 @@
-/// A known fault of consensus, logs or snapshots, as a switch of a test build: what simulations are measured by.
+/// A known fault of consensus, storage or sizes, as a switch of a test build: what simulations are measured by.
 ///
 /// The sources know nothing of it. In a copy of them the replacement takes the place of the original, which is there
 /// once and only once, and `PLANTED` in it asks whether this is the fault that was chosen for the run.
@@ -20,7 +20,7 @@ package struct Mutant: Sendable {
         self.replacement = replacement
     }
 
-    package static let all = elections + replication + reads + members + recovery + logs + snapshots + requests
+    package static let all = elections + replication + reads + members + recovery + logs + snapshots + requests + sizes
 }
 
 /// Why the test build can't be made: a mutant that does not fit the sources any more, as a rule.

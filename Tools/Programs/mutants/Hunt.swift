@@ -21,9 +21,10 @@ struct Hunt {
         var turn: UInt64 = 0
         while Self.spent - begin < Self.seconds {
             let left = Self.seconds - (Self.spent - begin)
-            if let found = try take(turn, mutant, seconds: left) {
+            let words = Mutant.sizes.contains { $0.name == mutant.name } ? greed(turn) : words(of: turn)
+            if let found = try simulate(words, with: mutant, seconds: left) {
                 let seconds = Self.spent - begin
-                try check(turn)
+                try checkUnplanted(words)
                 return (found, seconds)
             }
             turn += 1
@@ -31,14 +32,18 @@ struct Hunt {
         return (nil, Self.spent - begin)
     }
 
-    /// Holds a turn against the product as it is.
-    func check(_ turn: UInt64) throws {
-        guard let found = try take(turn, nil, seconds: Self.seconds) else { return }
+    /// Holds the first turn of every simulation against the product as it is.
+    func checkFirstTurns() throws {
+        for words in (0..<Self.kinds).map(words) + [greed(0)] { try checkUnplanted(words) }
+    }
+
+    private func checkUnplanted(_ words: [String]) throws {
+        guard let found = try simulate(words, with: nil, seconds: Self.seconds) else { return }
         throw Misfit("nothing is planted, and there is a fault: \(found.what)\n    \(found.repetition)")
     }
 
     /// So many turns, and every simulation has had one.
-    static let kinds: UInt64 = 4
+    private static let kinds: UInt64 = 4
 
     /// What runs in a turn. Seeds are never the same, and the exploration comes deeper three times; then consensus has its turn.
     private func words(of turn: UInt64) -> [String] {
@@ -52,9 +57,11 @@ struct Hunt {
         }
     }
 
+    /// What runs in a turn of the hunt for a missing bound.
+    private func greed(_ turn: UInt64) -> [String] { ["--greed", "--seed", "\(1 + turn)", "--requests", "100"] }
+
     /// One turn: what it found, if anything.
-    private func take(_ turn: UInt64, _ mutant: Mutant?, seconds: Double) throws -> Found? {
-        let words = words(of: turn)
+    private func simulate(_ words: [String], with mutant: Mutant?, seconds: Double) throws -> Found? {
         let process = Process()
         let output = Pipe()
         process.executableURL = URL(filePath: "/bin/sh")

@@ -33,7 +33,7 @@ struct Main {
     /// How many of them were found.
     private static func hunt(for chosen: [Int]) throws -> Int {
         let hunt = Hunt(simulate: try Workshop().build())
-        for turn in 0..<Hunt.kinds { try hunt.check(turn) }
+        try hunt.checkFirstTurns()
         var count = 0
         for place in chosen {
             let (found, seconds) = try hunt.run(Mutant.all[place])

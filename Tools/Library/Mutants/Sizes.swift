@@ -1,0 +1,42 @@
+extension Mutant {
+    /// Missing bounds. Only the greedy user and the hostile worker come near them.
+    package static let sizes = [
+        Mutant(
+            "assignment-by-count", "an assignment is cut as if every change had 4 KiB",
+            in: "Dispatching/Dispatcher+Assignments.swift",
+            "bytes += size", "bytes += PLANTED ? 4096 : size"),
+        Mutant(
+            "record-for-one-spec", "a record of a snapshot has no room for a spec and the previous one",
+            in: "Store/StoreLimits.swift",
+            "recordBytes = 4 << 20", "recordBytes = PLANTED ? 3 << 19 : 4 << 20"),
+        Mutant(
+            "refusal-kept-whole", "a refusal is remembered with all that it quotes",
+            in: "Store/ReplicatedStore+Apply.swift",
+            "outcome.failure = error.bounded", "outcome.failure = PLANTED ? error : error.bounded"),
+        Mutant(
+            "request-outgrows", "a request is forwarded although it no longer fits with its actor",
+            in: "Drivers/Manager/Requests.swift",
+            "encodedForWiping()\n        guard body.count", "encodedForWiping()\n        guard PLANTED || body.count"),
+        Mutant(
+            "opening-outgrows", "the first frame of a stream has no room for what managers add",
+            in: "Drivers/Manager/Relays.swift",
+            "guard opening.encoded.count", "guard PLANTED || opening.encoded.count"),
+        Mutant(
+            "logs-end-outgrows", "a worker's answer to `logs` is passed on whole, with the task's ID added",
+            in: "Drivers/Manager/Relays+Logs.swift",
+            "end.failure = failure?.bounded", "end.failure = PLANTED ? failure : failure?.bounded"),
+        Mutant(
+            "status-kept-whole", "the leader keeps all that a worker says of a task",
+            in: "Dispatching/Dispatcher+Reports.swift",
+            "report.status?.bounded", "PLANTED ? report.status : report.status?.bounded"),
+        Mutant(
+            "description-kept-whole", "the leader commits all that a worker says of itself",
+            in: "Dispatching/Dispatcher+Sessions.swift",
+            "guard bytes <= StoreLimits.descriptionBytes", "guard PLANTED || bytes <= StoreLimits.descriptionBytes"),
+        Mutant(
+            "start-period-overflows", "the start period of a health check is added to the clock unchecked",
+            in: "Worker/HealthWatch.swift",
+            "startEnds = started",
+            "startEnds = PLANTED ? Moment(milliseconds: started.rawValue + check.startPeriodMilliseconds) : started"),
+    ]
+}
