@@ -20,11 +20,13 @@ package struct JSONObject: Equatable, Sendable {
     package var count: Int { keys.count }
     package var isEmpty: Bool { keys.isEmpty }
 
+    private func place(of key: String) -> Int? { keys.firstIndex { $0.hasSameBytes(as: key) } }
+
     /// The value of `key`. Setting replaces it in its place or appends it; `nil` removes it.
     package subscript(key: String) -> JSON? {
-        get { keys.firstIndex(of: key).map { values[$0] } }
+        get { place(of: key).map { values[$0] } }
         set {
-            switch (keys.firstIndex(of: key), newValue) {
+            switch (place(of: key), newValue) {
             case (let place?, let value?):
                 values[place] = value
             case (let place?, nil):
@@ -94,4 +96,9 @@ extension JSON {
     package var bool: Bool? { if case .bool(let value) = self { value } else { nil } }
     package var array: [JSON]? { if case .array(let value) = self { value } else { nil } }
     package var object: JSONObject? { if case .object(let value) = self { value } else { nil } }
+}
+
+extension String {
+    /// Equality as JSON and Go's templates know it. `==` normalises first, which takes milliseconds for some texts.
+    func hasSameBytes(as other: String) -> Bool { utf8.count == other.utf8.count && utf8.elementsEqual(other.utf8) }
 }

@@ -32,6 +32,7 @@ private func complaint(_ text: String) -> String {
     ("{{join \"-\" .Name .Pid \"x\"}}", "web-42-x"),
     ("{{.Name | upper}} {{lower \"ABC\"}}", "WEB abc"),
     ("{{if eq .Name \"web\"}}yes{{end}}", "yes"),
+    ("{{eq \"\u{e9}\" \"e\u{301}\"}} {{lt \"e\u{301}\" \"f\"}}", "false true"),
     ("a {{- /* note */ -}} b", "ab"),
     ("{{\"}}\"}}", "}}"),
     ("{{if and .Name (not .Empty)}}ok{{end}}", "ok"),

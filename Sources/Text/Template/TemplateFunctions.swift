@@ -18,8 +18,8 @@ enum TemplateFunctions {
         case "and": return arguments.first { !isTrue($0) } ?? arguments[arguments.count - 1]
         case "or": return arguments.first(where: isTrue) ?? arguments[arguments.count - 1]
         case "not": return .bool(!isTrue(arguments[0]))
-        case "eq": return .bool(arguments.dropFirst().contains(arguments[0]))
-        case "ne": return .bool(arguments[0] != arguments[1])
+        case "eq": return .bool(arguments.dropFirst().contains { areEqual($0, arguments[0]) })
+        case "ne": return .bool(!areEqual(arguments[0], arguments[1]))
         case "lt": return .bool(try precedes(arguments[0], arguments[1]))
         case "le": return .bool(!(try precedes(arguments[1], arguments[0])))
         case "gt": return .bool(try precedes(arguments[1], arguments[0]))
@@ -91,7 +91,9 @@ enum TemplateFunctions {
         case .string(let value): value
         case .array(let values): "[" + values.map(show).joined(separator: " ") + "]"
         case .object(let object):
-            "map[" + object.keys.sorted().map { "\($0):\(show(object[$0] ?? .null))" }.joined(separator: " ") + "]"
+            "map["
+                + zip(object.keys, object.values).sorted { $0.0.utf8.lexicographicallyPrecedes($1.0.utf8) }
+                .map { "\($0):\(show($1))" }.joined(separator: " ") + "]"
         }
     }
 
@@ -146,13 +148,18 @@ enum TemplateFunctions {
         return text.split(separator: character, omittingEmptySubsequences: false).map { .string(String($0)) }
     }
 
+    private static func areEqual(_ left: JSON, _ right: JSON) -> Bool {
+        guard let text = left.string, let other = right.string else { return left == right }
+        return text.hasSameBytes(as: other)
+    }
+
     private static func precedes(_ left: JSON, _ right: JSON) throws(TextError) -> Bool {
         switch (left, right) {
         case (.integer(let left), .integer(let right)): return left < right
         case (.number(let left), .number(let right)): return left < right
         case (.integer(let left), .number(let right)): return Double(left) < right
         case (.number(let left), .integer(let right)): return left < Double(right)
-        case (.string(let left), .string(let right)): return left < right
+        case (.string(let left), .string(let right)): return left.utf8.lexicographicallyPrecedes(right.utf8)
         default: throw .template("\(show(left)) and \(show(right)) can't be compared")
         }
     }
