@@ -25,8 +25,8 @@ struct AssignmentPlan {
     private(set) var withheld: [HeldVersion] = []
     /// Whether new tasks were left for the next assignment.
     private(set) var isPartial = false
-    /// Bytes of further new tasks: filling in their placeholders takes the leader's time.
-    private var newBytes = 1 << 20
+    /// What is left of `Pacing.allowance`.
+    private(set) var allowance: Int
     private var things: [Step] = []
     private var tasks: [Step] = []
 
@@ -36,8 +36,9 @@ struct AssignmentPlan {
     /// - Parameter observed: the tasks that their nodes have told of.
     init(
         for node: NodeID, _ session: WorkerSession, _ store: ReplicatedStore, observed: [TaskID: TaskStatus],
-        _ caution: Caution
+        allowance: Int, _ caution: Caution
     ) {
+        self.allowance = allowance
         self.node = node
         self.session = session
         self.store = store
@@ -62,14 +63,13 @@ struct AssignmentPlan {
 
     /// Adds a task that is new to its node, with its placeholders filled in.
     private mutating func admit(_ task: StoredTask) {
-        guard newBytes > 0 else { return isPartial = true }
+        guard allowance > 0 else { return isPartial = true }
+        allowance -= task.encodedSize
         do throws(Failure) {
-            let filled = try task.filled(store)
-            newBytes -= max(filled.encodedSize, task.encodedSize)
+            let filled = try task.filled(store, charging: &allowance)
             addFiles(of: task)
             add(filled)
         } catch {
-            newBytes -= task.encodedSize
             refused.append((task.id, error.why.isEmpty ? error.message : "\(error.message): \(error.why)"))
         }
     }

@@ -9,8 +9,23 @@ extension Dispatcher {
     /// Of one part of an assignment, unless a single change is larger. An answer to a heartbeat may wait behind it.
     static let partBytes = 512 * 1024
 
+    /// Sends what is due. Nodes whose new tasks were postponed go first, so that no node keeps the others waiting.
+    mutating func flushAll(_ store: ReplicatedStore, _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]) {
+        func flushDue(_ node: NodeID) {
+            while sessions[node]?.isDue == true, !isDown(node, store) { flush(node, store, time, &effects) }
+        }
+        pacing.advance(to: now)
+        while let node = pacing.resumeNext() {
+            sessions[node]?.isDirty = true
+            flushDue(node)
+        }
+        for node in order { flushDue(node) }
+    }
+
     /// Begins a node's next assignment if it is due one, or goes on with the one that is under way.
-    mutating func flush(_ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]) {
+    private mutating func flush(
+        _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]
+    ) {
         guard var session = sessions[node], session.channel != nil else { return }
         if session.outgoing == nil { session.duty = store.duty(sendingTo: node) }
         caution.perform(session.duty) {
@@ -25,12 +40,14 @@ extension Dispatcher {
         _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp,
         _ effects: inout [Effect]
     ) {
-        let plan = AssignmentPlan(for: node, session, store, observed: observed, caution)
+        let plan = AssignmentPlan(for: node, session, store, observed: observed, allowance: pacing.allowance, caution)
+        pacing.allowance = plan.allowance
         reject(plan.refused, of: node, session.id, time, &effects)
         hold(plan.withheld.filter { !isShown($0) }, of: node, store)
         let steps = plan.steps
         // A plan of refusals alone would be made again and again: their commit brings the next one.
-        session.isDirty = plan.isPartial && !steps.isEmpty
+        if plan.isPartial, plan.refused.isEmpty || !steps.isEmpty { pacing.postpone(node) }
+        session.isDirty = false
         guard session.number == 0 || !steps.isEmpty else { return }
         session.sent = plan.content
         session.number += 1

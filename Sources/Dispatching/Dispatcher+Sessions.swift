@@ -129,7 +129,8 @@ extension Dispatcher {
         down += awaited.filter { $0.value <= now }.keys.sorted()
         for node in down {
             awaited[node] = nil
-            forgetObserved(of: node, store)
+            // Of the others when the store calls them down: before that the planner would take their tasks for never started.
+            if store.node(node) == nil { forgetObserved(of: node, store) }
         }
         var observations = down.filter { store.node($0) != nil }.map { node in
             var observation = NodeObservation()
@@ -148,7 +149,7 @@ extension Dispatcher {
     }
 
     /// - Parameter told: tasks that the node tells of at once.
-    private mutating func forgetObserved(of node: NodeID, _ store: ReplicatedStore, but told: Set<TaskID> = []) {
+    mutating func forgetObserved(of node: NodeID, _ store: ReplicatedStore, but told: Set<TaskID> = []) {
         for task in store.tasks(on: node) {
             if !told.contains(task.id), observed.removeValue(forKey: task.id) != nil { news.insert(task.id) }
             held[task.id] = nil
@@ -163,7 +164,7 @@ extension Dispatcher {
 
     func nextWake() -> Moment? {
         let ends = order.compactMap { sessions[$0]?.lapse } + awaited.values
-        return ends.min()
+        return [ends.min(), pacing.nextWake].compactMap(\.self).min()
     }
 
     /// The duty that a node's last assignment is sent under.

@@ -90,6 +90,7 @@ package struct Dispatcher {
     /// By node. Walked only in the order of `order`.
     var sessions: [NodeID: WorkerSession] = [:]
     var order: [NodeID] = []
+    var pacing = Pacing()
     /// Nodes that the last leader saw and this one has not, with when they count as down.
     var awaited: [NodeID: Moment] = [:]
     /// Nodes of which it is being committed that they are down.
@@ -161,7 +162,8 @@ package struct Dispatcher {
             // The agent waits for an answer to its report; in a new session it tells all of it again.
             guard let session = sessions[node], session.id == id, let channel = session.channel else { break }
             close(channel, of: node, nil, &effects)
-        case .observed(let nodes): falling.subtract(nodes)
+        case .observed(let nodes):
+            for node in nodes where falling.remove(node) != nil { forgetObserved(of: node, store) }
         case .notObserved(let nodes):
             for node in nodes {
                 if falling.remove(node) != nil {
@@ -178,9 +180,7 @@ package struct Dispatcher {
         case .flush: break
         case .wake: lapse(store, now, time, &effects)
         }
-        for node in order {
-            while sessions[node]?.isDue == true, !isDown(node, store) { flush(node, store, time, &effects) }
-        }
+        flushAll(store, now, time, &effects)
         if let next = nextWake() { effects.append(.wakeAt(next)) }
         return effects
     }

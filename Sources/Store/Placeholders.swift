@@ -71,7 +71,13 @@ package struct Placeholders {
     ///
     /// - Throws: `invalid`, naming the place, for what is no placeholder, or makes what may not stand there.
     package func filled(_ program: ProgramSpec) throws(Failure) -> ProgramSpec {
+        var allowance = 0
+        return try filled(program, charging: &allowance)
+    }
+
+    fileprivate func filled(_ program: ProgramSpec, charging allowance: inout Int) throws(Failure) -> ProgramSpec {
         var (program, filler) = (program, self)
+        defer { allowance -= left - filler.left }
         try filler.fill(&program)
         try TaskRules.checkFilled(program)
         return program
@@ -130,11 +136,13 @@ package struct Placeholders {
 extension StoredTask {
     /// As its node is sent it.
     ///
+    /// - Parameter allowance: is lessened by the bytes that its placeholders read and make, also when they fail.
     /// - Throws: `invalid` when its placeholders make something that no task may have.
-    package func filled(_ store: ReplicatedStore) throws(Failure) -> StoredTask {
+    package func filled(_ store: ReplicatedStore, charging allowance: inout Int) throws(Failure) -> StoredTask {
         guard let program = spec?.program else { return self }
         var task = self
-        task.spec?.program = try Placeholders(self, store.service(serviceID), on: store.node(nodeID)).filled(program)
+        task.spec?.program = try Placeholders(self, store.service(serviceID), on: store.node(nodeID))
+            .filled(program, charging: &allowance)
         return task
     }
 }

@@ -125,6 +125,14 @@ struct Bench {
         dispatcher.step(event, store: store, at: now, time: time)
     }
 
+    /// Lets the rest pass that follows a turn with many new tasks, and returns what the dispatcher does then.
+    mutating func rest() -> [Dispatcher.Effect] {
+        [Duration.milliseconds(1), Pacing.rest].flatMap { pause in
+            now = now + pause
+            return step(.wake)
+        }
+    }
+
     /// Registers `node` on `channel` and returns its session and what followed.
     mutating func register(
         _ node: NodeID, _ channel: UInt64, _ tasks: [TaskReport] = []

@@ -139,7 +139,7 @@ import Testing
         #expect(bench.step(.wake).observations.map(\.id) == [bench.two])
     }
 
-    @Test func `what a node said is forgotten with its lease, and the planner is told`() {
+    @Test func `what a node said is forgotten once it is down, and the planner is told`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
         let (session, _) = bench.register(bench.one, 1)
@@ -147,6 +147,10 @@ import Testing
         #expect(bench.dispatcher.takeNews() == [task])
         bench.now = Moment(milliseconds: 3_300)
         _ = bench.step(.wake)
+        // Until the store calls the node down, the planner would take its task for one that never started.
+        #expect(bench.dispatcher.observed[task]?.state == .running)
+        bench.mark(bench.one, .down)
+        _ = bench.step(.observed([bench.one]))
         #expect(bench.dispatcher.observed.isEmpty)
         #expect(bench.dispatcher.takeNews() == [task])
     }
@@ -236,6 +240,7 @@ import Testing
         _ = bench.addTask(4, on: bench.one, uses: false)
         #expect(bench.register(bench.one, 1).1.commits.map(\.id) == [bad[0], bad[1]])
         for task in bad.prefix(2) { bench.end(task) }
+        _ = bench.rest()
         let effects = bench.step(.changed([bench.one]))
         #expect(effects.commits.map(\.id) == [bad[2]])
         #expect(effects.assignments.map(\.kinds) == [["task"]])

@@ -25,6 +25,31 @@ struct SizeTests {
         #expect(parts.flatMap(\.kinds) == Array(repeating: "value", count: 300) + Array(repeating: "task", count: 300))
     }
 
+    @Test mutating func `small specs whose placeholders are costly go out a few a turn, and hold back no value`() {
+        let bystander = bench.addTask(1, on: bench.two)
+        _ = bench.seal(bench.register(bench.two, 2).1)
+        _ = bench.register(bench.one, 1)
+        // Each task makes some 400 KB on the way, and a few bytes in the end.
+        let costly =
+            "A={{" + String(repeating: "json (", count: 15) + #""a""# + String(repeating: ")", count: 15) + " | len}}"
+        for number in 10..<UInt64(50) {
+            let task = bench.addTask(number, on: number < 30 ? bench.one : bench.two, uses: false)
+            bench.change(task) { $0.spec?.program?.environment = [costly] }
+        }
+        var turns = [bench.step(.changed([bench.one, bench.two]))]
+        #expect(turns[0].contains { if case .wakeAt(bench.now + .milliseconds(1)) = $0 { true } else { false } })
+
+        bench.updateSecret()
+        let update = bench.step(.secretChanged(bench.secret))
+        #expect(update.sealRequests.map(\.task) == [bystander])
+        #expect(bench.seal(update).assignments.flatMap(\.kinds) == ["value"])
+
+        for _ in 0..<20 { turns.append(bench.rest()) }
+        let counts = turns.map { $0.assignments.flatMap(\.kinds).count }
+        #expect(counts.reduce(0, +) == 40 && counts.allSatisfy { $0 <= 6 }, "\(counts)")
+        #expect(Set(turns.prefix(3).flatMap(\.assignments).map(\.session)).count == 2, "the nodes take turns")
+    }
+
     @Test mutating func `a task that is stopped between two parts is sent no value, and is not started`() {
         bench.updateSecret(bytes: 400_000)
         _ = bench.addTask(1, on: bench.one)

@@ -56,6 +56,7 @@ private struct JoinedCores {
             if round.isMultiple(of: 4) { lie() }
             now = now + .seconds(2)
             toAgent.append(.wake)
+            toDispatcher.append(.wake)
             while !toAgent.isEmpty || !toDispatcher.isEmpty { try step() }
         }
         _ = try store.reloaded()

@@ -1,0 +1,43 @@
+import Model
+
+/// Bounds the work that the leader spends on new tasks in one turn, for all nodes together.
+///
+/// Filling in a task's placeholders can take tens of milliseconds, and a service may have thousands of tasks.
+///
+///     open ──allowance spent──▶ spent ──the clock moves──▶ resting ──rest over──▶ open
+///
+/// The rest is counted from a later turn, since the clock stands still within the one that did the work.
+struct Pacing {
+    /// Bytes of specs, and of what their placeholders read and make.
+    static let bytesPerTurn = 1 << 20
+    /// One tick of consensus.
+    static let rest = Duration.milliseconds(50)
+
+    /// What is left of this turn's bytes. The last task may take more.
+    var allowance = bytesPerTurn
+    private var turn = Moment.zero
+    private var restEnds: Moment?
+    /// Nodes with new tasks that did not fit, in the order of their turns.
+    private var queue: [NodeID] = []
+    private var queued: Set<NodeID> = []
+
+    mutating func advance(to now: Moment) {
+        guard now > turn else { return }
+        turn = now
+        if allowance <= 0, restEnds == nil { restEnds = now + Self.rest }
+        guard now >= restEnds ?? now else { return }
+        (allowance, restEnds) = (Self.bytesPerTurn, nil)
+    }
+
+    mutating func postpone(_ node: NodeID) {
+        if queued.insert(node).inserted { queue.append(node) }
+    }
+
+    /// The node that has waited longest; `nil`: none waits, or the allowance is spent.
+    mutating func resumeNext() -> NodeID? {
+        guard allowance > 0, !queue.isEmpty else { return nil }
+        return queued.remove(queue.removeFirst())
+    }
+
+    var nextWake: Moment? { allowance > 0 ? nil : restEnds ?? turn + .milliseconds(1) }
+}
