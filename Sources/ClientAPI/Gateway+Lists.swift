@@ -138,11 +138,8 @@ extension Gateway {
             return service.spec?.replicated?.replicas ?? 0
         }
         let constraints = spec.constraints
-        let nodes = Set(tasks.map(\.nodeID))
-        return UInt64(
-            store.allNodes.count {
-                GlobalNodes.includes($0, spec, constraints, hasTask: nodes.contains($0.id))
-            })
+        let byNode = Dictionary(tasks.map { ($0.nodeID, $0) }) { first, _ in first }
+        return UInt64(store.allNodes.count { GlobalNodes.includes($0, spec, constraints, task: byNode[$0.id]) })
     }
 
     private func tasks(_ list: ListTasks, _ page: inout Page, _ observed: Observations) throws(Failure) -> TaskList {

@@ -173,8 +173,8 @@ extension Orchestrator {
         var wanted: [Position] = []
         for node in view.store.allNodes {
             let position = Position(node: node.id)
-            let hasTask = places[position]?.active.isEmpty == false
-            if GlobalNodes.includes(node, spec, constraints, hasTask: hasTask) { wanted.append(position) }
+            let task = places[position]?.active.first
+            if GlobalNodes.includes(node, spec, constraints, task: task) { wanted.append(position) }
         }
         let isWanted = Set(wanted)
         for place in places.values.sorted(by: { $0.position < $1.position })
@@ -321,6 +321,8 @@ extension Orchestrator {
     private mutating func stop(_ task: inout StoredTask, because reason: String = "") {
         guard task.desired < .shutdown else { return }
         task.desired = .shutdown
+        // As apply will: the time that a task has to stop counts from here.
+        task.meta?.updated = view.time
         plan.edit(task.id) { $0.desired = max($0.desired, .shutdown) }
         guard !reason.isEmpty, var status = task.status else { return }
         status.error = reason

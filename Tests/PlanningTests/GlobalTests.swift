@@ -1,6 +1,7 @@
 import Model
 import Store
 import Testing
+import Wire
 
 @testable import Planning
 
@@ -22,6 +23,29 @@ import Testing
         world.settle(30)
         #expect(nodes(world) == all(1, 2, 3, 4))
         #expect(world.isComplete)
+    }
+
+    @Test func `a node whose runner is away for a while keeps its task`() {
+        var world = World(nodes: 2)
+        world.create(World.global())
+        world.settle(30)
+        let before = world.running.map(\.id)
+        world.set(2, .ready, runners: [])
+        world.settle(30)
+        world.set(2, .ready)
+        world.settle(30)
+        #expect(before.count == 2 && world.running.map(\.id) == before)
+    }
+
+    @Test func `a node whose engine is away counts for a service of containers, and one without an engine does not`() {
+        var spec = TaskSpec()
+        spec.container = ContainerSpec()
+        var node = Node()
+        (node.id, node.status, node.description) = (World.node(1), NodeStatus(), NodeDescription())
+        node.status?.state = .ready
+        #expect(!GlobalNodes.includes(node, spec, [], task: nil))
+        node.description?.attributes[NodeDescription.engineAttribute] = "unix:///run/docker.sock"
+        #expect(GlobalNodes.includes(node, spec, [], task: nil))
     }
 
     @Test func `a drained node's task ends, and comes back with the node`() {

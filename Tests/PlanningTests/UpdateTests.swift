@@ -467,6 +467,17 @@ import Wire
         #expect(world.settle(within: 20) { $0.status?.state == .paused })
     }
 
+    @Test func `an old task that is drained during an update has its whole time to stop`() {
+        var world = settled(World.spec(replicas: 2), nodes: 2)
+        world.settle(1000)
+        world.update(World.spec(replicas: 2, force: 1))
+        #expect(world.settle(within: 20) { $0.status?.state == .updating })
+        for task in world.running where task.spec?.forceUpdate == 0 { world.set(task.nodeID.high, .drain) }
+        world.add(3)
+        world.set(3, .ready)
+        #expect(world.settle(within: 300) { $0.status?.state == .completed }, "\(world.status?.message ?? "")")
+    }
+
     @Test func `start first: a new task for which there is no room beside the old one waits, and then says so`() {
         var spec = World.spec(replicas: 1, update: World.config(order: .startFirst))
         spec.task?.reservations = Resources()

@@ -33,6 +33,8 @@ public struct NodeDescription: Message {
     public var memoryBytes: UInt64 = 0
     /// Of Conclave.
     public var version = ""
+    /// The attribute with the socket of the engine that the daemon has found; it stays while that engine is away.
+    package static let engineAttribute = "engine"
     /// What its runners can do, and what they can't.
     public var attributes = StringMap()
     public var protection = Protection.unspecified

@@ -49,7 +49,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     package var unavailable: String? { finder.reason }
 
     package var attributes: [(name: String, value: String)] {
-        finder.engine.map { [(name: "engine", value: "\($0.socket)")] } ?? []
+        finder.engine.map { [(name: NodeDescription.engineAttribute, value: "\($0.socket)")] } ?? []
     }
 
     /// The engine, if it was found; its requests fail while it is away.
