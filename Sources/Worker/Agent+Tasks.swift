@@ -32,6 +32,11 @@ extension Agent {
             held.phase = .running
             tasks[id] = held
             ended(id, code: code, message: message, &effects)
+        case .lost where held.status.state.rawValue < TaskState.running.rawValue:
+            // The daemon's end cut its start short. That is no failure of the service, and must not stop an update.
+            tasks[id] = held
+            note(id, .shutdown, "its node's daemon ended before it ran")
+            clean(id, &effects)
         case .lost(let why):
             tasks[id] = held
             fail(id, .failed, why, &effects)

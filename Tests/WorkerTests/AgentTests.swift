@@ -797,8 +797,11 @@ extension [Agent.Effect] {
 
 @Test func `news that do not fit into a registration follow in reports`() throws {
     var bench = Bench()
-    let lost = (1...UInt64(600)).map {
-        AdoptedTask(task: bench.task($0), found: .lost(String(repeating: "x", count: 5000)), shown: [])
+    let lost = (1...UInt64(600)).map { number in
+        var task = bench.task(number)
+        task.status = TaskStatus()
+        task.status?.state = .running
+        return AdoptedTask(task: task, found: .lost(String(repeating: "x", count: 5000)), shown: [])
     }
     _ = bench.step(.started(adopted: lost, managers: [Bench.manager(1)]))
     var register = Register()
@@ -808,4 +811,18 @@ extension [Agent.Effect] {
     let rest = bench.step(.registered(registered)).report?.tasks ?? []
     #expect(register.encodedSize < Limits.messageBytes && !rest.isEmpty)
     #expect((register.tasks + rest).map(\.taskID) == lost.map(\.task.id))
+}
+
+@Test(arguments: [(TaskState.assigned, TaskState.shutdown), (.starting, .shutdown), (.running, .failed)])
+func `a task that the daemon's end kept from starting has not failed`(noted: TaskState, told: TaskState) {
+    var bench = Bench()
+    var task = bench.task(1)
+    task.status = TaskStatus()
+    task.status?.state = noted
+    let lost = AdoptedTask(task: task, found: .lost("no trace"), shown: [])
+    _ = bench.step(.started(adopted: [lost], managers: [Bench.manager(1)]))
+    _ = bench.step(.runner(task.id, .cleaned))
+    var status: TaskStatus?
+    for case .register(let sent) in bench.step(.connected) { status = sent.tasks.first?.status }
+    #expect(status?.state == told && status?.error == (told == .failed ? "no trace" : ""))
 }
