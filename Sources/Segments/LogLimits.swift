@@ -28,6 +28,8 @@ package enum LogLimits {
     package static let storedChunkBytes = 66_000
     /// What of a snapshot is written before it is synchronised: the log's own synchronisations wait for no more.
     package static let snapshotSyncBytes = 256 << 10
+    /// The same for a leader's snapshot. The receiver's log is idle, and the cluster may be waiting for this member.
+    package static let receivedSyncBytes = 8 << 20
     /// What of a snapshot is read at a time.
     package static let snapshotReadBytes = 512 << 10
     /// A piece of the canonical stream.

@@ -30,6 +30,7 @@ package final class SnapshotWriter: @unchecked Sendable {
     /// Sealed chunks that are not written yet, and where they begin in the file.
     private var sealed: [UInt8] = []
     private var offset = 0
+    private var syncBytes = LogLimits.snapshotSyncBytes
     /// Length of the canonical stream so far: where a transfer goes on.
     package private(set) var count: UInt64 = 0
 
@@ -92,6 +93,7 @@ package final class SnapshotWriter: @unchecked Sendable {
     ///
     /// - Throws: `corrupt` when it is none.
     package func append(stream portion: Bytes) throws(LogError) {
+        syncBytes = LogLimits.receivedSyncBytes
         incoming.add(portion)
         while let piece = try incoming.next() { try append(piece) }
     }
@@ -141,7 +143,7 @@ package final class SnapshotWriter: @unchecked Sendable {
     private func put(_ kind: SnapshotFile.Kind, _ text: Bytes, covers: Int) throws(LogError) {
         seal.seal(kind, text, covers: covers, random: &random, to: &sealed)
         // A disk that is told to keep all of a snapshot at once keeps the log waiting meanwhile.
-        if sealed.count >= LogLimits.snapshotSyncBytes { try write() }
+        if sealed.count >= syncBytes { try write() }
     }
 
     /// Writes and synchronises the chunks that are sealed.

@@ -152,6 +152,19 @@ struct SnapshotTests {
         #expect(other.snapshots.content(receiver.name)?.count ?? 0 < all.count)
     }
 
+    @Test func `a receiver waits for its disk a few times, not for every portion`() throws {
+        let (bench, other) = (Bench(), Bench())
+        let piece = SnapshotPieces.Piece(Bytes([UInt8](repeating: 7, count: 1 << 20)), isRaw: true)
+        _ = try bench.snapshot(9, pieces: Array(repeating: piece, count: 3))
+        let source = try reader(bench)
+        let receiver = try SnapshotWriter(
+            other.snapshots, identity: other.identity, keys: other.keys, head: source.head)
+        let before = other.snapshots.syncs
+        while let portion = try source.next() { try receiver.append(stream: portion) }
+        _ = try receiver.finish(reset: true)
+        #expect(other.snapshots.syncs - before <= 2)
+    }
+
     @Test func `small secrets share chunks with their records, and much that can shrink is compressed`() throws {
         let bench = Bench()
         let record = Bytes([UInt8](repeating: 7, count: 200))
