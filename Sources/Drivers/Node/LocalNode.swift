@@ -53,6 +53,9 @@ final class LocalNode {
     private var awaited: NodeID?
     private var onFatal: (Failure) -> Void
     private var isStopped = false
+    /// The list of managers is being written; `stop` waits for that, since the state directory may be discarded next.
+    private var isSavingManagers = false
+    private var afterSaving: (() -> Void)?
 
     /// How long an agent waits for the link to a manager that is being dialled anyway.
     static let linkTimeout = Duration.seconds(2)
@@ -121,7 +124,8 @@ final class LocalNode {
         links.stop()
         port = nil
         programs = nil
-        if let manager { manager.stop(done) } else { done() }
+        let finish = { [self] in if isSavingManagers { afterSaving = done } else { done() } }
+        if let manager { manager.stop(finish) } else { finish() }
     }
 
     /// The node leaves the cluster: its tasks are stopped and wiped, then it stops.
@@ -291,12 +295,21 @@ extension LocalNode: AgentLink {
         guard !managers.isEmpty, managers != identity.managers else { return }
         identity.managers = managers
         identity.managersKnownAt = parts.environment.time.wallClock
-        saveManagers()
+        if !isStopped { saveManagers() }
     }
 
-    /// Until the disk takes them: a node that starts again, and a recovery, would go by older ones.
+    /// Tries until the disk takes them: a node that starts again, and a recovery, would go by older ones.
+    ///
+    /// Off the loop: a leader that waited for a slow disk here would lose its term to every manager that joins.
     private func saveManagers(isTold: Bool = false) {
-        do throws(SystemError) { try state.save(identity) } catch {
+        guard !isSavingManagers else { return }
+        isSavingManagers = true
+        let saved = identity.managers
+        state.save(identity) { [self] error in
+            isSavingManagers = false
+            if saved != identity.managers { return saveManagers(isTold: isTold) }
+            afterSaving.take()?()
+            guard let error else { return }
             if !isTold { parts.logger.warning("the list of managers can't be written: \(error)") }
             parts.environment.time.after(.seconds(10)) { [weak self] in
                 if let self, !isStopped { saveManagers(isTold: true) }

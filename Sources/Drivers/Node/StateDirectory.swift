@@ -25,6 +25,7 @@ final class StateDirectory {
     /// Files are small; a larger one is none of ours.
     private static let fileBytes = 1 << 20
     private static let folders = ["log", "snapshots", "tasks", "logs"]
+    private static let secondSuffix = ".copy"
 
     init(_ environment: any Environment, _ path: String) {
         self.environment = environment
@@ -34,7 +35,7 @@ final class StateDirectory {
     private var files: any Files { environment.files }
 
     private func at(_ name: String) -> String { "\(path)/\(name)" }
-    private func second(_ name: String) -> String { at(name) + ".copy" }
+    private func second(_ name: String) -> String { at(name) + Self.secondSuffix }
 
     /// Makes the folder, checks its mode and takes its lock.
     ///
@@ -88,9 +89,13 @@ final class StateDirectory {
             }
             let identity = try readIdentity()
             let keyring = try readKeyring()
-            // A copy that was put in place may be in the page cache alone.
-            for name in Self.small { try synchronise(name) }
-            try files.syncDirectory(path)
+            // A copy that was put in place may be in the page cache alone. A worker promises nothing on the strength of
+            // these files, and on a slow disk the wait would cost it its lease and its tasks.
+            if identity.member == .none {
+                environment.work.job({ [path, files] in _ = try? Self.synchronise(in: path, files) }, done: {})
+            } else {
+                try Self.synchronise(in: path, files)
+            }
             try adopt(identity.incarnation)
             try makeFolders()
             return (identity, keyring)
@@ -202,7 +207,7 @@ final class StateDirectory {
             for path in [at("unlock"), second("unlock")] {
                 try files.createSecret(path, unlock, mode: 0o600, uid: 0, gid: 0)
             }
-            try synchronise("unlock")
+            try Self.synchronise(["unlock"], in: path, files)
             self.unlock = unlock
             try save(keyring)
             try save(identity)
@@ -217,16 +222,31 @@ final class StateDirectory {
         do throws(SystemError) { try files.wipe(path) } catch { try files.remove(path) }
     }
 
-    private func synchronise(_ name: String) throws(SystemError) {
-        for path in [at(name), second(name)] where try files.status(path) != nil {
+    /// Stores small files, their second ones and the folder's names.
+    private static func synchronise(
+        _ names: [String] = small, in folder: String, _ files: any Files
+    ) throws(SystemError) {
+        let paths = names.flatMap { ["\(folder)/\($0)", "\(folder)/\($0)\(secondSuffix)"] }
+        for path in paths where try files.status(path) != nil {
             let file = try files.open(path, create: false)
             defer { file.close() }
             try file.sync()
         }
+        try files.syncDirectory(folder)
     }
 
     func save(_ identity: NodeIdentity) throws(SystemError) {
-        try replace("identity", with: identity.summed)
+        try Self.replace(at("identity"), with: identity.summed, files)
+    }
+
+    /// Saves off the loop. The caller neither saves the identity again nor discards the folder before `done`.
+    func save(_ identity: NodeIdentity, done: @escaping (SystemError?) -> Void) {
+        let (path, content, files) = (at("identity"), identity.summed, files)
+        environment.work.job(
+            {
+                do throws(SystemError) { try Self.replace(path, with: content, files) } catch { return error }
+                return nil
+            }, done: done)
     }
 
     /// Writes the keyring anew, as a whole.
@@ -238,18 +258,17 @@ final class StateDirectory {
         let sealed = unlock.lend { key in
             SealedKeyring(sealing: keyring, unlockKey: key, random: &generator)
         }
-        try replace("keyring", with: sealed.encoded())
+        try Self.replace(at("keyring"), with: sealed.encoded(), files)
     }
 
     /// With the first of the two it is done: an older second one must not outlast that.
-    private func replace(_ name: String, with content: Bytes) throws(SystemError) {
-        guard content.count <= Self.fileBytes else {
-            throw SystemError(
-                "write", at(name), code: EFBIG, detail: "it would be too large for the next start to read")
+    private static func replace(_ path: String, with content: Bytes, _ files: any Files) throws(SystemError) {
+        guard content.count <= fileBytes else {
+            throw SystemError("write", path, code: EFBIG, detail: "it would be too large for the next start to read")
         }
-        try files.replace(at(name), with: content, mode: 0o600)
-        do throws(SystemError) { try files.replace(second(name), with: content, mode: 0o600) } catch {
-            _ = try? files.remove(second(name))
+        try files.replace(path, with: content, mode: 0o600)
+        do throws(SystemError) { try files.replace(path + secondSuffix, with: content, mode: 0o600) } catch {
+            _ = try? files.remove(path + secondSuffix)
         }
     }
 

@@ -1,12 +1,13 @@
 import Drivers
 import Raft
+import Store
 
 // MARK: - An election on slow disks
 
 extension ClusterSimulation {
     /// Ends the leader while some or all managers' disks take longer for a write than an election's timeout.
     ///
-    /// Another leader commits an entry after a few writes, and stays.
+    /// Another leader commits an entry after a few writes, and stays, also while a manager is replaced.
     package func electOnSlowDisks() throws(Failure) {
         thinking = 4_000_000
         try begin("--slow-disks --seed \(seed)")
@@ -22,7 +23,30 @@ extension ClusterSimulation {
         let terms = leaders.count
         try pass(5 * seconds)
         guard leaders.count == terms else { throw failure("the new leader has lost its term") }
+        try replaceFollower(within: 60 + 100 * seconds)
+        guard leaders.count == terms else { throw failure("the leader has lost its term to a change of the members") }
         heal()
         try settle()
+    }
+
+    private func replaceFollower(within seconds: UInt64) throws(Failure) {
+        for node in managers where !node.isRunning { boot(node) }
+        let term = leaders.keys.max()
+        try advance(
+            for: seconds, until: { managers.allSatisfy { $0.daemon?.store?.term == term } },
+            else: { "a manager does not catch up" })
+        let follower = world.pick(managers.filter { $0.daemon?.consensus?.isLeader != true })
+        let others = managers.filter { $0 !== follower }
+        let waits = others.map { $0.process?.syncsOnLoop }
+        let one = operators[0]
+        one.isEnding = true
+        follower.host.diskDelay = 0
+        try advance(for: seconds, until: { one.replace(follower) }, else: { "\(follower.host.name) is no manager" })
+        try advance(for: seconds, until: { one.isIdle }, else: { "\(follower.host.name) is not replaced" })
+        try pass(20)
+        // Managers that stand still together may keep their leader by luck.
+        guard others.map({ $0.process?.syncsOnLoop }) == waits else {
+            throw failure("a manager's loop has waited for its disk")
+        }
     }
 }

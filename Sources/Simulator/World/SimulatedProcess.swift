@@ -14,6 +14,8 @@ package final class SimulatedProcess: Environment {
     /// Turns that came meanwhile.
     private var waiting: [() -> Void] = []
     private var endOfTurn: [() -> Void] = []
+    /// How often a turn, and not a job, has synchronised a file.
+    private(set) var syncsOnLoop = 0
     private var isInTurn = false
     private var moment = Moment.zero
     /// Connections and the order in which they came, so that all is the same in each run.
@@ -33,11 +35,12 @@ package final class SimulatedProcess: Environment {
     package private(set) lazy var caution = Caution(after: host.crashes, exchange: Tripwire(self).exchange)
     package func makeGenerator() -> SecureGenerator { SecureGenerator(insecureSeed: random()) }
 
-    /// Runs `body` as a turn of this process's loop.
+    /// Runs `body` as a turn of this process's loop. The loop stands still for what the turn waits for a slow disk.
     package func turn(_ body: () -> Void) {
         precondition(isAlive && !isInTurn, "a turn inside a turn")
         isInTurn = true
         moment = max(moment, Moment(milliseconds: host.clock / 1000))
+        let syncs = host.files.disk.syncs
         body()
         var next = 0
         while next < endOfTurn.count, isAlive {
@@ -47,7 +50,9 @@ package final class SimulatedProcess: Environment {
         }
         endOfTurn = []
         isInTurn = false
-        host.endsAtDisk(self)
+        syncsOnLoop += host.files.disk.syncs - syncs
+        let waited = UInt64(host.files.disk.syncs - syncs) * host.diskDelay
+        if !host.endsAtDisk(self), isAlive, waited > 0 { pause(for: waited) }
     }
 
     /// Lets it stand still, while the world goes on.
