@@ -17,7 +17,10 @@ final class TaskRecords {
     private var queues: [TaskID: [Step]] = [:]
     /// Tasks that are gone and whose output is kept, the oldest first.
     private var ended: [TaskID] = []
-    private var isWatchingLogs = false
+    private var isTrimming = false
+    /// Whether a task went while the logs were being trimmed.
+    private var isTrimDue = false
+    private var trimTimer: (any Seams.Timer)?
 
     init(_ environment: any Environment, _ options: AgentDriver.Options) {
         self.environment = environment
@@ -55,7 +58,7 @@ final class TaskRecords {
         } done: { [self] result in
             let live = Set(result.found.map(\.id))
             ended = result.old.filter { !live.contains($0) }.sorted()
-            watchLogs()
+            trimLogs()
             done(result.found)
         }
     }
@@ -87,7 +90,6 @@ final class TaskRecords {
         ended.append(id)
         let outdated = ended.prefix(max(0, ended.count - Self.mostEnded)).map { options.logPath(of: $0) }
         ended.removeFirst(outdated.count)
-        watchLogs()
         enqueue(
             id,
             (
@@ -99,26 +101,30 @@ final class TaskRecords {
                     } catch {
                         return error.code == ENOENT ? nil : error
                     }
-                }, done: done
+                },
+                done: { [weak self] error in
+                    self?.trimLogs()
+                    done(error)
+                }
             ))
     }
 
-    /// Trims the logs of tasks that are gone after each pause, for as long as there are any.
-    private func watchLogs() {
-        guard !isWatchingLogs, !ended.isEmpty else { return }
-        isWatchingLogs = true
-        environment.time.after(Self.logPause) { [weak self] in
-            guard let self else { return }
-            let files = environment.files
-            let folder = options.logsFolder
-            let logs = ended.map { self.options.logPath(of: $0) }
-            environment.work.job {
-                Self.trim(logs, in: folder, files)
-            } done: { [self] gone in
-                self.ended.removeAll { gone.contains(self.options.logPath(of: $0)) }
-                self.isWatchingLogs = false
-                self.watchLogs()
-            }
+    /// Trims the logs of tasks that are gone: now, since a restart loop fills a small disk within one pause, and after each
+    /// pause for as long as there are any.
+    private func trimLogs() {
+        guard !isTrimming else { return isTrimDue = true }
+        trimTimer?.cancel()
+        guard !ended.isEmpty else { return }
+        (isTrimming, isTrimDue) = (true, false)
+        let files = environment.files
+        let folder = options.logsFolder
+        let logs = ended.map { options.logPath(of: $0) }
+        environment.work.job {
+            Self.trim(logs, in: folder, files)
+        } done: { [self] gone in
+            ended.removeAll { gone.contains(options.logPath(of: $0)) }
+            isTrimming = false
+            trimTimer = environment.time.after(isTrimDue ? .zero : Self.logPause) { [weak self] in self?.trimLogs() }
         }
     }
 

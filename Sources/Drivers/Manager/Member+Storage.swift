@@ -108,7 +108,7 @@ extension Member {
         if hasRoom {
             logger.info("the disk has space again")
         } else {
-            logger.error("the disk is full; changes are refused until there is space")
+            logger.error("the disk is full; this manager stores no changes until there is space")
         }
         step(.room(hasRoom))
     }

@@ -119,7 +119,7 @@ final class Relays {
         let status = leading.dispatcher.observed[task.id] ?? task.status
         let worker = leading.port(of: task.nodeID)
         // Without its node's session nobody knows whether a task runs.
-        if worker == nil, task.nodeID != .none, task.state <= .running {
+        if worker == nil, task.nodeID != .none, task.state <= .running || task.state == .orphaned {
             throw Failure(.unavailable, "the node of task \(reference) can't be reached", try: "conclave node ls")
         }
         guard status?.state == .running, let worker else {

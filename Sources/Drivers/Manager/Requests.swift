@@ -253,7 +253,7 @@ extension Requests {
                 }
             }
         }
-        if now >= pending.deadline { return giveUp(pending) }
+        if now >= pending.deadline { return giveUp(pending, manager) }
         wait(pending)
     }
 
@@ -268,17 +268,19 @@ extension Requests {
 
     private static let busy = Failure(.unavailable, "the manager is busy", try: "again in a second")
 
-    private func giveUp(_ pending: Pending) {
+    private func giveUp(_ pending: Pending, _ manager: Manager) {
         // Who sent it on asks again until its own time is over.
         if pending.isForwarded { return pending.fail(Failure(.notLeader, "this manager could not answer in time")) }
-        end(
-            pending,
-            pending.reason
-                ?? Failure(
-                    .unavailable, "The swarm does not have a leader",
-                    why: "It's possible that too few managers are online.",
-                    try: "make sure more than half of the managers are online: conclave status"))
+        end(pending, pending.reason ?? (manager.isLed ? Self.leaderWaits : Self.noLeader))
     }
+
+    private static let noLeader = Failure(
+        .unavailable, "The swarm does not have a leader", why: "It's possible that too few managers are online.",
+        try: "make sure more than half of the managers are online: conclave status")
+    private static let leaderWaits = Failure(
+        .unavailable, "The swarm's leader is not ready",
+        why: "it waits for a manager that is catching up, or whose disk is slow",
+        try: "--timeout with a longer one, or bring another manager back")
 
     /// Ends a request for which no answer came: whatever a leader was given may have been done.
     private func end(_ pending: Pending, _ failure: Failure) {
@@ -312,7 +314,7 @@ extension Requests {
         let all = waiting
         waiting = []
         for pending in all {
-            if now >= pending.deadline { giveUp(pending) } else { serve(pending, manager) }
+            if now >= pending.deadline { giveUp(pending, manager) } else { serve(pending, manager) }
         }
     }
 

@@ -226,7 +226,7 @@ enum StatusCommands {
                     "entries up to \(status.recoveringThrough) were here and are damaged; other managers send them again"
                 ))
         }
-        if status.full { lines.append(("Disk", "full: changes are refused until there is space")) }
+        if status.full { lines.append(("Disk", "full: this manager stores no changes until there is space")) }
         return lines
     }
 
