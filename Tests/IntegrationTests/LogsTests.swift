@@ -292,6 +292,29 @@ struct LogsTests {
         #expect(eventually { still.output.hasSuffix("create last\n") }, "\(still.output.suffix(200))")
     }
 
+    @Test func `a stream ends when its daemon stands still, and not because it is quiet`() throws {
+        let cluster = try TestCluster("still")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1", "m2", "m3"])
+        let (leader, follower) = (try #require(try cluster.leader("m1")), try #require(try cluster.follower()))
+        try begin(cluster, "calm", "1", "echo once; exec sleep 1000", "--constraint", "node.hostname==\(leader)")
+        let follow = ["service", "logs", "--follow", "calm"]
+        func read(at node: String, timeout: String) throws -> Running {
+            let words = ["--host", "unix://\(cluster.socket(node))", "--timeout", timeout]
+            let reader = try Running(productsFolder.appending(path: "conclave").path, words + follow)
+            #expect(eventually { !reader.output.isEmpty }, "\(reader.errors)")
+            return reader
+        }
+        let (quiet, waiting) = (try read(at: leader, timeout: "1s"), try read(at: follower, timeout: "5s"))
+        defer { for reader in [quiet, waiting] where reader.isRunning { end(reader) } }
+        cluster.signal(follower, SIGSTOP)
+        defer { cluster.signal(follower, SIGCONT) }
+        try #require(eventually(within: 60) { !waiting.isRunning })
+        let ended = waiting.wait()
+        #expect(ended.code == 8 && ended.errors.contains("has stopped answering"), "\(ended.all)")
+        #expect(quiet.isRunning, "\(quiet.errors)")
+    }
+
     private func begin(_ cluster: TestCluster, _ name: String, _ replicas: String, _ script: String, _ more: String...)
         throws
     {

@@ -14,6 +14,8 @@ final class Client: ConnectionEvents {
     var multiplexer: Multiplexer
     private(set) var messages: [Multiplexer.Incoming] = []
     private(set) var isGone = false
+    /// For how long this end has listened and heard nothing. Time in which it was stopped or blocked does not count.
+    private var silence = Duration.zero
 
     /// Connects.
     ///
@@ -48,6 +50,7 @@ final class Client: ConnectionEvents {
     // MARK: - The connection
 
     func received(_ bytes: Bytes) {
+        silence = .zero
         do throws(LinkError) {
             messages += try multiplexer.receive(bytes, at: loop.now)
             flush()
@@ -85,7 +88,7 @@ final class Client: ConnectionEvents {
         }
     }
 
-    /// The next message of a stream; waits for it.
+    /// The next message of a stream; waits for it. Without a deadline it waits for as long as the daemon answers pings.
     func next(_ stream: UInt32, until deadline: Moment?) throws(Failure) -> Multiplexer.Incoming {
         while true {
             if let place = messages.firstIndex(where: { $0.stream == stream }) { return messages.remove(at: place) }
@@ -97,12 +100,24 @@ final class Client: ConnectionEvents {
             if let deadline, loop.now >= deadline {
                 throw Failure(.timedOut, "the daemon did not answer in time", try: "--timeout with a longer one")
             }
-            let limit = deadline.map { min($0 - loop.now + .milliseconds(1), .seconds(3600)) } ?? .seconds(3600)
-            _ = loop.run(
+            let isWoken = loop.run(
                 until: { [self] in
                     isGone || messages.contains { $0.stream == stream || $0.type == .goodbye }
-                }, limit: limit)
+                }, limit: deadline.map { min($0 - loop.now + .milliseconds(1), .seconds(3600)) } ?? Self.pingPause)
+            if deadline == nil, !isWoken { try pingDaemon() }
         }
+    }
+
+    private static let pingPause = Duration.seconds(2)
+
+    private func pingDaemon() throws(Failure) {
+        silence += Self.pingPause
+        guard silence <= patience else {
+            throw Failure(
+                .timedOut, "the daemon has stopped answering", why: "its process is stopped, or waits for its disk",
+                try: "--timeout with a longer one")
+        }
+        send(.ping, stream: 0, Ping().encoded())
     }
 }
 
@@ -119,7 +134,8 @@ extension Client {
     }
 
     /// The daemon gives up by itself; this end waits a little longer for it to say so.
-    var answerIsDue: Moment { loop.now + timeout + .seconds(5) }
+    private var patience: Duration { timeout + .seconds(5) }
+    var answerIsDue: Moment { loop.now + patience }
 
     func makeRequest(_ operation: Operation, stale: Bool) -> Request {
         var generator = SystemRandomNumberGenerator()
