@@ -1,6 +1,11 @@
+import Glibc
+
 /// What is mounted, as `/proc/self/mountinfo` tells it.
 struct MountTable: Equatable {
     struct Mount: Equatable {
+        var id: String
+        /// The `id` of the mount that `point` is in.
+        var parent: String
         /// `major:minor` of the file system.
         var device: String
         /// The folder of the file system that is seen at `point`.
@@ -16,9 +21,17 @@ struct MountTable: Equatable {
     private var byPoint: [String: Int] = [:]
     private var byDevice: [String: [Int]] = [:]
 
-    /// This process's; `nil`: it cannot be read.
-    static func current() -> MountTable? {
-        SmallFile.text("/proc/self/mountinfo").map { MountTable(parsing: $0) }
+    /// This process's, or that of `pid`; `nil`: it cannot be read.
+    static func current(of pid: Int32? = nil) -> MountTable? {
+        SmallFile.text("/proc/\(pid?.description ?? "self")/mountinfo").map { MountTable(parsing: $0) }
+    }
+
+    /// The `Mount.device` of the file system that `path` is in.
+    static func device(of path: String) -> String? {
+        var facts = stat()
+        guard unsafe stat(path, &facts) == 0 else { return nil }
+        let number = facts.st_dev
+        return "\((number >> 8) & 0xfff):\((number & 0xff) | (number >> 12) & 0xfff00)"
     }
 
     /// Reads the kernel's lines and passes over those that are not of its shape.
@@ -29,8 +42,9 @@ struct MountTable: Equatable {
                 continue
             }
             let mount = Mount(
-                device: String(words[2]), root: Self.plain(words[3]), point: Self.plain(words[4]),
-                type: String(words[dash + 1]), superOptions: words[dash + 3].split(separator: ",").map { String($0) })
+                id: String(words[0]), parent: String(words[1]), device: String(words[2]), root: Self.plain(words[3]),
+                point: Self.plain(words[4]), type: String(words[dash + 1]),
+                superOptions: words[dash + 3].split(separator: ",").map { String($0) })
             byPoint[mount.point] = mounts.count
             byDevice[mount.device, default: []].append(mounts.count)
             mounts.append(mount)
@@ -43,6 +57,21 @@ struct MountTable: Equatable {
     /// The topmost mount exactly at `path`.
     func last(at path: String) -> Mount? {
         byPoint[path].map { mounts[$0] }
+    }
+
+    /// The mount that hides `mount`: one on top of it, or over a folder on the way to it. `nil`: it can be seen.
+    func cover(of mount: Mount) -> Mount? {
+        var (holder, inner) = (mount.id, mount)
+        // The way up ends at the root, whose parent is not listed or is the root itself.
+        for _ in mounts {
+            let cover = mounts.first { other in
+                other.parent == holder && other.id != holder && other.id != inner.id
+                    && Self.rest(of: inner.point, below: other.point) != nil
+            }
+            guard cover == nil, let held = mounts.first(where: { $0.id == holder }) else { return cover }
+            (holder, inner) = (held.parent, held)
+        }
+        return nil
     }
 
     /// The mount that `path` is in: the topmost one at the nearest folder above it, or at itself.

@@ -34,6 +34,15 @@ extension Targets {
             }
         }
         try check(uses)
+        for tree in FileTree.allCases where uses.contains(where: { $0.absolute.hasPrefix(tree.folder + "/") }) {
+            guard let inside = mounts.first(where: { resolved($0.parts).starts(with: tree.folder.pathParts) }) else {
+                continue
+            }
+            throw Failure(
+                .invalid, "invalid mount target \(inside.mount.target): it is in \(tree.folder)",
+                why: "that folder is read-only, and has the service's \(tree.rawValue) alone",
+                try: "mount it elsewhere, or make it a config with that target")
+        }
     }
 
     private static func admit(_ use: Use, beside mounts: [(parts: [String], mount: Mount)]) throws(Failure) {
@@ -41,7 +50,7 @@ extension Targets {
         func folderFailure(_ why: String) -> Failure {
             Failure(
                 .invalid, "invalid target '\(use.path)': it is a folder or a mount point", why: why,
-                try: "another path; in a folder, a file such as target=\(use.path)/\(use.name)")
+                try: "another path; if it is a folder, a file such as target=\(use.path)/\(use.name)")
         }
         if let folder = folders.first(where: { $0.pathParts.starts(with: own) }) {
             throw folderFailure("a task needs \(folder)")

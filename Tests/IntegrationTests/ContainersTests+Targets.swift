@@ -27,7 +27,8 @@ private struct TargetHost {
                 mkdir -p $folder/sub; echo precious >$folder/db; echo dear >$folder/sub/db
             done
             touch \(shared)/data/.containerenv  # Podman mounts a file of its own at /run/.containerenv.
-            mkdir \(shared)/var; ln -s ../run \(shared)/var/run; chmod -R a+rX \(shared) \(volume)
+            mkdir \(shared)/var; ln -s ../run \(shared)/var/run; mkdir \(shared)/var/opt
+            ln -s /srv \(shared)/var/opt/other; chmod -R a+rX \(shared) \(volume)
             """)
     }
 
@@ -153,6 +154,58 @@ extension ContainersTests {
         try host.cluster.must("m1", "secret", "update", "k", "-", input: "two")
         for (name, _) in monitors { #expect(try host.shows("two", at: ["/key", "/run/db"], in: name)) }
         for slot in 1...6 { #expect(try host.shows("two", at: ["/run/secrets/k"], in: "many", slot: slot)) }
+    }
+
+    @Test(arguments: RealEngine.kinds)
+    func `a mount that a link leads over a target comes first, or the task says that its file is hidden`(_ kind: String)
+        throws
+    {
+        let host = try TargetHost(kind)
+        defer { host.tearDown() }
+        try host.setUp()
+        let links = "--mount=type=bind,source=\(host.shared)/var,target=/var"
+        let data = "--mount=type=bind,source=\(host.shared)/data,target="
+        let flags = [links, data + "/var/run/app", "--replicas=6"] + secretFlags(["/run/app/db"])
+        let created = try host.create("deep", flags)
+        try #require(created.code == 0, "\(created.all)")
+        for slot in 1...6 { #expect(try host.shows("one", at: ["/run/app/db"], in: "deep", slot: slot)) }
+        try host.cluster.must("m1", "secret", "update", "k", "-", input: "two")
+        #expect(try host.shows("two", at: ["/run/app/db"], in: "deep"))
+
+        // No name tells that this mount is at /srv.
+        let hidden = try host.create("hidden", [links, data + "/var/opt/other"] + secretFlags(["/srv/db"]))
+        #expect(hidden.errors.contains("the mount at /srv hides /srv/db"), "\(hidden.all)")
+
+        // Without secrets the folder is the service's own.
+        let own = try host.create("own", [links, data + "/var/run/secrets"])
+        try #require(own.code == 0, "\(own.all)")
+        #expect(try host.shows("precious\n", at: ["/run/secrets/db"], in: "own"))
+        let both = try host.create("both", [data + "/run/secrets/data", "--secret=k"])
+        #expect(both.code == 2 && both.errors.contains("it is in /run/secrets"), "\(both.all)")
+    }
+
+    @Test(arguments: RealEngine.kinds)
+    func `a volume gets its driver and options, and a missing source is not created`(_ kind: String) throws {
+        let host = try TargetHost(kind)
+        defer { host.tearDown() }
+        try host.setUp()
+        let before = try host.contents()
+        let options = "volume-opt=type=none,volume-opt=o=bind,volume-opt=device=\(host.shared)/data"
+        let created = try host.create(
+            "opts",
+            [
+                "--mount=type=volume,source=far,target=/data,\(options)", "--replicas=3",
+                "--mount=type=volume,source=bare,target=/etc,volume-nocopy",
+            ])
+        try #require(created.code == 0, "\(created.all)")
+        #expect(try host.shows("precious\n", at: ["/data/db"], in: "opts"))
+        #expect(try host.cluster.conclave("m1", "exec", "opts.1", "grep", "-q", "app", "/etc/passwd").code != 0)
+
+        let plugin = try host.create("plugin", ["--mount=type=volume,source=v,target=/v,volume-driver=nosuch"])
+        #expect(plugin.code == 1 && plugin.errors.contains("nosuch"), "\(plugin.all)")
+        let missing = try host.create("missing", ["--mount=type=bind,source=\(host.shared)/not/there,target=/x"])
+        #expect(missing.errors.contains("bind source path does not exist"), "\(missing.all)")
+        #expect(try host.contents() == before)
     }
 
     @Test(arguments: RealEngine.kinds)

@@ -4,13 +4,13 @@ import Text
 
 /// Where a container sees its task's file system in memory.
 ///
-/// That is `/run/secrets`, `/run/configs` and the absolute targets. A service that mounts something over `/run`, as host
-/// monitors do, needs two precautions:
+/// That is `/run/secrets`, `/run/configs` and the absolute targets, with two precautions:
 ///
-/// - A folder without a file of its own moves to `/.conclave-secrets` or `/.conclave-configs`. Its usual mount point
-///   would be made on the host, or could not be made in a read-only mount.
-/// - Engines mount paths of equal depth in any order, so `/var/run`, a link to `/run` in most images, could cover
-///   `/run/secrets`. The engine is given a deeper path to the same place, through the link `/.conclave-root/run`.
+/// - A folder that has no file of its own is at `/.conclave-secrets` or `/.conclave-configs`, for the links of mounted files, or
+///   is left out. Its usual place stays the image's and the service's.
+/// - Engines mount shorter paths first, and those of equal depth in any order. Through a link of the image, such as `/var/run`
+///   or `/lib`, a mount can thus come later and cover a target. The engine is then given a deeper path to the same place,
+///   through the links of `/.conclave-root`. `covered(in:)` finds what this precaution misses.
 struct ContainerLayout {
     /// A path of the host that is mounted read-only at `target` in the container.
     typealias Bind = (source: String, target: String)
@@ -19,46 +19,74 @@ struct ContainerLayout {
     private(set) var files: [MountedFile] = []
     /// The folders of secrets and of configs.
     private(set) var folders: [Bind] = []
-    /// The task's file system in memory, if the deeper paths are needed.
-    private let detourParent: String?
+    /// The task's file system in memory.
+    private let memory: String?
+    /// The targets of the service's own mounts.
+    private let mounted: [[String]]
 
     private static let detour = ".conclave-root"
+    /// Each step of a detour is a link, and the kernel follows 40 in one path.
+    private static let mostSteps = 24
 
     init(_ launch: TaskLaunch) {
         let program = launch.spec.program ?? ProgramSpec()
         let places =
             program.secrets.flatMap { FilePlace.all(of: $0.target?.name ?? "", in: .secrets) }
             + program.configs.flatMap { FilePlace.all(of: $0.target?.name ?? "", in: .configs) }
-        let mounted = program.mounts.map(\.target.pathParts)
-        let coversLink = mounted.contains(["var", "run"])
-        let coversRun = coversLink || mounted.contains(["run"])
         func folder(of tree: FileTree) -> String {
-            let isNeeded = places.contains { $0.tree == tree && $0.mountPoint == nil }
-            return coversRun && !isNeeded ? "/.conclave-\(tree.rawValue)" : tree.folder
+            places.contains { $0.tree == tree && $0.mountPoint == nil } ? tree.folder : "/.conclave-\(tree.rawValue)"
         }
-        detourParent = coversLink ? launch.memoryFolder : nil
-        guard let memory = launch.memoryFolder else { return }
-        if let source = launch.secretsDirectory { folders.append((source, folder(of: .secrets))) }
-        if let source = launch.configsDirectory { folders.append((source, folder(of: .configs))) }
+        mounted = program.mounts.map(\.target.pathParts)
+        memory = launch.memoryFolder
+        guard let memory else { return }
+        for (tree, source) in [(FileTree.secrets, launch.secretsDirectory), (.configs, launch.configsDirectory)] {
+            if let source, places.contains(where: { $0.tree == tree }) { folders.append((source, folder(of: tree))) }
+        }
         files = places.enumerated().compactMap { number, place in
             MountedFile(place, number: number, memory: memory, treeFolder: folder(of: place.tree))
         }
     }
 
+    private var directBinds: [Bind] { folders + files.map { ($0.source, $0.target) } }
+
     /// The mounts that the engine is asked for.
     var binds: [Bind] {
-        let direct = folders + files.map { ($0.source, $0.target) }
-        guard let detourParent else { return direct }
-        return [("\(detourParent)/\(Self.detour)", "/\(Self.detour)")]
-            + direct.map { $0.target.pathParts.first == "run" ? ($0.source, "/\(Self.detour)\($0.target)") : $0 }
+        guard let memory, let prefix = detourPrefix else { return directBinds }
+        return [("\(memory)/\(Self.detour)", "/\(Self.detour)")] + directBinds.map { ($0.source, prefix + $0.target) }
+    }
+
+    /// A way to `/` that makes each target deeper than every mount that may cover it; `nil`: all are so already.
+    ///
+    /// The image's links are not known here. Nearly all keep a folder's name, so a mount that ends in one of those counts.
+    private var detourPrefix: String? {
+        let lacking = directBinds.map(\.target.pathParts).flatMap { parts in
+            mounted.filter { $0.last.map(parts.dropLast().contains) ?? false }.map { $0.count - parts.count }
+        }
+        guard let steps = lacking.max(), steps >= 0 else { return nil }
+        return "/\(Self.detour)\(String(repeating: "/here", count: min(steps, Self.mostSteps)))/root"
     }
 
     /// Puts the current files where the engine mounts them from. Only for a container that has not started.
     func prepareSources() throws(RunnerError) {
         for file in files { try file.prepareSource() }
-        guard let detourParent else { return }
-        try Folder(detourParent).make(Self.detour, mode: 0o755)
-        try Folder("\(detourParent)/\(Self.detour)").link("run", to: "../run")
+        guard let memory, detourPrefix != nil else { return }
+        try Folder(memory).make(Self.detour, mode: 0o755)
+        let links = try Folder("\(memory)/\(Self.detour)")
+        try links.link("here", to: ".")
+        try links.link("root", to: "..")
+    }
+
+    /// Why a container with the mounts `table` does not see one of its files; `nil`: no mount hides any.
+    func covered(in table: MountTable) -> String? {
+        guard let memory, let device = MountTable.device(of: memory) else { return nil }
+        for mount in table.mounts where mount.device == device {
+            guard let bind = directBinds.first(where: { $0.source == memory + mount.root }),
+                let cover = table.cover(of: mount)
+            else { continue }
+            return "the mount at \(cover.point) hides \(bind.target), which a link leads there; "
+                + "name the mount and the target by paths without links"
+        }
+        return nil
     }
 
     /// Why the engine did not start the container, in plain words if the cause is one of these mounts.
@@ -73,6 +101,7 @@ struct ContainerLayout {
             return "the target \(target) is a folder in the container, or below a file; name a file as target"
         }
         guard isReadOnly else { return reason }
-        return "the target \(target) is missing in a read-only mount; create an empty file there to mount it on"
+        return "the target \(target) is missing in a read-only mount, or is a link into one; "
+            + "create an empty file there to mount it on"
     }
 }

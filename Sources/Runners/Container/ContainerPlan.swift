@@ -9,6 +9,7 @@ struct ContainerPlan {
     let limits: EngineLimits
     /// Names this daemon among those that share the engine.
     let node: String
+    var isForPodman = false
 
     enum Label {
         static let task = "conclave.task"
@@ -71,6 +72,7 @@ struct ContainerPlan {
             "ReadonlyRootfs": JSON(program.readOnly),
             "LogConfig": Self.log,
         ]
+        if isForPodman { host["Binds"] = Self.strings(program.mounts.compactMap(PodmanMounts.bind)) }
         if let memory = launch.limits.memoryBytes {
             host["Memory"] = JSON(memory)
             if launch.limits.forbidsSwap { host["MemorySwap"] = JSON(memory) }
@@ -104,7 +106,7 @@ struct ContainerPlan {
 
     /// The service's mounts and the task's own files. Engines mount shorter targets first, whatever the order here.
     private var mounts: [JSON] {
-        program.mounts.map { Self.mount($0) }
+        program.mounts.filter { !isForPodman || PodmanMounts.bind($0) == nil }.map { Self.mount($0) }
             + ContainerLayout(launch).binds.map {
                 ["Type": "bind", "Source": JSON($0.source), "Target": JSON($0.target), "ReadOnly": true]
             }
@@ -121,10 +123,9 @@ struct ContainerPlan {
         case .volume:
             made["Type"] = "volume"
             made["Source"] = JSON(mount.source)
-            var options: JSONObject = ["NoCopy": JSON(mount.noCopy), "Labels": map(mount.volumeLabels)]
-            if !mount.volumeDriver.isEmpty || !mount.volumeOptions.pairs.isEmpty {
-                let driver = mount.volumeDriver.isEmpty ? "local" : mount.volumeDriver
-                options["DriverConfig"] = ["Name": JSON(driver), "Options": map(mount.volumeOptions)]
+            var options: JSONObject = ["NoCopy": JSON(mount.noCopy), "Labels": JSON(mount.volumeLabels)]
+            if mount.hasDriver {
+                options["DriverConfig"] = ["Name": JSON(mount.driver), "Options": JSON(mount.volumeOptions)]
             }
             made["VolumeOptions"] = .object(options)
         default:
@@ -135,11 +136,19 @@ struct ContainerPlan {
         return .object(made)
     }
 
-    private static func map(_ map: StringMap) -> JSON {
+    private static func strings(_ texts: [String]) -> JSON { .array(texts.map { JSON($0) }) }
+}
+
+extension Mount {
+    /// Whether a volume's driver is named, or has options.
+    var hasDriver: Bool { !volumeDriver.isEmpty || !volumeOptions.pairs.isEmpty }
+    var driver: String { volumeDriver.isEmpty ? "local" : volumeDriver }
+}
+
+extension JSON {
+    init(_ map: StringMap) {
         var object = JSONObject()
         for (name, value) in map { object[name] = JSON(value) }
-        return .object(object)
+        self = .object(object)
     }
-
-    private static func strings(_ texts: [String]) -> JSON { .array(texts.map { JSON($0) }) }
 }

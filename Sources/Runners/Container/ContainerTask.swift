@@ -54,7 +54,9 @@ final class ContainerTask: KeptTask {
     private var host: any Host { runner.host }
     private var recordPath: String { "\(launch.stateDirectory)/container" }
     private var plan: ContainerPlan {
-        ContainerPlan(launch: launch, limits: runner.limits, node: runner.options.stateDirectory)
+        ContainerPlan(
+            launch: launch, limits: runner.limits, node: runner.options.stateDirectory,
+            isForPodman: runner.engine?.isPodman ?? false)
     }
 
     var isRunning: Bool { state == .running }
@@ -93,7 +95,7 @@ final class ContainerTask: KeptTask {
         image(plan.image, engine, credentials) { result in
             switch result {
             case .success(let prepared):
-                self.runner.networks.make(plan.networks.map { $0.network }, for: self.launch.task, engine) { result in
+                self.provideSurroundings(plan, engine) { result in
                     switch result {
                     case .success: self.create(plan, engine, prepared, done)
                     case .failure(let error): fail(error)
@@ -101,6 +103,14 @@ final class ContainerTask: KeptTask {
                 }
             case .failure(let error): fail(error)
             }
+        }
+    }
+
+    /// The networks, and what the mounts need.
+    private func provideSurroundings(_ plan: ContainerPlan, _ engine: Engine, done: @escaping Engine.Answer<Void>) {
+        runner.networks.make(plan.networks.map { $0.network }, for: launch.task, engine) { [self] result in
+            guard case .success = result, engine.isPodman else { return done(result) }
+            PodmanMounts(mounts: plan.program.mounts).provide(by: engine, on: host, done: done)
         }
     }
 
@@ -227,7 +237,7 @@ final class ContainerTask: KeptTask {
             // So short-lived that it is over already, and the engine does not know.
             return again(since, "its process \(found.pid) is not one of this host")
         }
-        if let why = Self.stale(launch, in: found.pid) {
+        if let why = MountTable.current(of: found.pid).flatMap(layout.covered) ?? Self.stale(launch, in: found.pid) {
             _ = try? handle.signal(SIGKILL)
             return fail(why)
         }

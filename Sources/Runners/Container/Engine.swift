@@ -11,6 +11,7 @@ package final class Engine {
     package typealias Answer<T> = (Result<T, EngineError>) -> Void
 
     let socket: SocketAddress
+    let isPodman: Bool
     private let prefix: String
     private let network: any Network
     private let time: any Time
@@ -25,8 +26,9 @@ package final class Engine {
     private static let mostBytes = 8 << 20
 
     /// - Parameter oldest: the oldest version that the engine speaks, as it said.
-    init(socket: SocketAddress, oldest: APIVersion, network: any Network, time: any Time) {
+    init(socket: SocketAddress, oldest: APIVersion, isPodman: Bool, network: any Network, time: any Time) {
         self.socket = socket
+        self.isPodman = isPodman
         self.network = network
         self.time = time
         prefix = "/v\(max(Self.version, oldest))"
@@ -69,7 +71,8 @@ package final class Engine {
                     return done(.failure(.refused(status: 200, reason)))
                 }
                 let oldest = APIVersion(answer["MinAPIVersion"]?.string ?? "") ?? version
-                done(.success(Engine(socket: socket, oldest: oldest, network: network, time: time)))
+                let isPodman = answer["Components"]?.array?.contains { $0["Name"] == "Podman Engine" } ?? false
+                done(.success(Engine(socket: socket, oldest: oldest, isPodman: isPodman, network: network, time: time)))
             case .failure(let error): done(.failure(error))
             }
         }
@@ -181,6 +184,15 @@ extension Engine {
         let request = HTTPRequest(
             .post, "containers", "create", query: [("name", name)], body: Bytes(utf8: body.text))
         ask(request) { done(Self.identifier($0)) }
+    }
+
+    /// Also succeeds if a volume of that name is there.
+    func createVolume(_ volume: JSON, done: @escaping Answer<Void>) {
+        let request = HTTPRequest(.post, "volumes", "create", body: Bytes(utf8: volume.text))
+        order(request) { [self] result in
+            // Podman looks for the name before it creates, and refuses the second of two tasks that start together.
+            if case .failure(.refused) = result { order(request, done: done) } else { done(result) }
+        }
     }
 
     func start(_ id: String, done: @escaping Answer<Void>) {

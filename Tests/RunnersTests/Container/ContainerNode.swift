@@ -52,6 +52,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
         var program = ProgramSpec()
         program.command = ["/bin/sh", "-c", script]
         program.environment = ["GREETING=good day"]
+        program.secrets = [SecretReference(target: "db")]
         launch.spec.program = program
         var none = NetworkAttachment()
         none.network = "none"
@@ -139,5 +140,13 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
     /// How many networks of a name there are.
     func networks(_ name: String) throws -> Int {
         try ask(HTTPRequest(.get, "networks")).array?.count { $0["Name"]?.string == name } ?? 0
+    }
+}
+
+extension SecretReference {
+    init(target name: String) {
+        self.init()
+        target = FileTarget()
+        target?.name = name
     }
 }

@@ -126,7 +126,7 @@ import Wire
     }
 
     @Test func `secrets are bound as a directory, read-only, and bounds are always named`() {
-        let body = plan { _, _ in }
+        let body = plan { _, program in program.secrets = [SecretReference(target: "db")] }
         let host = body["HostConfig"]
         #expect(host?["Mounts"]?.array?.first?["Source"] == "/r/secrets")
         #expect(host?["Mounts"]?.array?.first?["Target"] == "/run/secrets")
@@ -179,6 +179,36 @@ import Wire
         #expect(host?["Mounts"]?.array?.first?["TmpfsOptions"]?["Mode"] == 1023)
         #expect(host?["NetworkMode"] == "front")
         #expect(body["NetworkingConfig"]?["EndpointsConfig"]?["front"]?["Aliases"] == ["web"])
+    }
+
+    @Test(arguments: [
+        ([], "/data", []), (["/etc/key"], "/data", ["/.conclave-secrets", "/etc/key"]),
+        (["/srv/app/key"], "/srv/app", ["/.conclave-secrets", "/srv/app/key"]),
+        (["db"], "/var/run", ["/.conclave-root", "/.conclave-root/root/run/secrets"]),
+        (
+            ["/lib/key"], "/a/b/lib",
+            ["/.conclave-root", "/.conclave-root/here/root/.conclave-secrets", "/.conclave-root/here/root/lib/key"]
+        ),
+    ])
+    func `a task's files are mounted after every mount that may cover them, and only where they are needed`(
+        targets: [String], mounted: String, expected: [String]
+    ) {
+        let body = plan { _, program in
+            program.secrets = targets.map(SecretReference.init(target:))
+            program.mounts = [Mount()]
+            program.mounts[0].target = mounted
+        }
+        #expect(body["HostConfig"]?["Mounts"]?.array?.dropFirst().compactMap { $0["Target"]?.string } == expected)
+    }
+
+    @Test func `a mount is covered by one on top of it or over a folder above it, and by no other`() {
+        let rows = [
+            "1 0 /", "2 1 /a/key", "3 1 /a", "4 3 /a/key", "5 1 /ab", "6 5 /ab/c/key", "7 5 /ab", "8 1 /key",
+            "9 8 /key",
+        ]
+        let lines = rows.map { $0.split(separator: " ") }.map { "\($0[0]) \($0[1]) 0:1 / \($0[2]) rw - tmpfs x rw" }
+        let table = MountTable(parsing: lines.joined(separator: "\n"))
+        #expect(table.mounts.map { table.cover(of: $0)?.id } == [nil, "3", nil, nil, "7", "7", nil, "9", nil])
     }
 
     @Test func `only targets outside the bound folders are mounted files`() {

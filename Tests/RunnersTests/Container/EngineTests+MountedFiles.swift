@@ -36,7 +36,7 @@ extension ContainerNode {
     }
 
     fileprivate func pinCount(_ task: TaskLaunch) throws -> Int {
-        try Folder("\(tasks)/\(task.task)/mounted/0").entries().count { $0.kind == .file }
+        try Folder("\(tasks)/\(task.task)/mounted/1").entries().count { $0.kind == .file }
     }
 }
 
