@@ -23,6 +23,9 @@ extension Dispatcher {
             id: SessionID(random: &generator), channel: channel, sealKey: register.sealKey.copied())
         session.lapse = now + lease + Self.leaseMargin
         session.restedAt = restedAt
+        session.claims = (address, register.description)
+        // The row may not show yet what the last registration claimed, and is about to.
+        let isChanged = sessions[node].map { $0.claims != session.claims } ?? false
         if sessions[node] == nil { order.append(node) }
         sessions[node] = session
         awaited[node] = nil
@@ -46,7 +49,7 @@ extension Dispatcher {
         if row.accepted == nil { observation.accepted = row.description ?? register.description }
         let isNews =
             row.status?.state != .ready || row.status?.address != address || row.description != register.description
-        if isNews { effects.append(.observe([observation])) }
+        if isNews || isChanged { effects.append(.observe([observation])) }
 
         take(register.tasks, of: node, session.id, report: 0, store, time, &effects)
         hold(register.held, of: node, store)

@@ -41,6 +41,8 @@ struct WorkerSession: Sendable {
         self.channel = channel
         self.sealKey = sealKey
     }
+    /// Where the node registered from, and how it described itself.
+    var claims: (address: String, description: NodeDescription?) = ("", nil)
 
     /// Whether there is something to send, and nothing to wait for.
     var isDue: Bool { channel != nil && !isWaiting && (isDirty || outgoing != nil) }

@@ -155,6 +155,23 @@ import Testing
         #expect(bench.dispatcher.takeNews() == [task])
     }
 
+    @Test func `a description is committed again when another one is on its way to the log`() {
+        var bench = Bench()
+        var register = Register()
+        register.sealKey = Bytes([UInt8](repeating: 1, count: 32))
+        register.description = NodeDescription()
+        register.description?.memoryBytes = 7
+        func observed(runners: [String]) -> [[String]?] {
+            register.description?.runners = runners
+            return bench.step(.registered(bench.one, 1, from: "", register)).observations.map(\.description?.runners)
+        }
+        bench.describe(bench.one, memoryBytes: 7)
+        bench.mark(bench.one, .ready)
+        #expect(observed(runners: ["process"]) == [["process"]])
+        #expect(observed(runners: []) == [[]])
+        #expect(observed(runners: []) == [])
+    }
+
     @Test func `the planner looks when a node registers, reports or is lost`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
