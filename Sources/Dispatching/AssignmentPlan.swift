@@ -47,7 +47,7 @@ struct AssignmentPlan {
         let memory = store.node(node)?.description?.memoryBytes ?? 0
         let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
         let surplus = store.surplus(of: live, room: room, isThere)
-        for task in live {
+        for task in live.inTurns(after: isThere) {
             let duty = Duty(.assigning, task)
             if caution.omits(duty) {
                 holdBack(task, isThere(task.id), "the leader crashed on this service's spec: see conclave status")
@@ -150,6 +150,22 @@ extension StoredTask {
         var task = self
         task.spec = nil
         return task
+    }
+}
+
+extension [StoredTask] {
+    /// The tasks that are there, then the new ones with the services taking turns: a large or costly one holds back no other.
+    fileprivate func inTurns(after isThere: (TaskID) -> Bool) -> [StoredTask] {
+        let new = filter { !isThere($0.id) }
+        guard !new.isEmpty else { return self }
+        let present = filter { isThere($0.id) }
+        var counts: [ServiceID: Int] = [:]
+        for task in present { counts[task.serviceID, default: 0] += 1 }
+        let turns = new.enumerated().map { place, task in
+            counts[task.serviceID, default: 0] += 1
+            return (counts[task.serviceID, default: 0], place)
+        }
+        return present + turns.sorted(by: <).map { new[$1] }
     }
 }
 

@@ -8,7 +8,7 @@ import Model
 ///
 /// The rest is counted from a later turn, since the clock stands still within the one that did the work.
 struct Pacing {
-    /// Bytes of specs, and of what their placeholders read and make.
+    /// Bytes of plain specs; the work for placeholders is counted in the same unit.
     static let bytesPerTurn = 1 << 20
     /// One tick of consensus.
     static let rest = Duration.milliseconds(50)

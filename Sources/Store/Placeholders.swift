@@ -21,6 +21,10 @@ package struct Placeholders {
     private lazy var facts = makeFacts()
     /// What may still be made of this task's texts, in bytes.
     private var left = StoreLimits.filledTogetherBytes
+    /// Of the texts with placeholders so far.
+    private var parsedBytes = 0
+    /// A template takes about so many times as long for a byte as the encoding of a spec does.
+    private static let cost = 32
 
     /// Of a task that has a node.
     package init(_ task: StoredTask, _ service: Service?, on node: Node?) {
@@ -77,7 +81,7 @@ package struct Placeholders {
 
     fileprivate func filled(_ program: ProgramSpec, charging allowance: inout Int) throws(Failure) -> ProgramSpec {
         var (program, filler) = (program, self)
-        defer { allowance -= left - filler.left }
+        defer { allowance -= Self.cost * (left - filler.left + filler.parsedBytes) }
         try filler.fill(&program)
         try TaskRules.checkFilled(program)
         return program
@@ -108,6 +112,7 @@ package struct Placeholders {
         guard text.utf8.count <= StoreLimits.templateBytes else {
             throw Self.failure(what, "a text with placeholders has at most \(StoreLimits.templateBytes) bytes")
         }
+        parsedBytes += text.utf8.count
         do throws(TextError) {
             let template = try Template(text)
             guard template.isPlain else { throw .template("{{if}}, {{with}} and {{range}} can't be used here") }
@@ -136,7 +141,7 @@ package struct Placeholders {
 extension StoredTask {
     /// As its node is sent it.
     ///
-    /// - Parameter allowance: is lessened by the bytes that its placeholders read and make, also when they fail.
+    /// - Parameter allowance: is lessened by the work for its placeholders, also when they fail; in bytes of a plain spec.
     /// - Throws: `invalid` when its placeholders make something that no task may have.
     package func filled(_ store: ReplicatedStore, charging allowance: inout Int) throws(Failure) -> StoredTask {
         guard let program = spec?.program else { return self }

@@ -25,7 +25,7 @@ struct SizeTests {
         #expect(parts.flatMap(\.kinds) == Array(repeating: "value", count: 300) + Array(repeating: "task", count: 300))
     }
 
-    @Test mutating func `small specs whose placeholders are costly go out a few a turn, and hold back no value`() {
+    @Test mutating func `small specs whose placeholders are costly go out one a turn, and hold back no value`() {
         let bystander = bench.addTask(1, on: bench.two)
         _ = bench.seal(bench.register(bench.two, 2).1)
         _ = bench.register(bench.one, 1)
@@ -44,9 +44,16 @@ struct SizeTests {
         #expect(update.sealRequests.map(\.task) == [bystander])
         #expect(bench.seal(update).assignments.flatMap(\.kinds) == ["value"])
 
-        for _ in 0..<20 { turns.append(bench.rest()) }
-        let counts = turns.map { $0.assignments.flatMap(\.kinds).count }
-        #expect(counts.reduce(0, +) == 40 && counts.allSatisfy { $0 <= 6 }, "\(counts)")
+        let plain = bench.addTask(99, on: bench.one, uses: false)
+        bench.change(plain) { $0.serviceID = ServiceID(high: 5, low: 1) }
+        for _ in 0..<40 { turns.append(bench.rest()) }
+        let sent = turns.map { turn in
+            turn.assignments.flatMap(\.changes).compactMap {
+                if case .task(let task)? = $0.thing { task.id } else { nil }
+            }
+        }
+        #expect(sent.joined().count == 41 && sent.allSatisfy { $0.count { $0 != plain } <= 1 }, "\(sent.map(\.count))")
+        #expect(sent.prefix(5).joined().contains(plain), "the services take turns")
         #expect(Set(turns.prefix(3).flatMap(\.assignments).map(\.session)).count == 2, "the nodes take turns")
     }
 
