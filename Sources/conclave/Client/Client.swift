@@ -98,7 +98,9 @@ final class Client: ConnectionEvents {
             }
             guard !isGone else { throw Failure(.unavailable, "the connection to the daemon was lost") }
             if let deadline, loop.now >= deadline {
-                throw Failure(.timedOut, "the daemon did not answer in time", try: "--timeout with a longer one")
+                throw Failure(
+                    .timedOut, "the daemon did not answer in time", why: "it may still be doing what was asked",
+                    try: "conclave status; or --timeout with a longer one")
             }
             let isWoken = loop.run(
                 until: { [self] in
