@@ -35,6 +35,25 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
+    @Test(arguments: [2, 9])
+    func `a sandbox is made again, a few times, when a mount of the host went meanwhile`(failures: Int) throws {
+        let scratch = Scratch()
+        let script = """
+            #!/bin/sh
+            echo >>\(scratch.path)/tries
+            [ $(wc -l <\(scratch.path)/tries) -gt \(failures) ] && exec bwrap "$@"
+            echo "bwrap: Can't bind mount / on /: Unable to apply mount flags: remount: No such file or directory" >&2
+            exit 1
+            """
+        try SmallFile.replace("\(scratch.path)/bwrap", Array(script.utf8), mode: 0o700)
+        let node = try TestNode(bubblewrap: "\(scratch.path)/bwrap")
+        let task = try node.launch("exit 7")
+        try node.start(task)
+        #expect((node.end(task) == .ended(code: 7, reason: "")) == (failures == 2))
+        #expect(text("\(scratch.path)/tries")?.utf8.count == (failures == 2 ? 3 : 5))
+        #expect(node.finish(task) == [])
+    }
+
     @Test func `a program that is not there or not executable fails with the reason`() throws {
         let node = try TestNode()
         for (program, reason) in [("nonesuch", "not found"), ("/etc/passwd", "cannot be executed")] {

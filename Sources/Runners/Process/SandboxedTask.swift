@@ -44,6 +44,11 @@ final class SandboxedTask: KeptTask {
     private var startOver: (() -> Void)?
     private var graceTimer: (any Seams.Timer)?
     private var aliveStream: (any Connection)?
+    /// The path of bwrap; `nil`: the task was adopted.
+    private var bubblewrap: String?
+    private var spawns = 0
+
+    private static let mostSpawns = 5
 
     init(_ launch: TaskLaunch, runner: ProcessRunner, events: @escaping (TaskEvent) -> Void) {
         self.launch = launch
@@ -67,6 +72,7 @@ final class SandboxedTask: KeptTask {
     func start(bubblewrap: String, over: @escaping () -> Void) {
         state = .starting
         startOver = over
+        self.bubblewrap = bubblewrap
         do {
             try spawn(bubblewrap)
         } catch {
@@ -75,6 +81,7 @@ final class SandboxedTask: KeptTask {
     }
 
     private func spawn(_ bubblewrap: String) throws(SystemError) {
+        spawns += 1
         let processes = host.processes
         group = host.cgroups.find(ProcessRunner.groupName(launch.task))
         for path in [reportPath, recordPath] { _ = unsafe unlink(path) }
@@ -143,7 +150,7 @@ final class SandboxedTask: KeptTask {
             throw error
         }
         // Every copy of the other end is closed once the program is executed, or all are dead.
-        let watch = EndOfStream { [weak self] in self?.executed() }
+        let watch = EndOfStream { [weak self, spawns] in if self?.spawns == spawns { self?.executed() } }
         let stream = try processes.stream(pipe.read)
         aliveStream = stream
         watch.connection = stream
@@ -328,6 +335,7 @@ final class SandboxedTask: KeptTask {
         if status.exitCode == nil { findInside() }
         killReaper()
         if state == .starting {
+            if respawn(after: report) { return }
             if !report.isEmpty || status.reaper == nil {
                 return fail(
                     report.isEmpty
@@ -341,6 +349,17 @@ final class SandboxedTask: KeptTask {
         let isMemory = code == 137 && (group?.memoryKills() ?? 0) > 0
         let reason = isMemory ? "killed for memory" : code == -1 ? "the task's monitor was lost" : ""
         events(.ended(code: code, reason: reason))
+    }
+
+    /// Makes the sandbox again if bwrap missed a mount of the host that it had just listed: another daemon or an engine
+    /// removed it in between. The program has not run. `false`: the failure stands.
+    private func respawn(after report: String) -> Bool {
+        guard let bubblewrap, !wantsKill, spawns < Self.mostSpawns, report.hasPrefix("bwrap: "),
+            report.contains("Unable to apply mount flags"), report.contains("No such file or directory")
+        else { return false }
+        (reaper, program, record) = (nil, nil, TaskRecord())
+        do { try spawn(bubblewrap) } catch { fail("\(error)") }
+        return true
     }
 
     private func fail(_ reason: String) {
