@@ -161,11 +161,13 @@ extension [StoredTask] {
         let present = filter { isThere($0.id) }
         var counts: [ServiceID: Int] = [:]
         for task in present { counts[task.serviceID, default: 0] += 1 }
+        // Of equals the service with the fewest new tasks goes first: one whose tasks end at once never has any there.
+        let waiting = Dictionary(new.map { ($0.serviceID, 1) }, uniquingKeysWith: +)
         let turns = new.enumerated().map { place, task in
             counts[task.serviceID, default: 0] += 1
-            return (counts[task.serviceID, default: 0], place)
+            return (counts[task.serviceID, default: 0], waiting[task.serviceID, default: 0], place)
         }
-        return present + turns.sorted(by: <).map { new[$1] }
+        return present + turns.sorted(by: <).map { new[$2] }
     }
 }
 

@@ -53,7 +53,7 @@ struct SizeTests {
             }
         }
         #expect(sent.joined().count == 41 && sent.allSatisfy { $0.count { $0 != plain } <= 1 }, "\(sent.map(\.count))")
-        #expect(sent.prefix(5).joined().contains(plain), "the services take turns")
+        #expect(sent.prefix(3).joined().contains(plain), "the services take turns")
         #expect(Set(turns.prefix(3).flatMap(\.assignments).map(\.session)).count == 2, "the nodes take turns")
     }
 
