@@ -19,6 +19,8 @@ struct WorkerSession: Sendable {
     var channel: Dispatcher.ChannelID?
     /// The agent's public key for this start of its own; 32 bytes.
     let sealKey: Bytes
+    /// Where the node registered from, and how it described itself.
+    var claims: (address: String, description: NodeDescription?) = ("", nil)
     var lapse = Moment.zero
     /// When the node has waited as long as its registrations so far should have taken.
     var restedAt = Moment.zero
@@ -41,8 +43,6 @@ struct WorkerSession: Sendable {
         self.channel = channel
         self.sealKey = sealKey
     }
-    /// Where the node registered from, and how it described itself.
-    var claims: (address: String, description: NodeDescription?) = ("", nil)
 
     /// Whether there is something to send, and nothing to wait for.
     var isDue: Bool { channel != nil && !isWaiting && (isDirty || outgoing != nil) }

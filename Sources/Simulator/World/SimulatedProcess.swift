@@ -50,8 +50,9 @@ package final class SimulatedProcess: Environment {
         }
         endOfTurn = []
         isInTurn = false
-        syncsOnLoop += host.files.disk.syncs - syncs
-        let waited = UInt64(host.files.disk.syncs - syncs) * host.diskDelay
+        let synchronised = host.files.disk.syncs - syncs
+        syncsOnLoop += synchronised
+        let waited = UInt64(synchronised) * host.diskDelay
         if !host.endsAtDisk(self), isAlive, waited > 0 { pause(for: waited) }
     }
 
