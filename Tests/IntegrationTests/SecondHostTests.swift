@@ -66,8 +66,10 @@ struct SecondHostTests {
             try hosts.run(2, line.replacing("10.0.0.11", with: "nonesuch")).output.contains("why: the name nonesuch"))
         try hosts.must(
             1, "nft 'add table inet t; add chain inet t c { type filter hook input priority 0; policy drop; }'")
-        #expect(try hosts.run(2, "\(line) --timeout 1s").output.contains("why: 10.0.0.11:7377 did not answer"))
+        #expect(try hosts.run(2, "\(line) --timeout 200ms").output.contains("why: 10.0.0.11:7377 did not answer"))
         try hosts.must(1, "nft flush ruleset")
+        // The abandoned dial gets through now, and must not enrol the node: its row would be in the way of the next join.
+        #expect(try eventually { try hosts.must(2, "ss -Htn state syn-sent state established").isEmpty })
         try hosts.must(2, line)
         // The daemon listens on IPv6, where the kernel shows a peer of IPv4 as ::ffff:10.0.0.12.
         #expect(

@@ -117,6 +117,8 @@ final class Joining: LinkAuthority {
                         ? "the manager's own address: a loopback address always means this host"
                         : Self.checkPort)
                 next()
+            // The user was told that the join failed: a row for this node would only block its name.
+            case .success(let connection) where done == nil: connection.abort()
             case .success(let connection):
                 let hello = LinkHello(purpose: .join, epoch: 0, handle: token.handle)
                 let peer = Peer(
@@ -145,7 +147,7 @@ final class Joining: LinkAuthority {
             .denied, "A valid join token is necessary to join this cluster",
             why: target.isLoopback
                 ? "\(target) is this host, and no manager here accepts this token"
-                : "\(target) is not a manager, or the token was rotated or is another cluster's",
+                : "\(target) is not a manager or has just stopped, or the token was rotated or is another cluster's",
             try: "on a manager: conclave swarm join-token " + (token.role == .manager ? "manager" : "worker"))
     }
 
