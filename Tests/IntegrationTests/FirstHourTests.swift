@@ -68,7 +68,8 @@ struct FirstHourTests {
         try hosts.must(1, "touch zebra.txt; conclave stack deploy -c - shop", input: stack)
         // Others choose labels: this stack's name must not reach a command line.
         try hosts.must(
-            1, "conclave service update -d --label-add 'com.docker.stack.namespace=s$(touch hacked)' web")
+            1, "conclave service update -d --label-add 'conclave.stack.namespace=s$(touch hacked)' web")
+        #expect(try hosts.must(1, "conclave stack ls").contains("s$(touch hacked)"))
         #expect(try eventually { try hosts.must(1, "conclave ps").contains("shop_api.1") })
         // Ctrl-A goes to the line's beginning, where an echo is put before the completed command.
         let keys = Self.completions.map { "conclave \($0.0)\t_\u{1}echo >>lines \r" }.joined()
