@@ -80,7 +80,7 @@ extension Daemon {
         moved.address = flagged.address
         moved.managers = []
         do throws(SystemError) { try state.save(moved) } catch {
-            throw Failure(.unspecified, "the node's state can't be written", why: "\(error)")
+            throw StateDirectory.unwritable(error)
         }
         logger.info("this manager has a new address", ["address": moved.address, "before": identity.address])
         if !flagged.warning.isEmpty { logger.warning(flagged.warning) }

@@ -102,7 +102,7 @@ final class LocalNode {
         guard !identity.hasLog else { return }
         identity.hasLog = true
         do throws(SystemError) { try state.save(identity) } catch {
-            throw Failure(.unspecified, "the node's state can't be written", why: "\(error)")
+            throw StateDirectory.unwritable(error)
         }
     }
 

@@ -123,7 +123,7 @@ package final class Recovery {
             try state.save(next)
             try state.adopt(next.incarnation)
         } catch {
-            throw Failure(.unspecified, "the node's state can't be written", why: "\(error)")
+            throw StateDirectory.unwritable(error)
         }
     }
 }

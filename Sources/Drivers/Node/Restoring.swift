@@ -141,7 +141,7 @@ extension NodeIdentity {
     ) throws(Failure) {
         let folders: (log: String, snapshots: String)
         do throws(SystemError) { folders = try StateDirectory.prepare(files, state, incarnation) } catch {
-            throw Failure(.unspecified, "the node's state can't be written", why: "\(error)")
+            throw StateDirectory.unwritable(error)
         }
         do throws(LogError) {
             try Beginning.write(

@@ -196,7 +196,7 @@ final class StateDirectory {
             try discard()
             try files.replace(at("probe"), with: Bytes([UInt8](repeating: 1, count: 65_536 + logBytes)), mode: 0o600)
         } catch {
-            throw Failure(.unspecified, "the node's state can't be written", why: "\(error)")
+            throw Self.unwritable(error)
         }
     }
 
@@ -216,8 +216,13 @@ final class StateDirectory {
             try save(identity)
             try adopt(identity.incarnation)
         } catch {
-            throw Failure(.unspecified, "the node's state can't be written", why: "\(error)")
+            throw Self.unwritable(error)
         }
+    }
+
+    /// What a person is told when the disk refuses the node's state.
+    static func unwritable(_ error: some Error) -> Failure {
+        Failure(.unspecified, "the node's state can't be written", why: "\(error)")
     }
 
     /// Overwrites and removes a file; where the disk can't write over it, it goes all the same.

@@ -54,7 +54,7 @@ enum CompletionCommand {
 }
 
 /// What has a name in a cluster.
-enum ObjectKind: String, CaseIterable {
+enum ObjectKind: String {
     case service, task, secret, config, node, stack
 
     /// The names of all objects of this kind, as commands take them.

@@ -113,7 +113,7 @@ struct ServiceProgress {
 
     private static func line(_ head: String, _ task: StoredTask, _ tasks: [ShownTask], now: Int64) -> Line {
         var told = task
-        if task.failures > 0, task.state == .pending, task.status?.error.isEmpty != false {
+        if task.awaitsRetry, task.status?.error.isEmpty != false {
             let earlier = tasks.compactMap(\.task).drop { $0.id != task.id }.dropFirst()
             told = earlier.first { $0.name == task.name } ?? task
         }

@@ -21,7 +21,7 @@ enum TaskListing {
         var waiting: String?
         return activeFirst(tasks).filter { shown in
             let task = shown.task ?? StoredTask()
-            defer { waiting = task.isActive && task.failures > 0 && task.state == .pending ? task.name : nil }
+            defer { waiting = task.isActive && task.awaitsRetry ? task.name : nil }
             return task.isActive || task.name == waiting
         }
     }
@@ -164,4 +164,9 @@ enum TaskListing {
         default: "State \(state.rawValue)"
         }
     }
+}
+
+extension StoredTask {
+    /// Whether it follows a task that ended by itself, and has not been started yet.
+    var awaitsRetry: Bool { failures > 0 && state == .pending }
 }
