@@ -1,10 +1,10 @@
-# The walk of the article «Secrets management with Docker Swarm», with containers; sourced by Tools/quickstart.
+# The walkthrough of the article «Secrets management with Docker Swarm», with containers; sourced by Tools/quickstart.
 
 names="m1 w1 w2"
 network=10.217.77
 address_of() { case $1 in m1) echo $network.11:7377 ;; w1) echo $network.12:7377 ;; w2) echo $network.13:7377 ;; esac; }
 
-# A network namespace each, behind a bridge in one of its own, where no firewall of this machine is in the way.
+# One network namespace per host, behind a bridge in its own namespace, out of reach of this machine's firewall.
 make_hosts() {
     switch=$(host_of switch)
     ip netns add "$switch" && ip -n "$switch" link add bridge0 type bridge && ip -n "$switch" link set bridge0 up ||
@@ -128,7 +128,7 @@ for service in secret-service $client; do
     wait_for 100 reads $service "Changed in place" || die "the task of $service does not read the new value"
     show exec $service.1 cat /run/secrets/my-secret
 done
-[ "$before" = "$(containers)" ] || die "a container is another one"
+[ "$before" = "$(containers)" ] || die "a container was replaced"
 show service ps secret-service
 
 title "Removing it all"

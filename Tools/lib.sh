@@ -3,12 +3,12 @@
 say() { printf '%s\n' "$*" >&2; }
 fail() { say "$(basename "$0"): $*"; exit 1; }
 
-# Runs a command as root: as it is, or with sudo.
+# Runs a command as root: directly, or with sudo.
 as_root() {
     if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi
 }
 
-# Installs those of the named Debian packages that are missing; none of them is started as a service of this machine.
+# Installs the named Debian packages that are missing, without starting any of their services.
 need_packages() {
     missing=""
     for package in "$@"; do
@@ -19,7 +19,7 @@ need_packages() {
     command -v apt-get >/dev/null || fail "these packages are missing and there is no apt-get:$missing"
     as_root env DEBIAN_FRONTEND=noninteractive apt-get update -qq >&2 || fail "apt-get update failed"
     policy=/usr/sbin/policy-rc.d made=no
-    # One that an interrupted run left here would keep all of this machine's services from being started.
+    # A policy file left by an interrupted run would keep all of this machine's services from starting.
     grep -qs '^# Made by Conclave' $policy && as_root rm -f $policy
     [ -e $policy ] || {
         made=yes
@@ -41,16 +41,16 @@ need_swift() {
     esac
 }
 
-# g++ for its library: a program that has Swift's runtime in it is linked to that.
+# g++ is needed for its library: a program with Swift's runtime built in links against it.
 BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libseccomp-dev pkg-config g++ libc6-dev"
 RUN_PACKAGES="bubblewrap"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
 TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client"
-# The shells whose completion is tested, and what the commands of the manual's pages run.
+# The shells whose completion is tested, and the programs that the manual's examples run.
 TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl golang-go default-jdk-headless nodejs inotify-tools redis-server python3-redis"
-# Those of the container engines that Tools/engine runs, by the program that tells whether they are there. Debian only
-# recommends to Podman the one that is a container's first process with `init: true`. Its service of names is left out:
-# all Podmans of a machine would share it.
+# The packages of the container engines that Tools/engine runs, each after the program that shows whether it is
+# installed. Debian's Podman only recommends catatonit, a container's first process with `init: true`. Podman's DNS
+# service is left out: all Podmans of a machine would share it.
 ENGINE_PACKAGES="dockerd=docker.io podman=podman catatonit=catatonit netavark=netavark runc=runc iptables=iptables busybox=busybox-static curl=curl ip=iproute2"
 
 # Installs the engines that are missing.

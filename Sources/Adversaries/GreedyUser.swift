@@ -3,21 +3,21 @@ import Model
 import Store
 import Wire
 
-/// A client of the control socket who asks for sensible things in the greatest sizes, about a few objects of their own.
+/// A control socket client that sends sensible requests of the largest sizes, about a few objects of its own.
 package struct GreedyUser {
     private var chance: Generator
-    /// The deployment that pieces are put into, and how many it was sent.
+    /// The deployment that receives pieces, and how many were sent for it.
     private var deployment = (id: DeploymentID(high: 1, low: 1), pieces: UInt64(0))
     private var asked = 0
-    /// Whether the last request removed a service: most requests need one, so the next makes it again.
+    /// Whether the last request removed a service: most requests need one, so the next recreates it.
     private var hasRemoved = false
 
-    /// What the names of their objects begin with.
+    /// The prefix of this user's object names.
     package static let prefix = "greedy"
 
     package init(_ chance: Generator) { self.chance = chance }
 
-    /// The next request, of at most `Limits.messageBytes`. The first ones make what the others use.
+    /// The next request, of at most `Limits.messageBytes`. The first requests create the objects that later ones use.
     package mutating func request(node: String) -> Request {
         asked += 1
         var request = Request()
@@ -36,7 +36,7 @@ package struct GreedyUser {
         return request
     }
 
-    /// The first frame of a stream to one of their tasks.
+    /// The first frame of a stream to one of this user's tasks.
     package mutating func opening() -> (type: FrameType, body: Bytes) {
         let task = "\(name()).1"
         let exec: ExecStart = make { ($0.task, $0.command, $0.environment) = (task, ["/bin/true"], ["A=b"]) }
@@ -47,7 +47,7 @@ package struct GreedyUser {
         case 1: return (.getUsage, chance.excessive(usage).encoded())
         default:
             logs = chance.excessive(logs)
-            // Every stream is to have an end.
+            // Every stream must end.
             logs.follow = false
             return (.logsStart, logs.encoded())
         }
@@ -109,9 +109,9 @@ package struct GreedyUser {
         }
     }
 
-    /// A spec that is likely to be accepted, at the greatest size or with one part's numbers at their ends.
+    /// A spec that is likely to be accepted, of the largest size or with one part's numbers at their extremes.
     ///
-    /// A request that is stretched anywhere is mostly refused, and reaches neither planner nor agent.
+    /// A request stretched at an arbitrary field is usually refused, and reaches neither planner nor agent.
     private mutating func utmostService() -> ServiceSpec {
         var spec = service(Self.prefix + "0")
         guard var task = spec.task, var program = task.program else { return spec }
@@ -128,7 +128,7 @@ package struct GreedyUser {
         return spec
     }
 
-    /// With every part that a process may have, since only a part that is there is stretched.
+    /// A spec with every part that a process may have, since only parts that are present get stretched.
     private mutating func service(_ name: String) -> ServiceSpec {
         var program = ProgramSpec()
         (program.command, program.directory, program.stopGraceMilliseconds) = (["/bin/service"], "/srv", 100)

@@ -3,13 +3,13 @@ import Model
 import Store
 import Wire
 
-/// A worker with a valid certificate and session, who says what a worker may say, in the greatest sizes.
+/// A worker with a valid certificate and session that sends permitted messages of the largest sizes.
 package struct HostileWorker {
     private var chance: Generator
 
     package init(_ chance: Generator) { self.chance = chance }
 
-    /// A message of its session about its own tasks.
+    /// A session message about the worker's own tasks.
     package mutating func message(in session: SessionID, about tasks: [StoredTask]) -> (type: FrameType, body: Bytes) {
         var reports: [TaskReport] = []
         var held: [HeldVersion] = []

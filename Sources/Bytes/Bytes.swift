@@ -9,9 +9,9 @@ import Glibc
 public struct Bytes: Sendable {
     /// The buffer that is viewed, and shared with other views.
     public let owner: [UInt8]
-    /// The first byte's place in `owner`.
+    /// The offset in `owner` of the first byte.
     public let start: Int
-    /// The place in `owner` behind the last byte.
+    /// The offset in `owner` just past the last byte.
     public let end: Int
 
     @inlinable
@@ -68,7 +68,7 @@ public struct Bytes: Sendable {
         owner.count == count ? self : Bytes(array)
     }
 
-    /// The bytes as an array: the owner itself when they are all of it, or else a copy.
+    /// The bytes as an array: `owner` itself if the view covers all of it, otherwise a copy.
     @inlinable public var array: [UInt8] { start == 0 && end == owner.count ? owner : [UInt8](owner[start..<end]) }
 
     @inlinable
@@ -80,9 +80,9 @@ public struct Bytes: Sendable {
         }
     }
 
-    /// Overwrites the bytes with zeros, for whoever shares the buffer: for one that a secret came or went in.
+    /// Overwrites the bytes with zeros in every view that shares the buffer. For buffers that carried a secret.
     ///
-    /// The one exception to «immutable»: the owner of such a buffer calls it when nobody reads it any more.
+    /// The one exception to immutability: the buffer's owner calls this after the last read.
     public func wipe() {
         unsafe withUnsafeBytes { bytes in
             guard let base = bytes.baseAddress else { return }
@@ -90,7 +90,7 @@ public struct Bytes: Sendable {
         }
     }
 
-    /// The text that the bytes are, or `nil` when they are not UTF-8.
+    /// The bytes as text, or `nil` if they are not UTF-8.
     public var text: String? {
         String(validating: owner[start..<end], as: UTF8.self)
     }
@@ -101,7 +101,7 @@ extension Bytes: RandomAccessCollection {
     @inlinable public var endIndex: Int { count }
     @inlinable public subscript(position: Int) -> UInt8 { owner[start + position] }
 
-    /// The bytes as they lie, for algorithms that ask for it.
+    /// Lends the contiguous storage to algorithms that can use it.
     @inlinable
     public func withContiguousStorageIfAvailable<R>(
         _ body: (UnsafeBufferPointer<UInt8>) throws -> R
@@ -111,7 +111,7 @@ extension Bytes: RandomAccessCollection {
 }
 
 extension [UInt8] {
-    /// Appends all of `bytes` in one piece; the general function goes byte by byte.
+    /// Appends all of `bytes` in one copy; the generic overload copies byte by byte.
     @inlinable
     public mutating func append(contentsOf bytes: Bytes) {
         append(contentsOf: bytes.owner[bytes.start..<bytes.end])

@@ -1,11 +1,11 @@
 import Glibc
 import Synchronization
 
-/// Where `SecretBytes` live: memory that is locked, absent from core files and zero before it is used again.
+/// The allocator of `SecretBytes`: its memory is locked, excluded from core files and zeroed before reuse.
 ///
-/// Slots of up to 4 KiB, keys and most values, are cut from regions of 64 KiB that stay mapped, in sizes of their
-/// own; each larger value has a mapping of its own, which ends with it. One mapping per key or request would cost
-/// two system calls, a memory area and a flush of every processor's page tables.
+/// Slots of up to 4 KiB (keys and most values) are cut from 64 KiB regions that stay mapped, one slot size per region.
+/// Each larger value has its own mapping, which is unmapped on release. One mapping per key or request would cost two
+/// system calls, a memory area and a flush of every processor's page tables.
 public final class SecretArena: Sendable {
     public static let shared = SecretArena()
 
@@ -16,13 +16,13 @@ public final class SecretArena: Sendable {
         let capacity: Int
     }
 
-    /// What the host allowed for every mapping so far.
+    /// The protections that the host has granted to every mapping so far.
     private struct Marks {
         var isLocked = true
         var isExcludedFromCore = true
     }
 
-    /// What slots are cut into; more would be a mapping of its own.
+    /// The slot sizes; a larger value gets its own mapping.
     private static let sizes = [256, 1024, 2048, 4096]
     private static let regionBytes = 65_536
     /// The free slots of each size.

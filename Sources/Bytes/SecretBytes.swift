@@ -5,14 +5,14 @@ import Glibc
 /// The memory comes from `SecretArena`, never from the heap. There is nothing to print, compare with `==`,
 /// encode or iterate. `borrow` and `fill` are the only ways in and out; neither pointer may escape.
 public struct SecretBytes: ~Copyable, Sendable {
-    /// How many bytes there are. What came from outside may have none.
+    /// The number of bytes. External input may be empty.
     public let count: Int
     private let slot: SecretArena.Slot
 
-    /// `count` bytes of zero, which `body` fills in place.
+    /// Allocates `count` zero bytes, which `body` fills in place.
     ///
-    /// Bug: no locked memory left; the process stops rather than spill a secret into pageable memory. Whoever
-    /// takes untrusted sizes bounds them before (`Limits`).
+    /// The process stops if no memory can be mapped; memory that can't be locked shows in `SecretArena.isLocked`. A
+    /// caller must bound an untrusted size first (`Limits`).
     public init<E: Error>(
         count: Int, initializing body: (UnsafeMutableRawBufferPointer) throws(E) -> Void
     ) throws(E) {
@@ -42,7 +42,7 @@ public struct SecretBytes: ~Copyable, Sendable {
         try unsafe body(UnsafeRawBufferPointer(start: slot.base, count: count))
     }
 
-    /// Whether both are the same bytes, in time that depends on their lengths alone.
+    /// Whether both hold the same bytes; the time taken depends only on their lengths.
     public borrowing func equals(_ other: borrowing SecretBytes) -> Bool {
         guard count == other.count else { return false }
         return unsafe slot.base.withMemoryRebound(to: UInt8.self, capacity: count) { left in
@@ -74,7 +74,7 @@ public final class SecretBox: Sendable, CustomStringConvertible, CustomReflectab
         try unsafe bytes.borrow(body)
     }
 
-    /// Lends the bytes as what they are to `body`, which can copy or compare them.
+    /// Lends the bytes as `SecretBytes` to `body`, which can copy or compare them.
     public func lend<R: ~Copyable, E: Error>(_ body: (borrowing SecretBytes) throws(E) -> R) throws(E) -> R {
         try body(bytes)
     }

@@ -1,4 +1,4 @@
-/// A small generator whose whole state is one number, for timeouts, jitter and tests that repeat. Not for secrets.
+/// A small generator whose whole state is one number, for timeouts, jitter and repeatable tests. Not for secrets.
 public struct SplitMix: RandomNumberGenerator, Sendable {
     private var state: UInt64
 

@@ -117,7 +117,7 @@ int cl_unix_listen(const char *path) {
     if (code) return code;
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) return -errno;
-    // Nobody but us between bind and the owner's chmod.
+    // Only our own user may connect between bind and the caller's chmod.
     mode_t mask = umask(0177);
     int bound = bind(fd, (struct sockaddr *)&address, sizeof address);
     int error = errno;
@@ -177,7 +177,7 @@ void cl_tcp_options(int fd) {
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof interval);
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof count);
     setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof timeout);
-    // What has not left this host waits where something urgent can pass it, not in the kernel's queue.
+    // Unsent data waits in our own queue, where urgent frames can overtake it, not in the kernel's.
     setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof unsent);
 }
 
@@ -273,17 +273,17 @@ int cl_get_window(int fd, uint16_t *rows, uint16_t *columns) {
     return 0;
 }
 
-// The terminal to restore; -1: none. The process has one person in front of it.
+// The terminal to restore; -1: none. A process has only one interactive terminal.
 static volatile sig_atomic_t changed_fd = -1;
 static struct termios changed_state;
-// What it is changed to.
+// The state that the terminal is changed to.
 static struct termios wanted_state;
 static const int leaving[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGALRM, SIGUSR1, SIGUSR2, SIGTSTP};
-// What these did before.
+// The earlier actions of these signals.
 static struct sigaction earlier[sizeof leaving / sizeof *leaving], earlier_continue;
 
 static void restore_and_pass(int number) {
-    // Only calls that a handler may make. What is raised arrives when this one returns.
+    // Only async-signal-safe calls. The raised signal arrives when this handler returns.
     int error = errno;
     if (changed_fd >= 0) tcsetattr(changed_fd, TCSANOW, &changed_state);
     for (size_t each = 0; each < sizeof leaving / sizeof *leaving; each++)
@@ -295,7 +295,7 @@ static void restore_and_pass(int number) {
 static void catch_leaving(void) {
     for (size_t each = 0; each < sizeof leaving / sizeof *leaving; each++) {
         struct sigaction now, ours = {.sa_handler = restore_and_pass};
-        // Who ignores the signal is not disturbed.
+        // An ignored signal stays ignored.
         if (sigaction(leaving[each], NULL, &now) != 0 || now.sa_handler == SIG_IGN || now.sa_handler == restore_and_pass)
             continue;
         earlier[each] = now;
@@ -303,7 +303,7 @@ static void catch_leaving(void) {
     }
 }
 
-// After it was stopped: the shell has its own state on the terminal, and what is typed next would be shown.
+// On SIGCONT: the shell has put its own state on the terminal, and further input would be echoed.
 static void change_again(int number) {
     (void)number;
     int error = errno;
@@ -339,7 +339,7 @@ static int change(int fd, void (*make)(struct termios *)) {
 static void raw(struct termios *state) { cfmakeraw(state); }
 static void hidden(struct termios *state) {
     state->c_lflag &= ~(tcflag_t)ECHO;
-    // The newline is shown, or the next line would follow the question.
+    // The newline is echoed, or the next output would follow the prompt on the same line.
     state->c_lflag |= ICANON | ECHONL;
 }
 
@@ -349,7 +349,7 @@ int cl_hide_input(int fd) { return change(fd, hidden); }
 int cl_restore(void) {
     int fd = changed_fd, code = 0;
     if (fd < 0) return 0;
-    // Flushed: what was typed too much into a hidden question must not end up in a shell.
+    // Flushed: surplus input to a hidden prompt must not end up in a shell.
     if (tcsetattr(fd, TCSAFLUSH, &changed_state) != 0) code = -errno;
     changed_fd = -1;
     for (size_t each = 0; each < sizeof leaving / sizeof *leaving; each++) {
@@ -462,7 +462,7 @@ int cl_seal_program(const char *name, const void *bytes, size_t count) {
     if (file < 0 && errno == EINVAL) file = memfd_create(name, MFD_CLOEXEC | MFD_ALLOW_SEALING);
     if (file < 0) return -errno;
     int result = -1;
-    errno = ENOMEM;  // A short write sets none.
+    errno = ENOMEM;  // A short write does not set errno.
     // With this mode the owner needs a capability to execute the file. A task of user 0 could otherwise get hold of it by
     // naming /proc/self/exe as its program, and change the mode.
     if (write(file, bytes, count) == (ssize_t)count && fchmod(file, S_IXOTH) == 0 &&
@@ -491,13 +491,13 @@ int cl_reap(int pidfd, int *code) {
     return info.si_code == CLD_EXITED ? 1 : 2;
 }
 
-// Handed to constructors by the C library. Swift finds them beside the environment, which a preloaded library may have
-// moved by then.
+// The arguments, as the C library hands them to constructors. Swift looks for them beside the environment, which a
+// preloaded library may have moved by then.
 static char *const *arguments;
 __attribute__((constructor)) static void begin(int count, char **given) {
     (void)count;
     arguments = given;
-    // A standard stream that is closed would be the next file or socket that is opened.
+    // The number of a closed standard stream would go to the next file or socket that is opened.
     for (int fd = 0; fd <= 2; fd++)
         if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0) _exit(126);
 }
@@ -524,7 +524,7 @@ int cl_harden(void) {
     if (prctl(PR_SET_DUMPABLE, 0) != 0) return -errno;
     umask(077);
     signal(SIGPIPE, SIG_IGN);
-    // Whoever starts the daemon may have blocked signals; blocked, a SIGTERM would never end it.
+    // The daemon's parent may have blocked signals; a blocked SIGTERM would never end it.
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
@@ -532,7 +532,7 @@ int cl_harden(void) {
         limit.rlim_cur = limit.rlim_max;
         setrlimit(RLIMIT_NOFILE, &limit);
     }
-    // As far as the host allows; whether secrets could be locked is checked where they are.
+    // Raised as far as the host allows; the code that locks secrets checks whether that worked.
     const rlim_t wanted = 64 << 20;
     if (getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && limit.rlim_cur < wanted) {
         struct rlimit more = {wanted, limit.rlim_max > wanted ? limit.rlim_max : wanted};

@@ -1,4 +1,4 @@
-// The last words of a daemon: in C, because only a few calls are allowed in a signal handler.
+// Records a daemon's crashes: in C, because only a few calls are allowed in a signal handler.
 #include "CLinux.h"
 
 #include <errno.h>

@@ -3,7 +3,7 @@ import Model
 import Store
 
 extension ClusterEvent {
-    /// A change as watchers are told of it.
+    /// The event that reports a change to watchers.
     package init(_ change: Change) {
         self.init()
         index = change.index

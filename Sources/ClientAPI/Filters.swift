@@ -5,8 +5,8 @@ import Wire
 struct Filters {
     let filters: [Filter]
 
-    /// - Parameter choices: by key the values that can match at all; any, where it says nothing.
-    /// - Throws: `Failure` when a key is not one of `known`, or a value none of its choices.
+    /// - Parameter choices: the allowed values for each key; a key that is not listed allows any value.
+    /// - Throws: `Failure` when a key is not in `known`, or a value is not among its key's choices.
     init(_ filters: [Filter], known: [String], choices: [String: [String]] = [:]) throws(Failure) {
         self.filters = filters
         for filter in filters where !known.contains(filter.key) {
@@ -23,7 +23,7 @@ struct Filters {
         }
     }
 
-    /// Whether an object passes; `values` gives its values of a key that can be compared as text.
+    /// Whether an object passes; `values` gives the object's text for any other key.
     func accept(id: String, name: String, labels: StringMap?, _ values: (String) -> String? = { _ in nil }) -> Bool {
         let labels = Labels(labels)
         for filter in filters {
@@ -41,7 +41,7 @@ struct Filters {
     }
 }
 
-/// Labels as a filter sees them: `key` matches whatever its value, `key=value` only that one.
+/// Labels as a filter sees them: `key` matches any value, `key=value` only that value.
 private struct Labels {
     private let pairs: [StringMap.Pair]
 

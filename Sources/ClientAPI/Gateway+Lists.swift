@@ -8,7 +8,7 @@ import Wire
 extension Gateway {
     /// The page of a list that `request.page` asks for.
     ///
-    /// - Throws: `Failure` for what is not found, or a filter that is not known.
+    /// - Throws: `Failure` for an object that is not found, or an unknown filter.
     package func read(_ request: Request, _ observed: Observations, asked: NodeID) throws(Failure) -> Reply {
         var page = Page(request.page)
         var reply = Reply()
@@ -28,7 +28,7 @@ extension Gateway {
         return Reply(pages: [reply], of: request.operation)
     }
 
-    /// Names of services in one row: those of all services would not fit a message.
+    /// The most service names in one row: the names of all services would not fit in a message.
     private static let mostUsers = 1000
 
     private static func shortened(_ users: [String]) -> [String] {

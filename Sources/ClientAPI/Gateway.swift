@@ -5,21 +5,21 @@ import Wire
 
 /// Turns a client's request into a command for the log or into an answer from the store.
 ///
-/// Who may ask is decided here: whoever reaches the control socket is a cluster administrator, a forwarding manager
-/// speaks for the one it names. What is refused here is an early refusal; the preconditions are evaluated again
-/// where the command is applied.
+/// Authorisation is decided here: anyone who reaches the control socket is a cluster administrator, and a forwarding
+/// manager speaks for the actor that it names. Refusals here are only early checks; the preconditions are evaluated
+/// again when the command is applied.
 package struct Gateway {
     /// Where a request is to be answered.
     package enum Place: Equatable, Sendable {
         /// By the daemon that was asked: it concerns this process.
         case here
-        /// By any manager, after it has applied what was committed when it was asked.
+        /// By any manager, once it has applied everything that was committed when the request arrived.
         case anyManager
-        /// By the leader: it changes something, or needs what only the leader observes.
+        /// By the leader: the request changes something, or needs the leader's observations.
         case leader
     }
 
-    /// A command that is ready for the log but for its value's envelope.
+    /// A command that is ready for the log except for its value's envelope.
     package struct Planned: Sendable {
         package var command: Command
         /// The value to be sealed into the entry, and the secret that it belongs to.
@@ -27,7 +27,7 @@ package struct Gateway {
         package var secret: SecretID = .none
         /// The envelope that the secret has now: the same value is not sealed again.
         package var current: Bytes?
-        /// Versions before that: a value that one of them has is out of date.
+        /// The secret's earlier versions: a value that matches one of them is out of date.
         package var older: [SecretVersion] = []
     }
 
@@ -52,7 +52,7 @@ package struct Gateway {
 }
 
 extension Request {
-    /// Whether it changes something: whoever gets no answer to it does not know what there is now.
+    /// Whether the request changes something: a client that gets no answer to it does not know the current state.
     package var isChange: Bool {
         switch operation {
         case .getStatus, .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup,
@@ -69,7 +69,7 @@ extension Request {
     fileprivate var needsLeader: Bool {
         switch operation {
         case .getJoinToken(let token): token.rotate
-        // How many tasks hold a version is the leader's to know.
+        // Only the leader knows how many tasks hold a version.
         case .listSecrets: !stale
         default: false
         }
@@ -79,7 +79,7 @@ extension Request {
 // MARK: - Changes
 
 extension Proposal {
-    /// Without a command: who asks, and what binds the request's ID to the request.
+    /// A proposal without a command: the actor, and the fields that bind the request's ID to the request.
     package init(of request: Request) {
         self.init()
         actor = request.actor
@@ -91,14 +91,14 @@ extension Proposal {
 }
 
 extension Gateway {
-    /// The answer to a request that was executed before, whatever there is by now; `nil`: it is to be planned.
+    /// The answer to a request that was executed before, whatever the current state; `nil`: it must be planned.
     ///
-    /// Asked before anything is looked up: a plan would find the names gone that the request itself removed.
+    /// Called before any lookup: planning again would miss the names that the request itself removed.
     package func remembered(_ request: Request) -> Outcome? { store.remembered(Proposal(of: request)) }
 
     /// The command that a request asks for; IDs are drawn from `generator`.
     ///
-    /// - Throws: `Failure` for what can be refused at once.
+    /// - Throws: `Failure` for a request that can be refused at once.
     package func plan(
         _ request: Request, generator: inout some RandomNumberGenerator
     ) throws(Failure) -> Planned {
@@ -177,7 +177,7 @@ extension Gateway {
             var spec = secret.spec ?? SecretSpec()
             try change(&spec.labels, replace.labelsAdded, replace.labelsRemoved)
             command.spec = spec
-            // Labels were computed from what is there now: a change in between must not be undone.
+            // The labels were computed from the current spec: a concurrent change must not be undone.
             if command.expected == .zero { command.expected = secret.meta?.specRevision ?? .zero }
         } else if replace.value == nil {
             throw Failure(.invalid, "nothing to change", try: "give a new value, or labels to add or remove")
@@ -225,7 +225,7 @@ extension Gateway {
             command.piece = .secret(staged)
             return Planned(
                 command: .stagePiece(command), value: secret.value, secret: staged.id, current: held?.current?.sealed,
-                // Logins to a registry are whoever's deploys.
+                // A registry login belongs to the user who deploys, so an older value may return.
                 older: secret.spec?.labels["conclave.registry"] == nil ? held?.versions.dropLast() ?? [] : [])
         case .config(let config):
             var staged = StagedConfig()
@@ -249,7 +249,7 @@ extension Gateway {
         var spec = node.spec ?? NodeSpec()
         if change.availability != .unspecified { spec.availability = change.availability }
         guard change.role == .unspecified || change.role == node.role else {
-            // The last one would take the cluster with it.
+            // Losing the last manager would end the cluster.
             let isLast = node.role == .manager && store.allNodes.count { $0.role == .manager } == 1
             throw Failure(
                 .unimplemented, "a node's role can't be changed",

@@ -1,6 +1,6 @@
 import Model
 
-/// What the leader has observed and the store does not say.
+/// The leader's observations that are not in the store.
 package struct Observations: Sendable {
     package var tasks: [TaskID: TaskStatus] = [:]
     package var held: [TaskID: [HeldVersion]] = [:]

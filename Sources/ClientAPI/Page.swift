@@ -4,11 +4,11 @@ import Wire
 
 /// One page of a list, cut by encoded size.
 ///
-/// A page is known by where it begins and nothing is kept between two of them, so a new leader can go on with a list.
+/// A page is identified by its start, and no state is kept between pages, so a new leader can continue a list.
 struct Page {
-    /// The rows of a page, unless it has only one: some milliseconds of work, and a small part of a link's queue.
+    /// The most bytes in a page of several rows: a few milliseconds of work, and a small part of a link's queue.
     static let bytes = 1 << 17
-    /// One row: a message, less what a reply has around it.
+    /// The most bytes in one row: a message, less the reply's overhead.
     static let rowBytes = Limits.messageBytes - 1024
 
     private let start: PageID
@@ -16,15 +16,15 @@ struct Page {
     /// Where the next page begins; none: this is the last.
     private(set) var next = PageID.none
 
-    /// - Parameter start: none: the whole list, for a manager of an older version, which would take a page for it.
+    /// - Parameter start: `.none` for the whole list: an older manager would mistake one page for all of it.
     init(_ start: PageID) {
         self.start = start
         room = start == .none ? .max : Self.bytes
     }
 
-    /// The page's rows: of the objects that are named, in that order; where none is, of all that are accepted, by ID.
+    /// The page's rows: the named objects in the order given or, if none is named, all accepted objects by ID.
     ///
-    /// - Throws: what `find` throws.
+    /// - Throws: any error of `find`.
     mutating func rows<Kind, Object, Row: Message>(
         of shelf: Shelf<ID<Kind>, Object>, named references: [String], find: (String) throws(Failure) -> Object,
         accept: (Object) -> Bool, row: (Object) -> Row
@@ -37,7 +37,7 @@ struct Page {
         return rows
     }
 
-    /// The page's rows of all objects that are accepted, by ID.
+    /// The page's rows out of all accepted objects, by ID.
     mutating func rows<Kind, Object, Row: Message>(
         of shelf: Shelf<ID<Kind>, Object>, accept: (Object) -> Bool, row: (Object) -> Row
     ) -> [Row] {

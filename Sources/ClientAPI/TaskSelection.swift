@@ -1,17 +1,17 @@
 import Model
 import Store
 
-/// Which tasks a list is about: those of any of the services, on any of the nodes, of any of the names, as far as each
-/// is given, that pass the filters.
+/// The tasks that a list covers: those that pass the filters and match one of the given services, nodes and task names.
+/// A list that is empty matches every task.
 struct TaskSelection {
     private let filters: Filters
     private var services: Set<ServiceID> = []
     private var nodes: Set<NodeID> = []
     private var tasks: Set<TaskID> = []
-    /// Those of the filter `node`; `nil`: there is none.
+    /// The nodes of the `node` filter; `nil`: there is no such filter.
     private var filteredNodes: Set<NodeID>?
 
-    /// - Throws: `Failure` for a filter that is not known, or a reference to what there is not.
+    /// - Throws: `Failure` for an unknown filter, or a reference to a missing object.
     init(_ list: ListTasks, _ store: ReplicatedStore) throws(Failure) {
         filters = try Filters(
             list.filters.filter { $0.key != "node" },

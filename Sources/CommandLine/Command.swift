@@ -1,29 +1,29 @@
-/// A declared command: what it is called, what may follow it, and what is done then. A command has commands of its own
-/// or an action; with both, the action is for a line that names none of them.
+/// A declared command: its name, its options and arguments, and its action. A command has subcommands or an action; if
+/// it has both, the action is for a line that names no subcommand.
 ///
 /// Help, errors, completion scripts and manual pages all come from this declaration.
 package struct Command<Action> {
     package var name: String
     package var aliases: [String] = []
-    /// One line for the list of commands, without a dot.
+    /// One line for the list of commands, without a full stop.
     package var summary: String
     /// Paragraphs after the usage line; empty: the summary.
     package var discussion = ""
-    /// What to type and what it does.
+    /// Example lines, each with an explanation.
     package var examples: [Example] = []
     package var flags: [Flag] = []
-    /// Whether the commands of a program understand its options too.
+    /// Whether the program's subcommands accept its options too.
     package var sharesFlags = true
-    /// Options, long and short ones without their dashes, that such a command has elsewhere and that can't be had
-    /// here: the reason.
+    /// Unsupported options that the same command has elsewhere, each with the reason. The keys are long or short names
+    /// without dashes.
     package var refused: [String: String] = [:]
-    /// Commands that people look for below this one and that it does not have: what to do instead, in one line.
+    /// Subcommands that people expect here but that do not exist, each with one line of advice.
     package var refusedCommands: [String: String] = [:]
     package var arguments: [Argument] = []
     package var action: Action?
     package var commands: [Command<Action>] = []
 
-    /// A command that is carried out.
+    /// A command with an action.
     package init(
         _ name: String, aliases: [String] = [], _ summary: String, discussion: String = "",
         examples: [Example] = [], flags: [Flag] = [], arguments: [Argument] = [], action: Action
@@ -38,7 +38,7 @@ package struct Command<Action> {
         self.action = action
     }
 
-    /// This program with `commands` beside what it does itself, whose options are not theirs.
+    /// This program with `commands` beside its own action; they do not share its options.
     package func with(commands: [Command<Action>]) -> Command<Action> {
         var program = self
         program.commands = commands
@@ -46,7 +46,7 @@ package struct Command<Action> {
         return program
     }
 
-    /// A command that only has commands.
+    /// A command that only has subcommands.
     package init(
         _ name: String, aliases: [String] = [], _ summary: String, discussion: String = "", flags: [Flag] = [],
         refused: [String: String] = [:], commands: [Command<Action>], refusedCommands: [String: String] = [:]
@@ -64,7 +64,7 @@ package struct Command<Action> {
 
 extension Command: Sendable where Action: Sendable {}
 
-/// A line that can be typed, and what it does.
+/// An example command line and its explanation.
 package struct Example: Sendable {
     package var line: String
     package var note: String
@@ -75,22 +75,22 @@ package struct Example: Sendable {
     }
 }
 
-/// What stands on the line beside options.
+/// A positional argument.
 package struct Argument: Sendable {
     package enum Count: Equatable, Sendable {
         case one, optional
         /// One or more.
         case several
-        /// None or more.
+        /// Zero or more.
         case any
-        /// None or more, whatever they look like: the first argument of the command ends its options.
+        /// Zero or more, whatever they look like: the command's first argument ends its options.
         case rest
     }
 
-    /// As help writes it: `SECRET`.
+    /// The name as help shows it: `SECRET`.
     package var name: String
     package var count: Count
-    /// What a shell offers for it.
+    /// The completions that a shell offers for the argument.
     package var offers: [Offer]
 
     package init(_ name: String, _ count: Count = .one, offering offers: [Offer] = []) {
@@ -103,7 +103,7 @@ package struct Argument: Sendable {
     /// `nil`: any number.
     var most: Int? { count == .one || count == .optional ? 1 : nil }
 
-    /// As the usage line writes it. Docker's form: `SECRET [SECRET...]`.
+    /// The argument as the usage line shows it, in Docker's form: `SECRET [SECRET...]`.
     var usage: String {
         switch count {
         case .one: name

@@ -1,4 +1,4 @@
-/// What a shell may offer for an argument, or for the value of an option.
+/// A source of completions for an argument, or for the value of an option.
 package enum Offer: Equatable, Sendable {
     case words([String])
     /// Files of this host.
@@ -7,16 +7,16 @@ package enum Offer: Equatable, Sendable {
     case absolutePaths
     /// Names of one kind, which the program looks up; `suffix` follows each, such as the `=` of `web=3`.
     case names(String, suffix: String = "")
-    /// `key=value` fields between commas: the keys, and what each key's value may be.
+    /// Comma-separated `key=value` fields: the keys, each with the offers for its value.
     case fields([String: [Offer]])
 }
 
-/// What a shell offers for the word at the cursor.
+/// The completions that a shell offers for the word at the cursor.
 package struct Completion: Equatable {
     package struct Candidate: Equatable {
         /// The whole word.
         package var word: String
-        /// One line about it; may be empty.
+        /// A one-line description; may be empty.
         package var help = ""
     }
 
@@ -24,8 +24,8 @@ package struct Completion: Equatable {
     /// Whether the shell adds files.
     package var offersFiles = false
 
-    /// As the scripts of `Shell` read it: a line `files` or `words`, then one line for each candidate, with its help
-    /// behind a tab.
+    /// The form that the scripts of `Shell` read: a line `files` or `words`, then one line for each candidate, with its
+    /// help after a tab.
     package var text: String {
         (offersFiles ? "files\n" : "words\n")
             + candidates.map { $0.word + ($0.help.isEmpty ? "" : "\t" + $0.help) + "\n" }.joined()
@@ -33,10 +33,10 @@ package struct Completion: Equatable {
 }
 
 extension Command {
-    /// Completes the last of `words`, which is the word at the cursor and may be empty; this is the program.
+    /// Completes the last of `words`, which is the word at the cursor and may be empty. `self` is the program.
     ///
     /// The parser reads the words before it, so completion understands exactly the lines that the program does. A line
-    /// that is wrong already gets no offer.
+    /// that is already invalid gets no completions.
     ///
     /// - Parameter names: looks up the names of a kind; it is also given the options that the line has so far.
     package func complete(
@@ -73,7 +73,7 @@ extension Completion {
         add(flag?.offers ?? [], for: typed[typed.index(after: equals)...], names: names)
     }
 
-    /// - Parameter typed: the end of the word at the cursor; what stands before it in that word is kept.
+    /// - Parameter typed: the end of the word at the cursor; the part of the word before it is kept.
     fileprivate mutating func add(_ offers: [Offer], for typed: Substring, names: (String) -> [String]) {
         let head = String(typed.base[..<typed.startIndex])
         for offer in offers {
@@ -90,14 +90,14 @@ extension Completion {
                 } else if field.startIndex != typed.startIndex
                     || !candidates.contains(where: { $0.word.hasPrefix(typed.base) })
                 {
-                    // Keys would only be in the way of names that fit.
+                    // Keys are offered only if they would not crowd out matching names.
                     add([.words(fields.keys.sorted().map { $0 + "=" })], for: field, names: names)
                 }
             }
         }
     }
 
-    /// Whether a shell takes `name` as it is. Others choose names, and a completed word must not run anything.
+    /// Whether a shell takes `name` literally. Other users choose names, and a completed word must not run anything.
     private static func isPlain(_ name: String) -> Bool {
         guard let first = name.first, first.isLetter || first.isNumber else { return false }
         return name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-#".contains($0)) }

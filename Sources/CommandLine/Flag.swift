@@ -1,12 +1,12 @@
 /// A declared option of a command, such as `-l, --label list   Label of the secret`.
 package struct Flag: Sendable {
-    /// What may be said after it, checked where the line is parsed.
+    /// The kind of value that the option takes, checked when the line is parsed.
     package enum Value: Equatable, Sendable {
         /// Nothing, or `=true` and `=false`.
         case truth
         /// Any text.
         case text
-        /// A number from 0, which fits 64 bits.
+        /// A non-negative integer that fits 64 bits.
         case number
         /// One of a few words.
         case choice([String])
@@ -18,16 +18,16 @@ package struct Flag: Sendable {
     /// Other long names, which are understood but not shown.
     package var aliases: [String] = []
     package var value = Value.truth
-    /// What help calls the value: `string`, `list`, `duration`, `bytes`.
+    /// The value's name in help: `string`, `list`, `duration`, `bytes`.
     package var placeholder = ""
     package var isRepeatable = false
-    /// One sentence, without a dot.
+    /// One sentence, without a full stop.
     package var help: String
-    /// Used when neither the line nor the environment says anything; empty: none.
+    /// The default, used when neither the line nor the environment gives a value; empty: none.
     package var standard = ""
-    /// Variable that is read when the line says nothing; empty: none.
+    /// The environment variable that is read when the line gives no value; empty: none.
     package var variable = ""
-    /// What a shell offers for its value.
+    /// The completions that a shell offers for the value.
     package var offers: [Offer] = []
 
     private init(_ name: String, _ short: Character?, _ help: String) {
@@ -36,12 +36,12 @@ package struct Flag: Sendable {
         self.help = help
     }
 
-    /// An option that is there or not.
+    /// A Boolean option.
     package static func truth(_ name: String, _ short: Character? = nil, _ help: String) -> Flag {
         Flag(name, short, help)
     }
 
-    /// An option with a text after it; given twice, the last counts.
+    /// An option with a text value; if it is given twice, the last one wins.
     package static func text(
         _ name: String, _ short: Character? = nil, _ placeholder: String = "string", _ help: String,
         standard: String = "", variable: String = "", aliases: [String] = []
@@ -64,7 +64,7 @@ package struct Flag: Sendable {
         return flag
     }
 
-    /// An option with a number from 0 after it.
+    /// An option whose value is a non-negative integer.
     package static func number(
         _ name: String, _ short: Character? = nil, _ help: String, standard: String = ""
     ) -> Flag {
@@ -75,7 +75,7 @@ package struct Flag: Sendable {
         return flag
     }
 
-    /// An option with one of a few words after it, which help lists.
+    /// An option whose value is one of a few words, which help lists.
     package static func choice(
         _ name: String, _ short: Character? = nil, _ words: [String], _ help: String, standard: String = ""
     ) -> Flag {
@@ -86,7 +86,7 @@ package struct Flag: Sendable {
         return flag.offering([.words(words)])
     }
 
-    /// This option, with what a shell offers for its value.
+    /// This option with completions for its value.
     package func offering(_ offers: [Offer]) -> Flag {
         var flag = self
         flag.offers = offers
@@ -100,7 +100,7 @@ extension Flag {
     /// Whether `name`, a long name without dashes, means this option.
     func answers(to name: String) -> Bool { self.name == name || aliases.contains(name) }
 
-    /// What is wrong with `text` as its value; `nil`: nothing.
+    /// The reason why `text` is not a valid value; `nil` if it is valid.
     func complaint(about text: String) -> String? {
         switch value {
         case .text: return nil

@@ -59,7 +59,7 @@ extension Command {
 }
 
 extension Flag {
-    /// The help with what else is known: words, default, variable.
+    /// The help text, followed by the choices, the default and the variable.
     var helpText: String {
         var text = help
         var notes: [String] = []

@@ -21,7 +21,7 @@ extension Command {
         return page
     }
 
-    /// Every command below this one and itself, with its names from the program on.
+    /// Visits this command and every command below it, each with its full path.
     private func visit(path: String, _ body: (String, Command) -> Void) {
         body(path, self)
         for command in commands { command.visit(path: path + " " + command.name, body) }
@@ -35,7 +35,7 @@ extension Command {
         }.joined()
     }
 
-    /// With what roff would take for a command made plain.
+    /// `text` with everything escaped that roff would take for a command.
     private static func escaped(_ text: String) -> String {
         var output = ""
         for character in text {

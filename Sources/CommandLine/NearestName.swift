@@ -1,11 +1,11 @@
-/// Finds what somebody meant who mistyped a name.
+/// Suggests the intended name for a mistyped one.
 enum NearestName {
-    /// Words of commands and options that remove, or override a refusal.
+    /// Words in the names of commands and options that remove something or override a refusal.
     private static let removing: Set<Substring> = ["rm", "remove", "down", "leave", "prune", "rotate", "force", "loss"]
 
     /// The nearest of `names` that differs from `typed` by few letters, or begins with it; `nil`: none is near.
     ///
-    /// Of equally near ones the first counts. A name that removes something is never suggested: `demote` is near `remove`.
+    /// In a tie the first wins. A name that removes something is never suggested: `demote` is near `remove`.
     static func find(_ typed: String, in names: [String]) -> String? {
         let allowed = max(1, typed.count / 3)
         var best: (name: String, distance: Int)?
@@ -17,11 +17,11 @@ enum NearestName {
         return best?.name
     }
 
-    /// Letters to insert, remove, replace, or swap with their neighbour.
+    /// The edit distance: the number of letters to insert, remove, replace, or swap with a neighbour.
     static func distance(_ left: String, _ right: String) -> Int {
         let left = Array(left.unicodeScalars)
         let right = Array(right.unicodeScalars)
-        // A name is short; a long argument is no misspelt one.
+        // Names are short, so a long argument is not a misspelt name.
         guard left.count <= 64, right.count <= 64 else { return .max }
         var before: [Int] = []
         var previous = Array(0...right.count)

@@ -1,16 +1,16 @@
-/// A command line that was understood: which command, and what was said.
+/// A parsed command line: the command, its arguments and its options.
 package struct Parsed<Action> {
     /// The command that is to be carried out.
     package let command: Command<Action>
-    /// Its names from the program on: `conclave secret ls`.
+    /// The command's full path: `conclave secret ls`.
     package let path: String
-    /// What stands beside options, in order.
+    /// The positional arguments, in order.
     package let arguments: [String]
-    /// How many of them stand before a `--`; all when there is none.
+    /// The number of arguments before a `--`; all of them if there is no `--`.
     package let beforeDashes: Int
-    /// By option: what was said on the line, in order.
+    /// The values given on the line, by option and in order.
     let said: [String: [String]]
-    /// By option: what counts when nothing was said.
+    /// The value of each option that the line omits, from the environment or the declaration.
     let standards: [String: String]
 
     /// The text of an option; `nil` when neither line, environment nor declaration has one.
@@ -19,13 +19,13 @@ package struct Parsed<Action> {
     /// Every text of a repeatable option, in order.
     package func list(_ name: String) -> [String] { said[name] ?? standards[name].map { [$0] } ?? [] }
 
-    /// Whether an option that is there or not is there.
+    /// Whether a Boolean option is set.
     package func has(_ name: String) -> Bool { text(name).flatMap(Flag.truth(of:)) ?? false }
 
-    /// The number of an option, which was checked.
+    /// The value of a number option, which the parser has checked.
     package func number(_ name: String) -> UInt64? { text(name).flatMap { UInt64($0) } }
 
-    /// Whether the line itself says something of an option.
+    /// Whether the option was given on the line itself.
     package func isSaid(_ name: String) -> Bool { said[name] != nil }
 
     /// The error for an argument or option whose meaning is wrong.
@@ -39,7 +39,7 @@ package struct Parsed<Action> {
     }
 }
 
-/// What a command line asks for.
+/// The result of parsing a command line: a command to run, or help to show.
 package enum Outcome<Action> {
     case run(Parsed<Action>)
     /// The text of `--help`.

@@ -1,10 +1,11 @@
 extension Command {
-    /// Understands a command line; this is the program.
+    /// Parses a command line. `self` is the program.
     ///
-    /// Options of the program are understood anywhere before `--`, and before the arguments of a command that hands its
-    /// arguments on. `-it` is `-i -t`; `-lx` and `-l=x` are `-l x`; `--x=y` is `--x y`; a lone `-` is an argument.
+    /// Options of the program are understood anywhere before `--`, and before the arguments of a command that passes
+    /// its arguments through. `-it` is `-i -t`; `-lx` and `-l=x` are `-l x`; `--x=y` is `--x y`; a lone `-` is an
+    /// argument.
     ///
-    /// - Parameter environment: what a variable holds.
+    /// - Parameter environment: looks up an environment variable.
     /// - Throws: `UsageError` in Docker's words.
     package func parse(
         _ words: [String], environment: (String) -> String? = { _ in nil }, width: Int = 80
@@ -14,7 +15,7 @@ extension Command {
     }
 }
 
-/// One walk along a command line.
+/// One pass over a command line.
 struct Parser<Action> {
     let program: Command<Action>
     var command: Command<Action>
@@ -41,7 +42,7 @@ struct Parser<Action> {
     ) throws(UsageError) -> Outcome<Action> {
         try walk()
         if command.action == nil, let first = arguments.first { throw unknownCommand(first) }
-        // A group of commands alone shows what is in it.
+        // A group of commands without a subcommand shows its help.
         if wantsHelp || command.action == nil {
             return .help(command.help(path: path, program: program, width: width))
         }
@@ -69,7 +70,7 @@ struct Parser<Action> {
             } else {
                 arguments.append(word)
                 if command.endsOptionsEarly {
-                    // What follows belongs to somebody else; one `--` before it only says so.
+                    // The rest belongs to another program; one `--` before it is only a separator.
                     let needed = command.arguments.reduce(0) { $0 + $1.least }
                     if words.first == "--", arguments.count < needed { words.removeFirst() }
                     return takeRest()
@@ -85,7 +86,7 @@ struct Parser<Action> {
         isPastOptions = true
     }
 
-    /// What a further argument would be; `nil`: one too many.
+    /// The declaration of the next argument; `nil`: no more are allowed.
     var nextArgument: Argument? {
         let declared = command.arguments
         return arguments.count < declared.count ? declared[arguments.count] : declared.last { $0.most == nil }
@@ -153,7 +154,7 @@ struct Parser<Action> {
         try take(flag, value)
     }
 
-    /// The error for an option that can't be had here.
+    /// The error for an option that is declared as unsupported.
     private func refusal(of name: String, as said: String) -> UsageError? {
         command.refused[name].map { failure("\(said) is not supported: \($0)") }
     }

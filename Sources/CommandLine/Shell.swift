@@ -5,7 +5,7 @@
 package enum Shell: String, CaseIterable, Sendable {
     case bash, zsh, fish
 
-    /// The first argument with which a script asks the program.
+    /// The first argument with which a script asks the program for completions.
     package static let request = "__complete"
 
     package func script(for program: String) -> String {

@@ -1,10 +1,10 @@
-/// What is wrong with a command line; it is said on standard error and ends with exit code 2.
+/// An error in a command line; the program prints it on standard error and exits with code 2.
 package struct UsageError: Error, Equatable, Sendable {
     /// In Docker's words: `unknown flag: --nope`.
     package var message: String
-    /// What was meant perhaps; empty: nothing is near.
+    /// A suggestion of what was meant; empty: there is none.
     package var advice: String
-    /// The commands as they were understood: `conclave secret ls`.
+    /// The command's path, as far as it was parsed: `conclave secret ls`.
     package var path: String
     /// The usage line of that command, without `Usage:`; empty: not known here.
     package var usage: String
@@ -16,7 +16,7 @@ package struct UsageError: Error, Equatable, Sendable {
         self.usage = usage
     }
 
-    /// All lines, the last ended by a newline; `program` stands before the message.
+    /// All lines, the last ended by a newline; `program` precedes the message.
     package func text(program: String) -> String {
         var text = "\(program): \(message)\n"
         if !advice.isEmpty { text += "    try: \(advice)\n" }

@@ -1,6 +1,6 @@
 import Model
 
-/// What is wrong at one place of a stack file.
+/// An error at one position in a stack file.
 package struct ComposeError: Error, Hashable, Sendable, CustomStringConvertible {
     package var mark: Mark
     package var message: String

@@ -1,6 +1,6 @@
 import Text
 
-/// Puts variables into a text: `$NAME`, `${NAME}` and the operators of compose files.
+/// Substitutes variables in a string: `$NAME`, `${NAME}` and the operators of compose files.
 ///
 /// | | |
 /// |---|---|
@@ -9,30 +9,30 @@ import Text
 /// | `${NAME:+word}`, `${NAME+word}` | `word` in the other cases, else nothing |
 /// | `$$` | one `$` |
 ///
-/// A word may hold variables itself; one that is not used is read and asks for nothing. A variable that is not set is
-/// empty, and noted. No error shows a text: it may hold a password.
+/// A word may itself contain variables; an unused word is parsed, but its variables are not looked up. An unset
+/// variable expands to nothing and is recorded. No error quotes the string: it may contain a password.
 struct Interpolation {
     /// The variables of the process, or of a test.
     var variables: [String: String]
-    /// Variables that were asked for, and are neither set nor have a default; and where first.
+    /// Variables that were used but are unset and have no default, each with the position of its first use.
     private(set) var missing: [String: Mark] = [:]
-    /// Bytes of the texts with variables in them.
+    /// The total bytes of all expanded strings.
     private var bytes = 0
 
-    /// Words inside each other.
+    /// The maximum nesting of words.
     private static let depth = 16
 
     init(_ variables: [String: String]) {
         self.variables = variables
     }
 
-    /// Puts variables into every scalar of a tree; keys stay as they are.
+    /// Substitutes variables in every scalar of a tree; keys are unchanged.
     mutating func apply(to node: YAMLNode) throws(ComposeError) -> YAMLNode {
         var node = node
         switch node.content {
         case .scalar(let scalar):
             guard scalar.text.utf8.contains(UInt8(ascii: "$")) else { return node }
-            // A value that is empty, or `null`, is a text like any other.
+            // A substituted value stays a string, even if it is empty or `null`.
             node.content = .scalar(Scalar(try expand(scalar.text, at: node.mark), isPlain: false))
         case .sequence(let items):
             var result: [YAMLNode] = []
@@ -45,7 +45,7 @@ struct Interpolation {
         return node
     }
 
-    /// Where a `$` is not meant to begin a variable.
+    /// Escapes every `$`, so that it does not begin a variable.
     static func escape(_ text: String) -> String { text.replacing("$", with: "$$") }
 
     mutating func expand(_ text: String, at mark: Mark) throws(ComposeError) -> String {
@@ -55,9 +55,9 @@ struct Interpolation {
         return result
     }
 
-    /// Reads up to the end, or in a word up to the brace that closes it.
+    /// Expands up to the end of the string or, inside a word, up to its closing brace.
     ///
-    /// - Parameter isUsed: whether the word is wanted; it is read in any case.
+    /// - Parameter isUsed: whether the word's value is needed; the word is parsed either way.
     private mutating func expand(
         _ rest: inout Substring.UnicodeScalarView, inWord depth: Int = 0, isUsed: Bool = true, _ mark: Mark
     ) throws(ComposeError) -> String {
@@ -87,7 +87,7 @@ struct Interpolation {
         return result
     }
 
-    /// What is behind `${`.
+    /// Expands the expression after `${`.
     private mutating func braced(
         _ rest: inout Substring.UnicodeScalarView, depth: Int, isUsed: Bool, _ mark: Mark
     ) throws(ComposeError) -> String {

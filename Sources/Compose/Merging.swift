@@ -1,8 +1,8 @@
-/// Puts one stack file over another, as several `-c` ask for.
+/// Merges one stack file over another, as repeated `-c` options request.
 ///
-/// Mappings are merged key by key. A list that names things by a key (a variable, a target) is merged by that key; a
-/// command is replaced as a whole; any other list gets what is new. Nothing at all changes no mapping and no list.
-/// `!override` replaces what was there, `!reset` removes it.
+/// Mappings are merged key by key. A list whose items have a key (a variable, a target) is merged by that key; a
+/// command is replaced as a whole; any other list gains the new items. A null leaves a mapping or list unchanged.
+/// `!override` replaces the earlier value, `!reset` removes it.
 enum Merging {
     static func merge(_ base: YAMLNode, _ over: YAMLNode, path: [String] = []) -> YAMLNode {
         let rule = rule(path)
@@ -27,7 +27,7 @@ enum Merging {
                 removed.insert(pair.key)
             } else if let before = result.pair(pair.key) {
                 let merged = merge(before.value, pair.value, path: path + [pair.key])
-                // A key stands where its value comes from.
+                // A key's position is in the file that its value comes from.
                 result.set(pair.key, merged, at: merged.mark == pair.value.mark ? pair.mark : before.mark)
             } else {
                 result.set(pair.key, cleared(pair.value), at: pair.mark)
@@ -36,7 +36,7 @@ enum Merging {
         return removed.isEmpty ? result : result.filter { !removed.contains($0.key) }
     }
 
-    /// What is left of a file of its own: `!reset` has nothing to remove, `!override` nothing to replace.
+    /// Resolves the tags of a node that has no base: `!reset` has nothing to remove, `!override` nothing to replace.
     static func cleared(_ node: YAMLNode) -> YAMLNode {
         var node = node
         if node.tag == "!override" { node.tag = "" }
@@ -59,18 +59,18 @@ enum Merging {
 
     private enum Rule: Equatable {
         case append, replace
-        /// One text alone stands for a list of it.
+        /// A single string stands for a list of one item.
         case texts
         /// A list of `KEY=value` stands for a mapping.
         case pairs
-        /// A list of names stands for a mapping of nothing.
+        /// A list of names stands for a mapping with null values.
         case names
-        /// A mapping stands for a list of `key=value`: a key may be there twice.
+        /// A mapping stands for a list of `key=value`: a key may appear twice.
         case lines
-        /// Items are the same when the first of these keys that both have is equal; a text stands for its target.
+        /// Items are identified by the first of these keys that they have; a string is identified by its target.
         case keyed([String])
 
-        /// The one of several forms of a value in which it can be merged.
+        /// Converts a value to the form in which it can be merged.
         func normal(_ node: YAMLNode) -> YAMLNode {
             switch (self, node.content) {
             case (.pairs, .sequence(let items)) where items.allSatisfy(\.isScalar):
@@ -133,7 +133,7 @@ enum Merging {
 
     // MARK: - Forms
 
-    /// `KEY=value` items as a mapping; without `=` the value is nothing.
+    /// `KEY=value` items as a mapping; without `=` the value is null.
     static func pairs(_ items: [YAMLNode]) -> YAMLMapping {
         var mapping = YAMLMapping()
         for item in items {
@@ -154,7 +154,7 @@ enum Merging {
         return mapping
     }
 
-    /// Each value, or each of a list of them, as `key=value`; what is neither stays as it is.
+    /// Each value, or each item of a list value, as `key=value`; any other node is unchanged.
     static func lines(_ mapping: YAMLMapping) -> [YAMLNode] {
         mapping.pairs.flatMap { pair -> [YAMLNode] in
             let values = if case .sequence(let items) = pair.value.content { items } else { [pair.value] }

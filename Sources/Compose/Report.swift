@@ -1,11 +1,11 @@
-/// What a stack file can't have, collected so that a person sees all of it at once.
+/// An error or warning about a stack file. Problems are collected so that the user sees all of them at once.
 package struct Problem: Hashable, Sendable {
     package enum Kind: Hashable, Sendable {
-        /// It means nothing, or something that can't be.
+        /// The input is meaningless or invalid.
         case error
-        /// It means something in compose files, and nothing here: refused, or left out when that is asked for.
+        /// The input is valid in compose files but not supported here: refused, or ignored on request.
         case unsupported
-        /// It is done, and may surprise.
+        /// The input is accepted, but the result may be surprising.
         case warning
     }
 
@@ -14,7 +14,7 @@ package struct Problem: Hashable, Sendable {
     package var message: String
 }
 
-/// Takes the problems of one reading.
+/// Collects the problems found while one stack is read.
 final class Report {
     private(set) var problems: [Problem] = []
     private var known: Set<Problem> = []
@@ -23,7 +23,7 @@ final class Report {
     func unsupported(_ mark: Mark, _ message: String) { add(.unsupported, mark, message) }
     func warning(_ mark: Mark, _ message: String) { add(.warning, mark, message) }
 
-    /// Variables that were asked for, and are not set.
+    /// Warns about variables that are used but not set.
     func warn(of missing: [String: Mark]) {
         for (name, mark) in missing.sorted(by: { $0.key < $1.key }) {
             warning(mark, "the variable \(name) is not set; using an empty string")
@@ -31,7 +31,7 @@ final class Report {
     }
 
     private func add(_ kind: Problem.Kind, _ mark: Mark, _ message: String) {
-        // An anchor that is used twice is wrong once.
+        // An error in an anchor that is used twice is reported once.
         let problem = Problem(kind: kind, mark: mark, message: message)
         if known.insert(problem).inserted { problems.append(problem) }
     }

@@ -1,10 +1,10 @@
 import Text
 
-/// One mapping of a stack file, key by key: each key is taken as what it must be, and what nobody took is reported.
+/// One mapping of a stack file, read key by key: each key is read as its expected type, and unread keys are reported.
 ///
-/// A value of another kind is reported with its place and counts as absent.
+/// A value of the wrong type is reported with its position and counts as absent.
 struct Section {
-    /// Where it is in the file, as `services.web.deploy`.
+    /// The section's path in the file, such as `services.web.deploy`.
     let path: String
     let mark: Mark
     private let mapping: YAMLMapping
@@ -18,7 +18,7 @@ struct Section {
         self.report = report
     }
 
-    /// The mapping that `node` must be; nothing at all is an empty one.
+    /// Wraps `node`, which must be a mapping; null counts as an empty mapping.
     init?(_ node: YAMLNode, path: String, report: Report) {
         switch node.content {
         case .mapping(let mapping):
@@ -31,12 +31,12 @@ struct Section {
         }
     }
 
-    /// Where the key stands, or the section begins.
+    /// The position of the key, or of the section if the key is absent.
     func mark(of key: String) -> Mark { mapping.pair(key)?.mark ?? mark }
 
     func name(_ key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
 
-    /// Takes a key; a key with nothing behind it is absent.
+    /// Marks a key as read and returns its value; a key with a null value counts as absent.
     mutating func node(_ key: String) -> YAMLNode? {
         taken.insert(key)
         guard let node = mapping[key] else { return nil }
@@ -62,7 +62,7 @@ struct Section {
     mutating func truth(_ key: String) -> Bool? {
         guard let node = node(key) else { return nil }
         if case .scalar(let scalar) = node.content {
-            // A variable's value is a text that looks like a truth.
+            // A substituted variable is a string, but may still spell a Boolean.
             if let truth = Scalar(scalar.text, isPlain: true).truth { return truth }
         }
         report.error(node.mark, "\(name(key)) must be true or false")
@@ -81,14 +81,14 @@ struct Section {
     /// A duration such as `1m30s`, in milliseconds.
     mutating func milliseconds(_ key: String) -> UInt64? {
         read(key, "a duration such as 1m30s, not below 1ms") { text in
-            // Nothing but zero goes without a unit.
+            // Only zero may omit the unit.
             guard text != "0" else { return 0 }
             guard let time = (try? Moments.read(duration: text)).flatMap({ UInt64(exactly: $0) }) else { return nil }
             return time == 0 || time >= 1_000_000 ? time / 1_000_000 : nil
         }
     }
 
-    /// Processors such as `0.5`, in billionths.
+    /// A number of CPUs such as `0.5`, in billionths.
     mutating func processors(_ key: String) -> UInt64? {
         read(key, "a number of CPUs such as 0.5") { text in
             Double(text).flatMap { (0...1_000_000).contains($0) ? UInt64(($0 * 1_000_000_000).rounded()) : nil }
@@ -118,7 +118,7 @@ struct Section {
 
     // MARK: Lists
 
-    /// A list of texts.
+    /// A list of strings.
     mutating func texts(_ key: String) -> [String] {
         items(key).enumerated().compactMap { Self.text($0.element, "\(name(key))[\($0.offset)]", report) }
     }
@@ -132,14 +132,14 @@ struct Section {
         return items
     }
 
-    /// A list, or one text alone.
+    /// A list, or a single string.
     mutating func oneOrMore(_ key: String) -> [YAMLNode] {
         guard let node = node(key) else { return [] }
         if case .sequence(let items) = node.content { return items }
         return [node]
     }
 
-    /// A list, or a mapping whose values stand for `key=value`, one or several of a key.
+    /// A list, or a mapping read as `key=value` lines, with one or several values per key.
     mutating func lines(_ key: String) -> [YAMLNode] {
         guard let node = node(key), case .mapping(let mapping) = node.content else { return items(key) }
         return Merging.lines(mapping)
@@ -177,7 +177,7 @@ struct Section {
                 report.error(pair.value.mark, "\(name(key)).\(pair.key.printable) must be a string")
                 return nil
             }
-            // `true` is the same to all; `yes` is a truth to some readers of YAML and a text to others.
+            // Every YAML parser agrees on `true`; `yes` is a Boolean to some and a string to others.
             if scalar.truth != nil, !["true", "false"].contains(scalar.text) {
                 report.error(
                     pair.value.mark,
@@ -200,9 +200,9 @@ struct Section {
         return Section(node, path: name(key), report: report)
     }
 
-    /// The named sections below a key, such as the services below `services`, with where their names stand.
+    /// The named sections below a key, such as the services below `services`, with the positions of their names.
     ///
-    /// A name may begin with `x-`: these are all the user's own.
+    /// A name may begin with `x-`: the user chooses all of these names.
     mutating func sections(_ key: String) -> [(name: String, mark: Mark, section: Section)] {
         guard let node = node(key) else { return [] }
         guard case .mapping(let mapping) = node.content else {
@@ -228,9 +228,9 @@ struct Section {
         (0x30...0x39).contains(unit) || (0x41...0x5a).contains(unit) || (0x61...0x7a).contains(unit)
     }
 
-    // MARK: The rest
+    // MARK: Remaining keys
 
-    /// Takes keys that compose files have and that nothing here can follow, unless they ask for nothing.
+    /// Reports the listed compose keys as unsupported, unless their value is null, empty or false.
     mutating func unsupported(_ reasons: KeyValuePairs<String, String>) {
         for (key, reason) in reasons {
             taken.insert(key)
@@ -239,7 +239,7 @@ struct Section {
         }
     }
 
-    /// Reports each key that nobody took. Keys that begin with `x-` are the user's own.
+    /// Reports each key that was not read. Keys that begin with `x-` are the user's own.
     func end() {
         for pair in mapping.pairs where !taken.contains(pair.key) {
             if pair.key.hasPrefix("x-"), !pair.key.hasPrefix("x-conclave-") { continue }

@@ -81,7 +81,7 @@ extension ServiceReader {
         return policy
     }
 
-    /// `restart`, the older word: `no`, `always`, `unless-stopped`, `on-failure[:times]`.
+    /// Reads the older key `restart`: `no`, `always`, `unless-stopped`, `on-failure[:times]`.
     private mutating func readRestart() -> RestartPolicy? {
         guard let text = section.text("restart") else { return nil }
         var policy = RestartPolicy()
@@ -145,7 +145,7 @@ extension ServiceReader {
 
     private static let oneEngine = "it is for standalone containers; use deploy.resources"
 
-    /// What compose files have and nothing here can follow, with the reason.
+    /// Reports the compose keys that are not supported, each with the reason.
     mutating func refuse() {
         let engine = Self.oneEngine
         let isolation = "a task's isolation can't be changed"

@@ -20,7 +20,7 @@ extension ServiceReader {
         }
     }
 
-    /// `name`, or `source`, `target`, `uid`, `gid` and `mode`; the source as the cluster knows it.
+    /// Reads each `name`, or `source`, `target`, `uid`, `gid` and `mode`; sources become names in the cluster.
     private mutating func references(_ key: String, _ declared: [String: String]) -> [(String, FileTarget)] {
         section.items(key).enumerated().compactMap { place, item in
             var target = FileTarget()

@@ -46,7 +46,7 @@ struct ServiceReader {
         return spec
     }
 
-    // MARK: What runs
+    // MARK: The program
 
     private mutating func readProcess(_ program: inout ProgramSpec) {
         readCommand(&program)
@@ -112,7 +112,8 @@ struct ServiceReader {
         program.health = readHealth()
     }
 
-    /// Variables of the files, then those of the service, which win. One without a value is that of whoever deploys.
+    /// Variables from the files, overridden by the service's own. A variable without a value takes it from the
+    /// deploying user's environment.
     private mutating func readEnvironment() -> [String] {
         var order: [String] = []
         var values: [String: String] = [:]
@@ -193,7 +194,7 @@ struct ServiceReader {
         }
     }
 
-    /// `name=address` or `name:address`, or names with one address or several, as lines of a hosts file.
+    /// Converts `name=address`, `name:address`, or names mapped to one or more addresses, to hosts file lines.
     private mutating func readHosts() -> [String] {
         let path = section.name("extra_hosts")
         return section.lines("extra_hosts").compactMap { item in
@@ -232,7 +233,7 @@ struct ServiceReader {
         return health
     }
 
-    /// What a task does that compose files have no word for.
+    /// Reads the task policies for which compose files have no key.
     private mutating func readPolicies(_ task: inout TaskSpec) {
         task.onPartition =
             section.choice("x-conclave-on-partition", ["keep": OnPartition.keep, "stop": .stop]) ?? .unspecified
@@ -241,7 +242,7 @@ struct ServiceReader {
             ?? .unspecified
     }
 
-    /// Networks and their aliases; without any the stack's own.
+    /// Networks and their aliases; the stack's default network if none is listed.
     private mutating func readNetworks() -> [NetworkAttachment] {
         if let mode = section.text("network_mode") {
             if section.node("networks") != nil {

@@ -1,6 +1,6 @@
-/// Splits a line into words as a shell would, without any of its other powers.
+/// Splits a line into words as a shell would, without any expansion.
 enum ShellWords {
-    /// `nil`: a quote does not end, or a backslash ends the line.
+    /// Returns `nil` for an unclosed quote or a trailing backslash.
     static func split(_ line: String) -> [String]? {
         var words: [String] = []
         var word = String.UnicodeScalarView()
@@ -10,9 +10,9 @@ enum ShellWords {
         for scalar in line.unicodeScalars {
             if isEscaped {
                 isEscaped = false
-                // The line goes on in the next one.
+                // A line continuation.
                 if scalar == "\n" { continue }
-                // In double quotes a backslash stands for itself but before these.
+                // In double quotes a backslash is literal except before these characters.
                 if quote == "\"", !"\"\\$`".unicodeScalars.contains(scalar) { word.append("\\") }
                 word.append(scalar)
                 isInWord = true

@@ -1,44 +1,44 @@
 import Model
 
-/// A stack as its files describe it: specs that are ready for the cluster but for the values, which are read later and
-/// go another way.
+/// A stack as its files describe it: specs that are ready for the cluster, except for the values, which are read later
+/// and sent separately.
 package struct StackDefinition: Equatable, Sendable {
-    /// Where a value comes from.
+    /// The source of a value.
     package enum Source: Hashable, Sendable {
-        /// It is in the cluster already; nothing is made.
+        /// The object already exists in the cluster; nothing is created.
         case external
-        /// A path from the root.
+        /// An absolute path.
         case file(String)
-        /// A variable of whoever deploys.
+        /// An environment variable of the deploying user.
         case environment(String)
-        /// It stands in the file.
+        /// The value is inline in the stack file.
         case content(String)
     }
 
     /// A secret or a config of the stack.
     package struct Item: Equatable, Sendable {
-        /// Its name in the cluster.
+        /// The item's name in the cluster.
         package var name: String
         package var labels: [String: String] = [:]
         package var source: Source
-        /// Where it is declared.
+        /// The position of the declaration.
         package var mark: Mark
     }
 
     package var secrets: [Item] = []
     package var configs: [Item] = []
-    /// In the order of the files; references to secrets and configs give names alone.
+    /// The services in file order; references to secrets and configs carry only names.
     package var services: [ServiceSpec] = []
-    /// What is done and may surprise.
+    /// Warnings about input that was accepted but may have surprising results.
     package var warnings: [Problem] = []
 }
 
-/// What a reading found wrong.
+/// The problems for which a stack was refused.
 package struct StackProblems: Error, Equatable {
-    /// Errors and what is not supported, in the order of the files.
+    /// Errors and unsupported keys, in file order.
     package var problems: [Problem]
 
-    /// Whether leaving out what is not supported would do.
+    /// Whether ignoring the unsupported keys would resolve every problem.
     package var isOnlyUnsupported: Bool { problems.allSatisfy { $0.kind == .unsupported } }
 }
 
@@ -48,15 +48,15 @@ extension StackProblems {
     }
 }
 
-/// What a reading needs from outside.
+/// The inputs that reading a stack needs besides its files.
 package struct StackContext {
     package var stack: String
     package var variables: [String: String]
-    /// What is known and not supported is left out, with a warning.
+    /// Whether known but unsupported keys are ignored, with a warning.
     package var ignoresUnsupported: Bool
-    /// The folder of the first file, from the root.
+    /// The absolute path of the first file's folder.
     package var folder: String
-    /// The text of an `env_file`; a reason in words when it can't be read.
+    /// Returns the contents of an `env_file`, or the reason why it can't be read.
     package var text: (String) -> Result<[UInt8], ComposeError.Reason>
 
     package init(
@@ -70,8 +70,8 @@ package struct StackContext {
         self.text = text
     }
 
-    /// A path of a stack file as one from the root, without `.` and `..`; it is relative to the first file, or to the
-    /// home of whoever deploys.
+    /// Makes a path from a stack file absolute, without `.` and `..`. The path is relative to the first file's folder
+    /// or, with `~`, to the deploying user's home.
     func absolute(_ path: String) -> String {
         var whole = path.hasPrefix("/") ? path : "\(folder)/\(path)"
         if path == "~" || path.hasPrefix("~/"), let home = variables["HOME"] { whole = home + path.dropFirst() }
@@ -84,10 +84,10 @@ package struct StackContext {
 }
 
 extension ComposeError {
-    /// Why something outside a stack file could not be had.
+    /// The reason why a file that a stack file refers to could not be read.
     package struct Reason: Error, Hashable, Sendable {
         package var text: String
-        /// There is no such file.
+        /// Whether the file does not exist.
         package var isAbsent: Bool
 
         package init(_ text: String, isAbsent: Bool) {

@@ -1,10 +1,10 @@
 import Model
 import Text
 
-/// Reads the files of a stack: YAML, then variables, then one file over another, then what each key means.
+/// Reads the files of a stack: parses YAML, substitutes variables, merges the files, then interprets each key.
 ///
-/// Nothing is ignored silently. A key that compose files do not have is an error, with line and column; one that they
-/// have and that nothing here can follow is refused with the reason, or left out when that was asked for.
+/// Nothing is ignored silently. A key that compose files do not have is an error, with line and column; a compose key
+/// that is not supported here is refused with the reason, or ignored on request.
 package struct StackReader {
     /// A stack file and its name in errors.
     package struct File {
@@ -27,7 +27,7 @@ package struct StackReader {
         interpolation = Interpolation(self.context.variables)
     }
 
-    /// Takes the variables of a `.env`; those that are there win.
+    /// Adds the variables of a `.env` file; variables that are already set take precedence.
     package mutating func add(variablesOf file: File) throws(StackProblems) {
         do throws(ComposeError) {
             let read = try VariableFile(file.text, name: file.name, variables: context.variables)
@@ -41,7 +41,7 @@ package struct StackReader {
         interpolation.variables = context.variables
     }
 
-    /// The files as one tree, with variables put in.
+    /// The files merged into one tree, with variables substituted.
     package mutating func merged(_ files: [File], interpolates: Bool = true) throws(StackProblems) -> YAMLNode {
         precondition(!files.isEmpty, "a stack has no file")
         var merged: YAMLNode?
@@ -63,15 +63,15 @@ package struct StackReader {
         return merged
     }
 
-    /// The merged files as one that says the same wherever it is read: what `stack config` shows.
+    /// The merged files as one file that means the same wherever it is read; `stack config` prints it.
     package func whole(_ merged: YAMLNode) -> YAMLNode { WholeFile(context: context).rewritten(merged) }
 
-    /// The whole definition.
+    /// Merges the files and returns the stack's definition.
     package mutating func read(_ files: [File]) throws(StackProblems) -> StackDefinition {
         try define(try merged(files), files)
     }
 
-    /// What the merged files say.
+    /// Builds the stack's definition from the merged files.
     package mutating func define(_ merged: YAMLNode, _ files: [File]) throws(StackProblems) -> StackDefinition {
         var definition = StackDefinition()
         guard var top = Section(merged, path: "", report: report) else {
@@ -103,7 +103,7 @@ package struct StackReader {
         return definition
     }
 
-    /// As a person reads the files: from the top.
+    /// Sorts problems in reading order: by file, line and column.
     private func ordered(_ problems: [Problem], _ files: [File]) -> [Problem] {
         func key(_ problem: Problem) -> (Int, Int, Int) {
             let file = files.firstIndex { $0.name == problem.mark.file } ?? 0
@@ -123,7 +123,7 @@ package struct StackReader {
         }
     }
 
-    // MARK: What services refer to
+    // MARK: Top-level declarations
 
     /// Secrets or configs, which are declared alike.
     private func items(
@@ -159,7 +159,7 @@ package struct StackReader {
                         mark, "\(kind).\(key.printable) needs exactly one of file, environment, content or external")
                 }
                 item.source = sources.first ?? .external
-                // Names that differ in their letters' case alone are one to the cluster.
+                // The cluster treats names that differ only in case as the same name.
                 if let other = own.updateValue(key, forKey: item.name.lowercased()) {
                     report.error(
                         mark,
@@ -238,7 +238,7 @@ package struct StackReader {
     }
 }
 
-/// What the keys of a stack file are called in the cluster.
+/// Maps the keys of a stack file to names in the cluster.
 struct StackNames {
     struct Volume {
         var name = ""

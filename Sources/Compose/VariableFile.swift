@@ -5,17 +5,17 @@ import Text
 ///
 /// | | |
 /// |---|---|
-/// | `NAME=value`, `export NAME=value` | up to the end of the line, or to a `#` behind a blank; variables put in |
-/// | `NAME="value"` | may go over several lines; variables put in; `\n`, `\r`, `\t`, `\"`, `\\`, `\$` |
-/// | `NAME='value'` | may go over several lines; as it is, but for `\'` |
-/// | `NAME` | the variable of whoever deploys |
-/// | `# …`, nothing | a remark |
+/// | `NAME=value`, `export NAME=value` | up to the end of the line, or a `#` after a blank; variables substituted |
+/// | `NAME="value"` | may span lines; variables substituted; `\n`, `\r`, `\t`, `\"`, `\\`, `\$` |
+/// | `NAME='value'` | may span lines; literal, except for `\'` |
+/// | `NAME` | the value from the deploying user's environment |
+/// | `# …`, an empty line | a comment |
 ///
 /// No error shows a value: it may be a password.
 struct VariableFile {
     struct Variable {
         var name: String
-        /// `nil`: the file names it alone.
+        /// `nil`: the file gives only the name.
         var value: String?
     }
 
@@ -24,10 +24,10 @@ struct VariableFile {
     private var rest: Substring.UnicodeScalarView
     private var line = 1
     private(set) var variables: [Variable] = []
-    /// Puts in the variables of whoever deploys, and those that stand above.
+    /// Substitutes the deploying user's variables and those defined earlier in the file.
     private(set) var interpolation: Interpolation
 
-    /// - Parameter isRaw: whether each line is `NAME=value` and nothing in it means anything, `format: raw`.
+    /// - Parameter isRaw: whether each line is a literal `NAME=value`, as with `format: raw`.
     init(_ text: [UInt8], name: String, variables: [String: String], isRaw: Bool = false) throws(ComposeError) {
         mark = Mark(name, line: 1, column: 1)
         self.isRaw = isRaw
@@ -47,7 +47,7 @@ struct VariableFile {
             switch rest.first {
             case nil: return
             case "\n": next()
-            // Some editors begin a file with a mark of its encoding, and such files get concatenated.
+            // Some editors begin a file with a byte order mark, and such files get concatenated.
             case "\u{feff}": next()
             case "#": _ = restOfLine()
             default: try readVariable()
@@ -87,7 +87,7 @@ struct VariableFile {
         return quote == "'" ? value : try interpolation.expand(value, at: place)
     }
 
-    /// Up to the quote that ends it.
+    /// Reads up to the closing quote.
     private mutating func quoted(_ quote: Unicode.Scalar, _ place: Mark) throws(ComposeError) -> String {
         var value = String.UnicodeScalarView()
         while let scalar = rest.first {
@@ -103,7 +103,7 @@ struct VariableFile {
         throw ComposeError(place, "a quote is not closed")
     }
 
-    /// What a backslash and the next letter stand for; `nil`: for themselves.
+    /// The meaning of a backslash followed by `escaped`; `nil`: both characters are literal.
     private static func meant(_ escaped: Unicode.Scalar, in quote: Unicode.Scalar) -> String? {
         guard quote == "\"" else { return escaped == quote ? "'" : nil }
         switch escaped {
@@ -111,13 +111,13 @@ struct VariableFile {
         case "r": return "\r"
         case "t": return "\t"
         case "\"", "\\": return String(escaped)
-        // Variables are put in later.
+        // Stays escaped, because variables are substituted later.
         case "$": return "$$"
         default: return nil
         }
     }
 
-    /// Without a `#` behind a blank, and what follows.
+    /// Removes a trailing comment, which begins at a `#` after a blank.
     private static func withoutRemark(_ text: String) -> String {
         var isBehindBlank = true
         var kept = String.UnicodeScalarView()
@@ -129,7 +129,7 @@ struct VariableFile {
         return String(kept).trimmed
     }
 
-    // MARK: - Letters
+    // MARK: - Characters
 
     private mutating func next() {
         if rest.removeFirst() == "\n" { line += 1 }
@@ -143,7 +143,7 @@ struct VariableFile {
 
     private mutating func skipBlanks() { _ = take { $0 == " " || $0 == "\t" || $0 == "\r" } }
 
-    /// Up to the end of the line, which is taken too.
+    /// Reads the rest of the line and consumes the newline.
     private mutating func restOfLine() -> String {
         var text = take { $0 != "\n" }
         if !rest.isEmpty { next() }
@@ -153,7 +153,7 @@ struct VariableFile {
 }
 
 extension String {
-    /// Without blanks at its ends.
+    /// The string without leading and trailing whitespace.
     fileprivate var trimmed: String {
         let scalars = unicodeScalars.drop { $0.properties.isWhitespace }
         guard let last = scalars.lastIndex(where: { !$0.properties.isWhitespace }) else { return "" }

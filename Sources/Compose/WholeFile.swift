@@ -1,9 +1,9 @@
-/// Writes merged files as one that says the same wherever it is read: its paths begin at the root, and no `$` begins a
-/// variable.
+/// Rewrites merged files as one file that means the same wherever it is read: its paths are absolute, and no `$` begins
+/// a variable.
 struct WholeFile {
     let context: StackContext
 
-    /// - Parameter path: where the node stands; an item of a list stands where the list does.
+    /// - Parameter path: the keys that lead to the node; a list item has the path of its list.
     func rewritten(_ node: YAMLNode, path: [String] = []) -> YAMLNode {
         var node = node
         switch node.content {
@@ -13,7 +13,7 @@ struct WholeFile {
         case .sequence(let items):
             node.content = .sequence(items.map { rewritten($0, path: path) })
         case .mapping(var mapping):
-            // The source of a volume is a name, that of a bind mount a path.
+            // A volume's source is a name; a bind mount's source is a path.
             let prefix = if case .scalar(let type)? = mapping["type"]?.content { "\(type.text)." } else { "" }
             for pair in mapping.pairs {
                 mapping.set(pair.key, rewritten(pair.value, path: path + [prefix + pair.key]), at: pair.mark)

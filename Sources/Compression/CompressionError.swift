@@ -1,4 +1,4 @@
-/// Why compressed bytes are refused. Names no content.
+/// The reason why compressed bytes are refused. Names no content.
 package enum CompressionError: Error, Equatable {
     /// The stated length is over the caller's limit, or more than the format can hold in so few bytes.
     case tooLarge(stated: Int)

@@ -1,18 +1,18 @@
 import Bytes
 import CLZ4
 
-/// lz4 blocks: one buffer in, one buffer out, nothing remembered from one to the next.
+/// LZ4 blocks: one buffer in, one buffer out, and no state between blocks.
 ///
-/// Nothing is ever compressed together with what another principal wrote, or the length would tell about it.
+/// Data of different principals is never compressed together, or the length would leak information about it.
 package enum LZ4 {
-    /// What one block takes, in bytes.
+    /// The largest input of one block, in bytes.
     package static let inputBytes = 0x7e00_0000
-    /// No byte of a block can stand for more bytes of text than this.
+    /// The most bytes of output that one byte of a block can expand to.
     static let ratio = 255
 
     /// The block, or `nil` when it would save less than 1/16 of `input`.
     ///
-    /// Bug: more than `inputBytes`.
+    /// Precondition: `input` has at most `inputBytes`.
     package static func compress(_ input: Bytes) -> Bytes? {
         precondition(input.count <= inputBytes, "a block of \(input.count) bytes")
         // Room for a useful result only: the library gives up early when it does not fit.
@@ -30,7 +30,7 @@ package enum LZ4 {
         return array.isEmpty ? nil : Bytes(array)
     }
 
-    /// The text of `block`, which must have exactly `length` bytes; checked against `limit` before memory is taken.
+    /// Decompresses `block` to exactly `length` bytes; `length` is checked against `limit` before any allocation.
     package static func decompress(_ block: Bytes, length: Int, limit: Int) throws(CompressionError) -> Bytes {
         guard length > 0, length <= limit, length <= inputBytes, length / ratio <= block.count else {
             throw .tooLarge(stated: length)

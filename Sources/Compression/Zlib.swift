@@ -1,16 +1,16 @@
 import Bytes
 import CZlib
 
-/// Makes zlib streams of whole chunks, each for itself.
+/// Compresses each chunk into an independent zlib stream.
 ///
-/// The library's state (about 260 KiB) is kept and reset: making it anew costs more than a small chunk. One thread
-/// at a time.
+/// The library's state (about 260 KiB) is kept and reset: creating it costs more than compressing a small chunk. For
+/// one thread at a time.
 @safe
 package final class Deflater: @unchecked Sendable {
-    /// The longest chunk, before and after: the library counts in 32 bits.
+    /// The longest chunk, compressed or not: the library counts in 32 bits.
     static let chunkBytes = 1 << 30
 
-    /// Owned: made in `init`, ended in `deinit`, at one address in between as the library wants it.
+    /// Owned: created in `init` and freed in `deinit`; its address never changes, as the library requires.
     private let stream: UnsafeMutablePointer<z_stream>
 
     /// - Parameter level: 1, the fastest, to 9.
@@ -26,7 +26,7 @@ package final class Deflater: @unchecked Sendable {
         unsafe stream.deallocate()
     }
 
-    /// The most bytes that `count` bytes can become.
+    /// The largest compressed size of `count` bytes.
     package func bound(_ count: Int) -> Int {
         unsafe Int(deflateBound(stream, UInt(count)))
     }
@@ -54,13 +54,13 @@ package final class Deflater: @unchecked Sendable {
     }
 }
 
-/// Reads what `Deflater` made. Kept and reset as it is; one thread at a time.
+/// Decompresses the streams of `Deflater`. Its state too is kept and reset; for one thread at a time.
 @safe
 package final class Inflater: @unchecked Sendable {
-    /// No byte of a zlib stream can stand for more bytes of text than this.
+    /// The most bytes of output that one byte of a zlib stream can expand to.
     static let ratio = 1032
 
-    /// Owned: made in `init`, ended in `deinit`, at one address in between as the library wants it.
+    /// Owned: created in `init` and freed in `deinit`; its address never changes, as the library requires.
     private let stream: UnsafeMutablePointer<z_stream>
 
     package init() {
@@ -75,8 +75,8 @@ package final class Inflater: @unchecked Sendable {
         unsafe stream.deallocate()
     }
 
-    /// The text of `input`, a whole zlib stream and nothing behind it, which must have exactly `length` bytes;
-    /// checked against `limit` before memory is taken.
+    /// Decompresses `input`, one whole zlib stream with nothing after it, to exactly `length` bytes. `length` is
+    /// checked against `limit` before any allocation.
     package func inflate(_ input: Bytes, length: Int, limit: Int) throws(CompressionError) -> Bytes {
         guard length > 0, length <= limit, length <= Deflater.chunkBytes, length / Self.ratio <= input.count else {
             throw .tooLarge(stated: length)

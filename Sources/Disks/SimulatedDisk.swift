@@ -1,22 +1,22 @@
 import Bytes
 import Segments
 
-/// A disk that loses what was not synchronised, lets parts of it land in any order, fills up and fails.
+/// A disk that loses unsynchronised writes, stores parts of them in any order, fills up and fails.
 ///
-/// Content is kept in sectors of 512 bytes; each sector of an unfinished write lands or not by itself. Changes of
-/// names land in their order, up to some point. As `SegmentFiles` it is one flat folder; `SimulatedFiles` keeps whole
-/// paths on it.
+/// Content is kept in sectors of 512 bytes; each sector of an unfinished write survives a crash or not on its own.
+/// Changes of names survive in order, up to some point. As `SegmentFiles` it is one flat folder; `SimulatedFiles` keeps
+/// whole paths on it.
 package final class SimulatedDisk: SegmentFiles {
     private static let sectorBytes = 512
 
     package final class File {
-        /// As a running process reads it.
+        /// The content as a running process reads it.
         fileprivate var content = SparseContent()
-        /// What a crash leaves at least, with its size.
+        /// The content and size that are sure to survive a crash.
         fileprivate var stored = SparseContent()
-        /// What was written since, in order.
+        /// The writes since the last sync, in order.
         fileprivate var pending: [Written] = []
-        /// Where the disk can't read until it is written again, or was asked as often as `refusals` says.
+        /// The range that the disk can't read until it is rewritten, or until `refusals` reads have failed.
         fileprivate var unreadable: Range<Int>?
         fileprivate var refusals = Int.max
 
@@ -36,7 +36,7 @@ package final class SimulatedDisk: SegmentFiles {
         case rename(String, String)
         case remove(String)
 
-        /// The folder that it is a change of.
+        /// The folder that the change affects.
         var folder: Substring {
             switch self {
             case .create(let name, _), .rename(_, let name), .remove(let name): SimulatedDisk.folder(of: name)
@@ -48,32 +48,32 @@ package final class SimulatedDisk: SegmentFiles {
     private var storedNames: [String: File] = [:]
     private var changes: [Change] = []
     private var usedBytes = 0
-    /// There is no space for new files whose names have this in them, though there is for others.
+    /// Creating a file whose name contains this text fails for lack of space; other files are not affected.
     package var refused: String?
-    /// Bytes of all files; creation and growth beyond it are refused.
+    /// The total bytes of all files; creation and growth beyond it are refused.
     package var capacity = Int.max
-    /// Calls that change or synchronise so far.
+    /// The number of calls so far that change or synchronise something.
     package private(set) var operations = 0
-    /// Synchronisations and bytes written so far: what the time of a disk goes into.
+    /// Syncs and bytes written so far: the two things that take a disk's time.
     package private(set) var syncs = 0
     package private(set) var writtenBytes = 0
-    /// The operation from which on every call fails, as on a machine that lost its power; `nil`: none.
+    /// The number of the operation from which every call fails, as on a machine that lost power; `nil`: none.
     package var failsAt: Int?
-    /// The synchronisation from which on every call fails: what is written is met by that more often than names are.
+    /// The number of the sync from which every call fails. This hits written data more often than names.
     package var failsAtSync: Int?
-    /// Whether calls fail by now.
+    /// Whether calls now fail.
     package var hasFailed: Bool { failsAt.map { operations >= $0 } ?? false }
     /// Whether the next `sync` of a file fails, once.
     package var failsSync = false
-    /// Whether a `sync` that fails is the end of what it was to store: running processes go on reading it, and it is never
-    /// stored, as on Linux.
+    /// Whether a failed `sync` drops its pending writes, as on Linux: running processes still read the data, but it is
+    /// never stored.
     package var forgetsUnsynced = false
 
     package init() {}
 
     // MARK: - Faults
 
-    /// Loses the power: what was synchronised stays, of the rest whatever `generator` says. Then it works again.
+    /// Cuts the power: synchronised data stays, and `generator` decides about the rest. Then the disk works again.
     package func crash(_ generator: inout some RandomNumberGenerator) {
         // Names first: a prefix of the changes.
         for change in changes.prefix(Int.random(in: 0...changes.count, using: &generator)) {
@@ -90,7 +90,7 @@ package final class SimulatedDisk: SegmentFiles {
         failsSync = false
     }
 
-    /// Calls that fail, or were to fail, do so no more; nothing else changes.
+    /// Cancels current and scheduled failures of calls; nothing else changes.
     package func mend() {
         failsAt = nil
         failsAtSync = nil
@@ -100,8 +100,8 @@ package final class SimulatedDisk: SegmentFiles {
     private func land(_ file: File, _ generator: inout some RandomNumberGenerator) {
         defer { file.content = file.stored }
         guard !file.pending.isEmpty else { return }
-        // Often nothing, often all, often a mixture; and often all before some place, or all from there on, so that of
-        // several records some are whole and others are not.
+        // Keeps nothing, everything, a random mixture, a prefix or a suffix, so that of several records some are often
+        // whole and others are not.
         let sectors = file.pending.reduce(0) { $0 + ($1.count + Self.sectorBytes - 1) / Self.sectorBytes }
         let cut = Int.random(in: 0...sectors, using: &generator)
         let style = Int.random(in: 0..<5, using: &generator)
@@ -134,7 +134,7 @@ package final class SimulatedDisk: SegmentFiles {
         }
     }
 
-    /// Changes a stored byte behind everybody's back.
+    /// Corrupts a stored byte, unnoticed by any reader.
     package func flip(_ name: String, at offset: Int, mask: UInt8) {
         guard let file = names[name], offset < file.content.count else { preconditionFailure("no byte \(offset)") }
         var bytes = file.content.array
@@ -145,13 +145,13 @@ package final class SimulatedDisk: SegmentFiles {
         file.stored = SparseContent(bytes)
     }
 
-    /// From now on the disk can't read this part of the file, until it is written again, or has been asked for `reads` times.
+    /// Makes this part of the file unreadable until it is rewritten, or until `reads` reads have failed.
     package func spoil(_ name: String, _ range: Range<Int>, reads: Int = .max) {
         names[name]?.unreadable = range
         names[name]?.refusals = reads
     }
 
-    /// Replaces a stored file's content behind everybody's back; `nil` removes it.
+    /// Replaces a stored file's content from outside; `nil` removes the file.
     package func replace(_ name: String, with content: [UInt8]?) {
         usedBytes += (content?.count ?? 0) - (names[name]?.content.count ?? 0)
         let file = content.map { content in
@@ -207,7 +207,7 @@ package final class SimulatedDisk: SegmentFiles {
         try operate()
         let end = offset + data.count
         if let unreadable = file.unreadable, unreadable.overlaps(offset..<end) {
-            // For a part of it the rest would have to be read.
+            // To write only part of the range, the rest would have to be read.
             guard offset <= unreadable.lowerBound, end >= unreadable.upperBound else { throw .unreadable }
             file.unreadable = nil
         }
@@ -238,7 +238,7 @@ package final class SimulatedDisk: SegmentFiles {
         try reserve(max(0, bytes - old))
         file.content.resize(bytes)
         guard bytes < old else { return note(file, old..<bytes, isZero: true) }
-        // A shorter file is stored as such at once: nobody here relies on more.
+        // A truncation is durable at once: no caller depends on a finer model.
         file.stored = file.content
         file.pending = []
     }
@@ -249,7 +249,7 @@ package final class SimulatedDisk: SegmentFiles {
         storeNames(in: folder)
     }
 
-    /// They are stored because something else is: the removal of the folder itself, for one.
+    /// Makes a folder's names durable as a side effect of something else, such as the folder's own removal.
     package func storeNames(in folder: String) {
         for change in changes where change.folder == folder { Self.apply(change, to: &storedNames) }
         changes.removeAll { $0.folder == folder }

@@ -1,6 +1,6 @@
 import Glibc
 
-/// The bytes of a simulated file: pages, of which those that were never written are zero and take no memory.
+/// The bytes of a simulated file, in pages; pages that were never written are zero and take no memory.
 struct SparseContent {
     private static let pageBytes = 4096
 
@@ -13,7 +13,7 @@ struct SparseContent {
         unsafe bytes.withUnsafeBytes { unsafe write($0, at: 0) }
     }
 
-    /// Writes at `offset`; what lies between the end and it is zero.
+    /// Writes at `offset`; any gap between the old end and `offset` is zero.
     mutating func write(_ data: UnsafeRawBufferPointer, at offset: Int) {
         resize(max(count, offset + data.count))
         var done = 0

@@ -3,13 +3,13 @@ import Model
 import Store
 import Wire
 
-/// What one node should hold now, and the steps that take it there from what it was sent.
+/// The assignment that one node should hold now, and the steps that lead there from the one it was last sent.
 struct AssignmentPlan {
-    /// One change of an assignment, before the work that makes it large.
+    /// One change of an assignment, before it is sealed or encoded.
     enum Step: Sendable {
-        /// To be sealed.
+        /// A value that is yet to be sealed.
         case value(Dispatcher.SealRequest)
-        /// To be told what is desired of it by then.
+        /// A task; its desired state is read again when it is sent.
         case task(StoredTask)
         case ready(AssignmentChange)
     }
@@ -17,7 +17,7 @@ struct AssignmentPlan {
     private let node: NodeID
     private let session: WorkerSession
     private let store: ReplicatedStore
-    /// What the node will hold.
+    /// The content that the node will hold.
     private(set) var content = WorkerSession.Content()
     /// Tasks that the node does not get, with the reason.
     private(set) var refused: [(task: TaskID, reason: String)] = []
@@ -25,15 +25,16 @@ struct AssignmentPlan {
     private(set) var withheld: [HeldVersion] = []
     /// Whether new tasks were left for the next assignment.
     private(set) var isPartial = false
-    /// What is left of `Pacing.allowance`.
+    /// The remainder of `Pacing.allowance`.
     private(set) var allowance: Int
     private var things: [Step] = []
     private var tasks: [Step] = []
 
-    /// A file is in its node's memory up to four times: sealed, opened, and in two generations. That leaves half to programs.
+    /// A file is in its node's memory up to four times: sealed, opened, and in two generations. An eighth of the memory
+    /// for files thus leaves half to programs.
     private static let shareOfMemory: UInt64 = 8
 
-    /// - Parameter observed: the tasks that their nodes have told of.
+    /// - Parameter observed: the tasks that their nodes have reported.
     init(
         for node: NodeID, _ session: WorkerSession, _ store: ReplicatedStore, observed: [TaskID: TaskStatus],
         allowance: Int, _ caution: Caution
@@ -74,9 +75,9 @@ struct AssignmentPlan {
         }
     }
 
-    /// Adds a task that its node has already, or will never start.
+    /// Adds a task that its node already has, or will never start.
     private mutating func keep(_ task: StoredTask) {
-        // One that is being stopped keeps what it holds until it goes: nothing is taken from under a live task.
+        // A task that is being stopped keeps its values until it ends: they are never taken from a live task.
         if task.needsValues { addFiles(of: task) }
         add(task.withoutSpec)
     }
@@ -91,7 +92,7 @@ struct AssignmentPlan {
         for reference in task.spec?.program?.configs ?? [] { add(reference) }
     }
 
-    /// Refuses a new task. One that is on its node goes on with what it holds, and can still be stopped.
+    /// Refuses a new task. A task that is already on its node keeps its current values, and can still be stopped.
     private mutating func holdBack(_ task: StoredTask, _ isThere: Bool, _ reason: String) {
         guard isThere else { return refused.append((task.id, reason)) }
         add(task.withoutSpec)
@@ -125,7 +126,7 @@ struct AssignmentPlan {
         if session.sent.configs[config.id] != revision { things.append(.ready(AssignmentChange(config))) }
     }
 
-    /// Values and configs first, then the tasks that need them, then what goes.
+    /// The steps in order: values and configs, then the tasks that need them, then removals.
     var steps: [Step] {
         let removedTasks = session.sent.tasks.keys.filter { content.tasks[$0] == nil }.sorted().map { id in
             var removed = RemovedTask()
@@ -142,10 +143,10 @@ struct AssignmentPlan {
 }
 
 extension StoredTask {
-    /// Its values are needed from when it is assigned until it is asked to stop.
+    /// Whether the task needs its values: from its assignment until it is asked to stop.
     var needsValues: Bool { desired <= .running && !hasEnded }
 
-    /// All that an agent reads of a task that it has.
+    /// The task without its spec, which an agent does not need for a task that it already has.
     fileprivate var withoutSpec: StoredTask {
         var task = self
         task.spec = nil
@@ -154,14 +155,16 @@ extension StoredTask {
 }
 
 extension [StoredTask] {
-    /// The tasks that are there, then the new ones with the services taking turns: a large or costly one holds back no other.
+    /// The tasks already on the node, then the new ones, alternating between services, so that a large or costly
+    /// service delays no other.
     fileprivate func inTurns(after isThere: (TaskID) -> Bool) -> [StoredTask] {
         let new = filter { !isThere($0.id) }
         guard !new.isEmpty else { return self }
         let present = filter { isThere($0.id) }
         var counts: [ServiceID: Int] = [:]
         for task in present { counts[task.serviceID, default: 0] += 1 }
-        // Of equals the service with the fewest new tasks goes first: one whose tasks end at once never has any there.
+        // On a tie the service with the fewest new tasks goes first: a service whose tasks end at once never has any on
+        // the node, and would always win.
         let waiting = Dictionary(new.map { ($0.serviceID, 1) }, uniquingKeysWith: +)
         let turns = new.enumerated().map { place, task in
             counts[task.serviceID, default: 0] += 1
@@ -178,9 +181,9 @@ extension ReplicatedStore {
         return secret.versions.first { $0.number == reference.version }
     }
 
-    /// The tasks whose files do not fit into `room` bytes: new ones before those that are there, and the largest first.
+    /// The tasks whose files do not fit into `room` bytes: new tasks before those on the node, and the largest first.
     ///
-    /// The scheduler can't tell: a secret may grow under the tasks that have it.
+    /// The scheduler can't decide this: a secret may grow after its tasks were placed.
     fileprivate func surplus(of tasks: [StoredTask], room: Int, _ isThere: (TaskID) -> Bool) -> Set<TaskID> {
         let needs = tasks.filter(\.needsValues).map { task in
             let values = (task.spec?.secrets ?? []).reduce(0) { $0 + (version(of: $1)?.sealed.count ?? 0) }

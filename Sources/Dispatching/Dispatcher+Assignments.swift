@@ -6,10 +6,11 @@ import Wire
 // MARK: - Assignments
 
 extension Dispatcher {
-    /// Of one part of an assignment, unless a single change is larger. An answer to a heartbeat may wait behind it.
+    /// The size of one part of an assignment, unless a single change is larger. A heartbeat's answer may wait behind
+    /// it.
     static let partBytes = 512 * 1024
 
-    /// Sends what is due. Nodes whose new tasks were postponed go first, so that no node keeps the others waiting.
+    /// Sends the due assignments. Nodes whose new tasks were postponed go first, so that no node starves the others.
     mutating func flushAll(_ store: ReplicatedStore, _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]) {
         func flushDue(_ node: NodeID) {
             while sessions[node]?.isDue == true, !isDown(node, store) { flush(node, store, time, &effects) }
@@ -22,7 +23,7 @@ extension Dispatcher {
         for node in order { flushDue(node) }
     }
 
-    /// Begins a node's next assignment if it is due one, or goes on with the one that is under way.
+    /// Begins a node's next assignment if one is due, or continues the one that is under way.
     private mutating func flush(
         _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]
     ) {
@@ -45,7 +46,8 @@ extension Dispatcher {
         reject(plan.refused, of: node, session.id, time, &effects)
         hold(plan.withheld.filter { !isShown($0) }, of: node, store)
         let steps = plan.steps
-        // A plan of refusals alone would be made again and again: their commit brings the next one.
+        // A plan with only refusals is not postponed, or it would repeat endlessly: their commit triggers the next
+        // plan.
         if plan.isPartial, plan.refused.isEmpty || !steps.isEmpty { pacing.postpone(node) }
         session.isDirty = false
         guard session.number == 0 || !steps.isEmpty else { return }
@@ -58,7 +60,8 @@ extension Dispatcher {
         held[version.taskID]?.contains { $0.secretID == version.secretID && $0.version == version.version } ?? false
     }
 
-    /// Sends the next part, or asks for its values first. So the leader holds one part a node, however much the node needs.
+    /// Sends the next part, or first asks for its values to be sealed. The leader thus holds one part per node, however
+    /// large the assignment.
     private mutating func sendPart(
         _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore, _ effects: inout [Effect]
     ) {
@@ -117,7 +120,7 @@ extension Dispatcher {
         return changes
     }
 
-    /// Takes the values that `seal` asked for. A task whose value is missing is rejected, with the reason.
+    /// Accepts the sealed values that `seal` asked for. A task whose value is missing is rejected, with the reason.
     mutating func sealed(
         _ node: NodeID, _ id: SessionID, _ values: [AssignedValue], _ store: ReplicatedStore,
         _ time: Timestamp, _ effects: inout [Effect]
@@ -145,7 +148,7 @@ extension Dispatcher {
         effects.append(.replan)
     }
 
-    /// A task that its node is never told of.
+    /// The change that rejects a task without sending it to its node.
     private static func rejection(_ task: TaskID, _ reason: String, _ time: Timestamp) -> TaskChange {
         var status = TaskStatus()
         status.state = .rejected

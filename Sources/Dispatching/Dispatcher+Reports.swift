@@ -15,22 +15,22 @@ extension Dispatcher {
         effects.append(.replan)
     }
 
-    /// Takes what an agent says of its own tasks; what it says of others' is left out.
+    /// Records an agent's reports of its own tasks; reports of other nodes' tasks are ignored.
     ///
-    /// - Parameter number: of the report; 0: a registration tells how things are, whenever they came about.
+    /// - Parameter number: the report's number; 0: a registration, whose states may have begun at any earlier time.
     mutating func take(
         _ reports: [TaskReport], of node: NodeID, _ session: SessionID, report number: UInt64,
         _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]
     ) {
         var changes: [TaskChange] = []
-        // A task ends once, however often its node says so.
+        // A task ends only once, however often its node reports that.
         var ended: Set<TaskID> = []
         for report in reports where !ended.contains(report.taskID) {
             guard let task = store.task(report.taskID), task.nodeID == node, var status = report.status?.bounded,
                 status.state.isReported
             else { continue }
             let known = observed[task.id]
-            // A state only grows within a session.
+            // Within a session a task's state only advances.
             if let known, status.state < known.state { continue }
             stamp(&status, task, known, isNew: number != 0, time)
             if status.state.hasEnded || task.hasEnded {
@@ -51,7 +51,7 @@ extension Dispatcher {
         commit(changes, of: node, session, report: number, &effects)
     }
 
-    /// Commits changes in as many entries as they need, in order: with the last all are applied.
+    /// Commits changes in order, in as many entries as needed: once the last entry is applied, all are.
     func commit(
         _ changes: [TaskChange], of node: NodeID, _ session: SessionID, report: UInt64, _ effects: inout [Effect]
     ) {
@@ -62,11 +62,11 @@ extension Dispatcher {
         }
     }
 
-    /// Says by the leader's clock since when a task is in its state, and since when it ran: time limits, delays and
-    /// the watch over an update count by it, and an agent's clock may be wrong.
+    /// Stamps a status, by the leader's clock, with when the task entered its state and when it started running. Time
+    /// limits, delays and update monitoring rely on these times, and an agent's clock may be wrong.
     ///
-    /// What is reported as it happens begins now. What runs or has ended when its node registers began when the agent
-    /// says, but not before the task was assigned, nor ahead. How long it ran is right by any clock.
+    /// A state in a report begins now. A running or ended state in a registration began when the agent says, but not
+    /// before the task was assigned and not in the future. The duration of a run is right by any clock.
     private func stamp(
         _ status: inout TaskStatus, _ task: StoredTask, _ known: TaskStatus?, isNew: Bool, _ time: Timestamp
     ) {
@@ -79,7 +79,7 @@ extension Dispatcher {
         }
         status.started = .zero
         guard status.state.hasEnded else { return }
-        // How long it ran decides whether it was healthy, also for a later leader.
+        // The task's running time decides whether it was healthy, also for a later leader.
         if let known, known.state == .running {
             status.started = known.since
         } else if told.started != .zero {
@@ -98,8 +98,8 @@ extension Dispatcher {
         effects.append(.send(channel, .reportAnswer(answer)))
     }
 
-    /// Keeps what a node says of the versions that its tasks see; only of secrets that they are given, so that the node
-    /// can fill no table.
+    /// Records which versions a node's tasks see. Only secrets that those tasks use are accepted, so that a node can't
+    /// grow the table without bound.
     mutating func hold(_ versions: [HeldVersion], of node: NodeID, _ store: ReplicatedStore) {
         for version in versions {
             guard let task = store.task(version.taskID), task.nodeID == node,
@@ -116,6 +116,6 @@ extension Dispatcher {
 }
 
 extension TaskState {
-    /// Whether it is a node's to tell.
+    /// Whether a node may report this state.
     fileprivate var isReported: Bool { self >= .accepted && self <= .rejected }
 }

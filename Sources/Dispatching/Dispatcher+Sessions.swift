@@ -14,7 +14,8 @@ extension Dispatcher {
         guard let row = store.node(node), register.sealKey.count == 32 else {
             return close(channel, of: node, nil, &effects)
         }
-        // Its tasks are about to be given to others, who may begin at once: it may not begin with them, too (D2).
+        // The node's tasks are about to move to other nodes, which may start them at once: it must not start them too
+        // (D2).
         guard !falling.contains(node) else { return close(channel, of: node, nil, &effects) }
         if let failure = refusal(register, restedAt - now) { return close(channel, of: node, failure, &effects) }
         if let old = sessions[node]?.channel, old != channel { effects.append(.close(old)) }
@@ -24,7 +25,7 @@ extension Dispatcher {
         session.lapse = now + lease + Self.leaseMargin
         session.restedAt = restedAt
         session.claims = (address, register.description)
-        // The row may not show yet what the last registration claimed, and is about to.
+        // The last registration's claims may not be committed to the row yet.
         let isChanged = sessions[node].map { $0.claims != session.claims } ?? false
         if sessions[node] == nil { order.append(node) }
         sessions[node] = session
@@ -45,7 +46,8 @@ extension Dispatcher {
         status.since = time
         observation.status = status
         observation.description = register.description
-        // The description from joining is kept before a claim replaces it. A founder has none, and is believed once.
+        // The description from joining is kept before a claim replaces it. A founder has none, so its first claim is
+        // kept.
         if row.accepted == nil { observation.accepted = row.description ?? register.description }
         let isNews =
             row.status?.state != .ready || row.status?.address != address || row.description != register.description
@@ -56,9 +58,9 @@ extension Dispatcher {
         effects.append(.replan)
     }
 
-    /// Why a node gets no session; it may be hostile.
+    /// The reason to refuse a session to a node, which may be hostile.
     ///
-    /// - Parameter debt: how long it should wait before it registers again.
+    /// - Parameter debt: how long the node should wait before it registers again.
     private func refusal(_ register: Register, _ debt: Duration) -> Failure? {
         guard debt <= Self.registrationPause * Self.registrationsAtOnce else {
             return Failure(.unavailable, "the node registers too often")
@@ -74,11 +76,12 @@ extension Dispatcher {
 
     func isDown(_ node: NodeID, _ store: ReplicatedStore) -> Bool { store.node(node)?.status?.state == .down }
 
-    /// Whether a node is back, and the store does not say so yet. Until it does the node is sent nothing: its tasks may just be
-    /// given to others. And nobody may plan by what the store says, or that would come after it was sent them (D2).
+    /// Whether a node has registered again while the store still lists it as down. Until the store catches up the node
+    /// is sent nothing, since its tasks may be moving to other nodes. Planning must wait too, or such a move could be
+    /// committed after the node was sent its tasks (D2).
     package func awaitsNode(_ store: ReplicatedStore) -> Bool { order.contains { isDown($0, store) } }
 
-    /// Ends a channel, not the session: its node may come back on another.
+    /// Closes a channel but keeps the session: the node may come back on another channel.
     mutating func close(
         _ channel: ChannelID, of node: NodeID, _ failure: Failure?, _ effects: inout [Effect]
     ) {
@@ -100,7 +103,7 @@ extension Dispatcher {
         effects.append(.send(channel, .heartbeatAnswer(answer)))
     }
 
-    /// The session that the message claims, or `nil` and an answer that sends the agent back to register.
+    /// The session that the message claims; if there is none, `nil`, and the agent is told to register again.
     func session(
         _ node: NodeID, _ channel: ChannelID, _ id: SessionID, _ effects: inout [Effect]
     ) -> WorkerSession? {
@@ -111,7 +114,8 @@ extension Dispatcher {
         return nil
     }
 
-    /// The leader did not listen until `now`: all nodes have two leases to be heard of, as after a change of leader.
+    /// Gives all nodes two leases from `now`, as after a change of leader, because the leader was not listening until
+    /// then.
     package mutating func excuse(at now: Moment) {
         let end = now + lease * 2
         for node in order { sessions[node]?.lapse = end }
@@ -133,7 +137,8 @@ extension Dispatcher {
         down += awaited.filter { $0.value <= now }.keys.sorted()
         for node in down {
             awaited[node] = nil
-            // Of the others when the store calls them down: before that the planner would take their tasks for never started.
+            // Other nodes' observations are dropped once the store lists them as down; any earlier, the planner would
+            // conclude that their tasks never started.
             if store.node(node) == nil { forgetObserved(of: node, store) }
         }
         var observations = down.filter { store.node($0) != nil }.map { node in
@@ -152,7 +157,7 @@ extension Dispatcher {
         }
     }
 
-    /// - Parameter told: tasks that the node tells of at once.
+    /// - Parameter told: tasks that the node is just reporting again.
     mutating func forgetObserved(of node: NodeID, _ store: ReplicatedStore, but told: Set<TaskID> = []) {
         for task in store.tasks(on: node) {
             if !told.contains(task.id), observed.removeValue(forKey: task.id) != nil { news.insert(task.id) }
@@ -171,7 +176,7 @@ extension Dispatcher {
         return [ends.min(), pacing.nextWake].compactMap(\.self).min()
     }
 
-    /// The duty that a node's last assignment is sent under.
+    /// The duty under which a node's latest assignment is sent.
     package func duty(sendingTo node: NodeID) -> Duty? { sessions[node]?.duty }
 
     /// The channel of a node's session, for `exec` and logs.

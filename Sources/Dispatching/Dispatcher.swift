@@ -2,11 +2,11 @@ import Bytes
 import Model
 import Store
 
-/// The leader's end of every worker's session: who is alive, what each should hold, what each reported.
+/// The leader's end of every worker's session: which workers are alive, their assignments, and their reports.
 ///
-/// Exists for one term of leading; a new leader begins with an empty one, and the agents register anew. It decides
-/// from the applied store alone and sends each worker what its own tasks need, nothing else (D1): a value is asked
-/// for by `seal` only when a task assigned to that node names it, and checked again when it comes back.
+/// A dispatcher exists for one term of leading; a new leader starts with an empty one, and the agents register again.
+/// It decides from the applied store alone and sends each worker only the values that its own tasks need (D1): `seal`
+/// asks for a value only when a task assigned to that node names it, and the need is checked again before sending.
 ///
 /// A worker's assignment, as the dispatcher sees it:
 ///
@@ -14,7 +14,7 @@ import Store
 ///                                                    ▲                    │
 ///                                                    └──────drained───────┘
 ///
-/// Soft state: sessions, observed states of tasks, versions held. What must survive is asked for as commits.
+/// Sessions, observed task states and held versions are soft state. State that must survive is committed.
 package struct Dispatcher {
     /// An open channel, numbered by the driver; a node that reconnects has a new one.
     package typealias ChannelID = UInt64
@@ -25,21 +25,21 @@ package struct Dispatcher {
         case applied(NodeID, ChannelID, AssignmentApplied)
         case reported(NodeID, ChannelID, ReportTasks)
         case channelLost(NodeID, ChannelID)
-        /// The store changed what these nodes should hold.
+        /// The store changed these nodes' assignments.
         case changed([NodeID])
         /// Another version of a secret is current.
         case secretChanged(SecretID)
-        /// What `seal` asked for; a value that could not be opened is missing.
+        /// The result of `seal`; a value that could not be opened is missing.
         case sealed(NodeID, SessionID, [AssignedValue])
-        /// What `drain` asked for has happened.
+        /// The answer to `drain`: the connection has taken all that was sent.
         case drained(NodeID, SessionID)
-        /// What `commit` asked for is applied.
+        /// The changes of a `commit` are applied.
         case committed(NodeID, SessionID, report: UInt64)
-        /// It is not, and will not be.
+        /// The changes of a `commit` are not applied, and never will be.
         case notCommitted(NodeID, SessionID)
-        /// What `observe` asked for is applied.
+        /// The observations of an `observe` are applied.
         case observed([NodeID])
-        /// It is not, and will not be.
+        /// The observations of an `observe` are not applied, and never will be.
         case notObserved([NodeID])
         /// The turn ends: changed assignments go out.
         case flush
@@ -61,11 +61,11 @@ package struct Dispatcher {
         case seal(NodeID, SessionID, [SealRequest])
         /// Answers `drained`, in a later turn, once the session's connection has taken what it was sent.
         case drain(NodeID, SessionID)
-        /// Commits what was observed of nodes.
+        /// Commits observations of nodes.
         case observe([NodeObservation])
-        /// Commits terminal states; `report` is answered once they are applied (0: nobody waits).
+        /// Commits terminal states; `report` is answered once they are applied (0: no report awaits an answer).
         case commit(NodeID, SessionID, report: UInt64, [TaskChange])
-        /// Observed states of tasks changed: the planner should look.
+        /// Observed states of tasks changed: the planner should run.
         case replan
         case wakeAt(Moment)
     }
@@ -87,27 +87,27 @@ package struct Dispatcher {
     package let lease: Duration
     let caution: Caution
     var generator: any RandomNumberGenerator & Sendable
-    /// By node. Walked only in the order of `order`.
+    /// The sessions by node; iterated only in the order of `order`.
     var sessions: [NodeID: WorkerSession] = [:]
     var order: [NodeID] = []
     var pacing = Pacing()
-    /// Nodes that the last leader saw and this one has not, with when they count as down.
+    /// Nodes that were ready under the last leader and have not registered yet, with the time when they count as down.
     var awaited: [NodeID: Moment] = [:]
-    /// Nodes of which it is being committed that they are down.
+    /// Nodes whose down status is being committed.
     var falling: Set<NodeID> = []
-    /// Of nodes whose session was dropped: until when they have registered often enough.
+    /// The `restedAt` of nodes whose session was dropped, so that the rate limit on registrations still applies.
     var resting: [NodeID: Moment] = [:]
-    /// What agents reported of tasks that have not ended.
+    /// The statuses that agents reported for tasks that have not ended.
     package internal(set) var observed: [TaskID: TaskStatus] = [:]
-    /// Tasks of which something else was reported since the planner asked last.
+    /// Tasks whose observation changed since the planner last asked.
     var news: Set<TaskID> = []
     /// Which versions tasks hold, by task.
     package internal(set) var held: [TaskID: [HeldVersion]] = [:]
     /// Values that each node was sent: for tests and the simulator; bounded.
     package internal(set) var trace = DeliveryTrace()
 
-    /// Begins with the term of a leader, at `now`: nodes that were ready have two leases to come back, or a minute when they
-    /// have to find another manager than those that they knew.
+    /// Creates the dispatcher of a term that begins at `now`. Nodes that were ready have two leases to come back, or at
+    /// least a minute if they have to find a manager other than those they knew.
     package init(
         lease: Duration, store: ReplicatedStore, at now: Moment,
         generator: any RandomNumberGenerator & Sendable, caution: Caution = Caution()
@@ -119,16 +119,17 @@ package struct Dispatcher {
         for node in store.allNodes where node.status?.state == .ready { awaited[node.id] = now + patience }
     }
 
-    /// How long after its last sign of life a session ends, beyond the lease: the agent's own clock runs first (D2).
+    /// How much longer than the lease a session outlasts its last sign of life, so that the agent's lease ends first
+    /// (D2).
     static let leaseMargin = Duration.milliseconds(300)
-    /// A node may register so often without a pause, and then once in each of these: at every beginning all values that
-    /// it needs are sealed anew, and what it says of itself may be committed.
+    /// A node may register this many times in a burst, then once per `registrationPause`: each registration seals all
+    /// of the node's values again, and may commit its description.
     static let registrationsAtOnce = 8
     static let registrationPause = Duration.seconds(1)
-    /// Of the changes or observations in one commit: a third of an entry.
+    /// The size of the changes or observations in one commit: a third of an entry.
     static let commitBytes = 512 * 1024
 
-    /// Takes one event; `time` is the wall clock for what people will read.
+    /// Takes one event; `time` is the wall clock, for timestamps.
     package mutating func step(
         _ event: Event, store: ReplicatedStore, at now: Moment, time: Timestamp
     ) -> [Effect] {
@@ -138,7 +139,7 @@ package struct Dispatcher {
             self.register(node, channel, address, register, store, now, time, &effects)
         case .heartbeat(let node, let channel, let heartbeat):
             beat(node, channel, heartbeat, store, now, &effects)
-            // It leaves nothing to send and ends no lease sooner, and comes too often to look at every node for it.
+            // A heartbeat leaves nothing to send and shortens no lease, and is too frequent for a scan of all nodes.
             return effects
         case .applied(let node, let channel, let applied):
             guard session(node, channel, applied.session, &effects) != nil else { break }
@@ -159,7 +160,7 @@ package struct Dispatcher {
         case .committed(let node, let id, let number):
             answerReport(node, id, number, &effects)
         case .notCommitted(let node, let id):
-            // The agent waits for an answer to its report; in a new session it tells all of it again.
+            // The agent awaits an answer to its report; in a new session it reports everything again.
             guard let session = sessions[node], session.id == id, let channel = session.channel else { break }
             close(channel, of: node, nil, &effects)
         case .observed(let nodes):
@@ -167,10 +168,10 @@ package struct Dispatcher {
         case .notObserved(let nodes):
             for node in nodes {
                 if falling.remove(node) != nil {
-                    // If it does not come back it is given up again.
+                    // If the node does not come back, it is declared down again.
                     awaited[node] = now + lease
                 } else if sessions[node] != nil, isDown(node, store) {
-                    // It begins anew.
+                    // The node must register again.
                     resting[node] = sessions[node]?.restedAt
                     if let channel = sessions[node]?.channel { effects.append(.close(channel)) }
                     sessions[node] = nil

@@ -6,14 +6,14 @@ import Model
 ///
 ///     open ──allowance spent──▶ spent ──the clock moves──▶ resting ──rest over──▶ open
 ///
-/// The rest is counted from a later turn, since the clock stands still within the one that did the work.
+/// The rest period starts in a later turn, since the clock stands still during the turn that did the work.
 struct Pacing {
     /// Bytes of plain specs; the work for placeholders is counted in the same unit.
     static let bytesPerTurn = 1 << 20
     /// One tick of consensus.
     static let rest = Duration.milliseconds(50)
 
-    /// What is left of this turn's bytes. The last task may take more.
+    /// The bytes left in this turn. The last task may exceed them.
     var allowance = bytesPerTurn
     private var turn = Moment.zero
     private var restEnds: Moment?
@@ -33,7 +33,7 @@ struct Pacing {
         if queued.insert(node).inserted { queue.append(node) }
     }
 
-    /// The node that has waited longest; `nil`: none waits, or the allowance is spent.
+    /// The node that has waited longest; `nil`: no node waits, or the allowance is spent.
     mutating func resumeNext() -> NodeID? {
         guard allowance > 0, !queue.isEmpty else { return nil }
         return queued.remove(queue.removeFirst())

@@ -1,14 +1,14 @@
 import Bytes
 import Model
 
-/// One worker's session: its lease, and what it was sent.
+/// One worker's session: its lease, and the assignment that it was sent.
 struct WorkerSession: Sendable {
     struct ValueKey: Hashable, Sendable {
         var task: TaskID
         var secret: SecretID
     }
 
-    /// What a worker should hold, or was told to.
+    /// The content of an assignment, as planned or as sent.
     struct Content: Sendable {
         var tasks: [TaskID: TaskState] = [:]
         var values: [ValueKey: UInt64] = [:]
@@ -17,23 +17,23 @@ struct WorkerSession: Sendable {
 
     let id: SessionID
     var channel: Dispatcher.ChannelID?
-    /// The agent's public key for this start of its own; 32 bytes.
+    /// The public key that the agent drew at its start; 32 bytes.
     let sealKey: Bytes
     /// Where the node registered from, and how it described itself.
     var claims: (address: String, description: NodeDescription?) = ("", nil)
     var lapse = Moment.zero
-    /// When the node has waited as long as its registrations so far should have taken.
+    /// The time by which the node's registrations so far are paid off under the rate limit.
     var restedAt = Moment.zero
-    /// Of the last assignment that was begun, and what the node holds with it.
+    /// The number of the last assignment that was begun, and its content.
     var number: UInt64 = 0
     var sent = Content()
     var isDirty = true
-    /// The rest of the assignment that is under way; `nil`: none is.
+    /// The rest of the assignment that is under way; `nil`: there is none.
     var outgoing: ArraySlice<AssignmentPlan.Step>?
     var duty = Duty(.sending)
     /// Whether the answer to `seal` or `drain` is awaited.
     var isWaiting = false
-    /// Sent since the last `drain`: many assignments in a row must not fill the connection either.
+    /// The bytes sent since the last `drain`: many assignments in a row must not fill the connection either.
     var undrainedBytes = 0
     /// Values that are sealed and not yet sent; `nil` for one that could not be opened.
     var sealed: [ValueKey: AssignedValue?] = [:]

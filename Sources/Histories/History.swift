@@ -1,31 +1,31 @@
-/// What clients asked of secrets and what they were told, in the order in which they saw it.
+/// Clients' requests about secrets and the answers, in the order in which the clients saw them.
 ///
-/// `verdict()` says whether one copy of each secret, changed by one request at a time, could have told them the same:
-/// whether the history is linearizable. Whoever records sees all clients, so that an answer which came before a request
-/// was sent is also recorded before it.
+/// `verdict()` says whether a single copy of each secret, changed by one request at a time, could have given the same
+/// answers: whether the history is linearizable. The recorder sees all clients, so an answer that arrived before a
+/// request was sent is also recorded before that request.
 package struct History {
-    /// What is asked of one secret.
+    /// A request about one secret.
     package enum Request: Hashable, Sendable {
         case create
-        /// A new version. `expected`: the revision that the client read; 0: whatever it is.
+        /// A new version. `expected`: the revision that the client read; 0: any revision.
         case update(expected: UInt64)
         case remove
         case read
     }
 
-    /// What the client was told.
+    /// The answer that the client received.
     package enum Answer: Hashable, Sendable {
-        /// The secret is there: this version, which was written at this revision.
+        /// The secret exists at this version, which was written at this revision.
         case present(version: UInt64, revision: UInt64)
         case removed(revision: UInt64)
         /// There is no such secret.
         case absent
-        /// Refused: it exists already, is at another revision, or is in use.
+        /// Refused: the secret exists already, is at another revision, or is in use.
         case conflict
-        /// Nothing: the request may have been executed, may be executed later, or never.
+        /// No answer: the request may have been executed, may be executed later, or never.
         case unknown
 
-        /// At which the client knows the secret to have been written or removed.
+        /// The revision at which the client knows that the secret was written or removed.
         package var revision: UInt64? {
             switch self {
             case .present(_, let revision), .removed(let revision): revision
@@ -34,14 +34,14 @@ package struct History {
         }
     }
 
-    /// A request that was sent; its place in the history.
+    /// The position of a sent request in the history.
     package struct Ticket: Hashable, Sendable { let number: Int }
 
     struct Operation: Sendable {
         var client: Int
         var request: Request
         var answer = Answer.unknown
-        /// Places among all events. One without an answer never ends.
+        /// Positions among all events. An unanswered operation never ends.
         var begin: Int
         var end = Int.max
     }
@@ -53,10 +53,10 @@ package struct History {
 
     package init() {}
 
-    /// Requests so far.
+    /// The number of requests so far.
     package var count: Int { operations.count }
 
-    /// A client sends a request about the secret `key`.
+    /// Records that a client sends a request about the secret `key`.
     package mutating func begin(_ key: String, client: Int, _ request: Request) -> Ticket {
         let place = keys[key] ?? names.count
         if place == names.count {
@@ -68,7 +68,7 @@ package struct History {
         return Ticket(number: operations.count - 1)
     }
 
-    /// The client is answered, once. A request that is never answered may be left as it is.
+    /// Records the answer to a request, once. An unanswered request needs no call.
     package mutating func end(_ ticket: Ticket, _ answer: Answer) {
         events += 1
         precondition(operations[ticket.number].operation.end == .max, "a request is answered once")
@@ -81,11 +81,11 @@ package struct History {
         case linearizable
         /// No order of the requests explains the answers; says which secret, which answer, and what came before it.
         case contradiction(String)
-        /// Too many requests without an answer: the search was given up.
+        /// Too many unanswered requests: the search was abandoned.
         case undecided(String)
     }
 
-    /// Each secret is looked at alone: a history is linearizable when that of every key is.
+    /// Checks each secret separately: a history is linearizable when the history of every key is.
     package func verdict() -> Verdict {
         var parts = [[Operation]](repeating: [], count: names.count)
         for (key, operation) in operations { parts[key].append(operation) }

@@ -1,14 +1,14 @@
-/// One copy of a secret, as far as answers tell of it.
+/// A single copy of a secret, as far as the answers reveal it.
 struct Register: Hashable {
-    /// 0: there is none.
+    /// 0: the secret does not exist.
     var version: UInt64 = 0
-    /// Of the last write. When nobody was told it, a revision that it is above.
+    /// The revision of the last write; if no client learned it, an exclusive lower bound.
     var revision: UInt64 = 0
     var isExact = true
 
     private func admits(_ other: UInt64) -> Bool { isExact ? other == revision : other > revision }
 
-    /// Whether updates may lead to where a request is answered so that is not answered so here.
+    /// Whether further updates could make an answer fit that does not fit this register.
     func isBehind(_ request: History.Request, _ answer: History.Answer) -> Bool {
         switch (request, answer) {
         case (.read, .present(let version, _)): version > self.version
@@ -18,9 +18,9 @@ struct Register: Hashable {
         }
     }
 
-    /// The register after a request that was answered so; `nil`: it would have answered something else.
+    /// The register after a request with this answer; `nil` if the register would have answered differently.
     ///
-    /// A write without an answer is one that was executed: one that was not has no place in any order.
+    /// An unanswered write counts as executed: an unexecuted write is simply left out of the order.
     func after(_ request: History.Request, _ answer: History.Answer) -> Register? {
         let isPresent = version > 0
         switch (request, answer) {

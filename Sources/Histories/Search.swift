@@ -1,22 +1,23 @@
 /// Looks for an order of one secret's requests that explains all answers.
 ///
-/// The algorithm is Wing and Gong's with the states remembered, in the form of Lowe's «Testing for linearizability»
-/// that places a request only when one has been answered: at each answer, every way in which that request can have been
-/// executed by then is followed, and ways that led to the same are one. So the work grows with the history's length and
-/// with what is under way at once, not with the number of orders.
+/// The algorithm is Wing and Gong's with memoised states, in the just-in-time form of Lowe's «Testing for
+/// linearizability»: at each answer, the search follows every way in which that request can have been executed by then,
+/// and merges ways that reach the same state. So the work grows with the history's length and with the number of
+/// concurrent requests, not with the number of orders.
 ///
-/// Three observations keep it small. A request that leaves the register as it is, such as a read, is placed as soon as its
-/// answer fits: no later place allows more. Writes without an answer are alike, so that only their number counts. And they
-/// can wait: one is placed when an answer fits no register without it, so that thousands of them cost nothing.
+/// Three observations keep the search small. A request that leaves the register unchanged, such as a read, is placed as
+/// soon as its answer fits: no later position allows more. Unanswered writes are interchangeable, so only their number
+/// counts. And they can wait: one is placed only when an answer does not fit without it, so thousands of them cost
+/// nothing.
 struct Search {
-    /// Where ways have led to.
+    /// A state that the search has reached.
     private struct Place: Hashable {
         var register = Register()
-        /// Of the requests under way that will be answered, those that are executed; a bit each.
+        /// The pending requests that will be answered and are already executed; one bit each.
         var placed: UInt128 = 0
     }
 
-    /// Executed writes that nobody is answered.
+    /// Counts of the unanswered writes that were executed.
     private struct Spent {
         var creates: UInt32 = 0
         var updates: UInt32 = 0
@@ -29,11 +30,11 @@ struct Search {
 
     private typealias Way = (place: Place, spent: Spent)
 
-    /// The ways that count: one that has spent more than another one to the same place leads nowhere that that one does not.
+    /// The ways worth following: a way that has spent more than another to reach the same place is redundant.
     private struct Ways {
         private(set) var all: [Place: [Spent]] = [:]
 
-        /// - Returns: whether it counts.
+        /// - Returns: whether the way was kept.
         mutating func insert(_ way: Way) -> Bool {
             let others = all[way.place] ?? []
             guard !others.contains(where: { $0.isWithin(way.spent) }) else { return false }
@@ -44,16 +45,16 @@ struct Search {
         var list: [Way] { all.flatMap { place, spent in spent.map { (place, $0) } } }
     }
 
-    /// Ways that one secret may take, some seconds, and how many more with each of its answers.
+    /// The ways that the search of one secret may follow (some seconds' work), and how many more per answer.
     static let limit = 5_000_000
     private static let share = 500
 
     private let name: String
     private let operations: [History.Operation]
-    /// Requests under way that will be answered, by their bit.
+    /// Pending requests that will be answered, by their bit.
     private var waiting = [History.Operation?](repeating: nil, count: UInt128.bitWidth)
     private var inUse: UInt128 = 0
-    /// Writes without an answer that were sent so far; and what their updates expect, each of which can happen once.
+    /// Unanswered writes sent so far; and the revisions that conditional updates expect, each usable once.
     private var creates: UInt32 = 0
     private var updates: UInt32 = 0
     private var removes: UInt32 = 0
@@ -69,7 +70,7 @@ struct Search {
     }
 
     mutating func run() -> History.Verdict {
-        // By the places of their answers; those of their requests ascend already.
+        // Sorted by the time of the answer; the operations are already sorted by the time of the request.
         let answered = operations.indices.filter { operations[$0].end != .max }
             .sorted { operations[$0].end < operations[$1].end }
         var bits: [Int: Int] = [:]
@@ -111,14 +112,14 @@ struct Search {
         return nil
     }
 
-    /// The request of a bit was answered: what remains are the ways in which it was executed.
+    /// Handles the answer to the request at `bit`: keeps only the ways in which that request was executed.
     ///
-    /// - Returns: whether the search goes on.
+    /// - Returns: whether the search continues.
     private mutating func end(_ bit: Int) -> Bool {
         let mark: UInt128 = 1 << UInt128(bit)
         limit += Self.share
         var seen = ways
-        // Those that spend less come first.
+        // Ways that spend less come first.
         var open = ways.list
         var next = 0
         var done = Ways()
@@ -137,14 +138,14 @@ struct Search {
         ways = done
         waiting[bit] = nil
         inUse &= ~mark
-        // Revisions only rise: what expects one that is passed is never executed.
+        // Revisions only rise: an update that expects an earlier one is never executed.
         if !expected.isEmpty, let least = ways.all.keys.map(\.register.revision).min() {
             expected = expected.filter { $0 >= least }
         }
         return true
     }
 
-    /// The ways on by one more request.
+    /// The ways that extend `way` by one request.
     private func successors(of way: Way) -> [Way] {
         var all: [Way] = []
         let register = way.place.register
@@ -176,7 +177,7 @@ struct Search {
         return all
     }
 
-    /// Places every request under way whose answer fits and that changes nothing.
+    /// Places every pending request that changes nothing and whose answer fits.
     private func settled(_ place: Place) -> Place {
         var place = place
         var rest = inUse & ~place.placed
@@ -196,7 +197,7 @@ struct Search {
             let revision = "\(register.isExact ? "at" : "above") revision \(register.revision)"
             return register.version == 0 ? "there is none, \(revision)" : "version \(register.version) \(revision)"
         }
-        // What overlaps or just precedes it.
+        // The operations that overlap or just precede the unexplained one.
         let near = operations[max(0, place - 12)...].prefix { $0.begin < operations[place].end }
         return """
             \(name): no order of the requests explains an answer

@@ -7,7 +7,7 @@ package struct Validity: Equatable, Sendable {
     package let start: UInt64
     package let end: UInt64
 
-    /// Seconds by which it begins early.
+    /// The seconds by which validity is backdated.
     static let allowance: UInt64 = 3600
 
     /// From an hour before `now`, since clocks differ, to `seconds` after it; at most 30 days in all.
@@ -19,7 +19,7 @@ package struct Validity: Equatable, Sendable {
 
 /// The cluster's root key, which signs issuing keys and nothing else.
 package enum Root {
-    /// What a join token carries of the root.
+    /// The digest of the root that a join token carries.
     package static func digest(clusterID: ClusterID, rootKey: VerifyingKey) -> Digest {
         var stream = HashStream()
         stream.update(Bytes(utf8: "conclave/root/v1\0"))

@@ -5,7 +5,7 @@ import Wire
 
 /// A signed `CertificateBody`. `Certificate` in `proto/identity.proto`.
 package struct Certificate: Message {
-    /// What was signed, byte for byte.
+    /// The signed bytes, exactly as they were signed.
     package var body = Bytes()
     /// 8 bytes that hint at the signing key.
     package var issuerKeyID = Bytes()
@@ -27,14 +27,14 @@ package struct Certificate: Message {
     }
 }
 
-/// What is certified. `CertificateBody` in `proto/identity.proto`.
+/// The signed content of a certificate. `CertificateBody` in `proto/identity.proto`.
 package struct CertificateBody: Message {
-    /// 1.
+    /// The format's number; always 1.
     package var format: UInt32 = 0
     package var clusterID = ClusterID.none
     /// The node, or the manager whose issuing key it is.
     package var nodeID = NodeID.none
-    /// When it was issued; the node table counts, not this.
+    /// The role at the time of issue; the node table is authoritative, not this field.
     package var role = Role.unspecified
     /// Bits of `Usage`; exactly one.
     package var usage: UInt32 = 0
@@ -57,7 +57,7 @@ package struct CertificateBody: Message {
 
     package init() {}
 
-    /// A body of this format, but for the key and its use.
+    /// A body in the current format, without its key and usage.
     init(of node: NodeID, role: Role, clusterID: ClusterID, serial: Serial, epoch: UInt32, validity: Validity) {
         format = Self.format1
         self.clusterID = clusterID
@@ -84,7 +84,7 @@ package struct CertificateBody: Message {
         try coder.unknown(&unknown)
     }
 
-    /// The encoded `Certificate` of this body by `signer`.
+    /// The encoded `Certificate` of this body, signed by `signer`.
     func signed(by signer: SigningKey) -> Bytes {
         var certificate = Certificate()
         certificate.body = encoded()
@@ -94,7 +94,7 @@ package struct CertificateBody: Message {
     }
 }
 
-/// Short names of public keys, which find a key but prove nothing.
+/// Short IDs of public keys, which locate a key but prove nothing.
 package enum KeyID {
     /// 8 bytes.
     package static func of(_ key: VerifyingKey) -> Bytes {

@@ -3,24 +3,25 @@ import Model
 import Primitives
 import Wire
 
-/// What a checked chain proves: a node's key, by the word of one manager and of the root.
+/// The result of a checked chain: a node's key, vouched for by one manager and by the root.
 package struct CertifiedNode: Equatable, Sendable {
     package let nodeID: NodeID
-    /// By the certificate; authority comes from the node table alone.
+    /// The role that the certificate states; authority comes only from the node table.
     package let role: Role
     /// The key that Noise must have authenticated.
     package let key: PublicKey
     package let serial: Serial
-    /// The manager whose issuing key signed it.
+    /// The manager whose issuing key signed the certificate.
     package let issuer: NodeID
-    /// Seconds since 1970, by the clock of the manager that signed it.
+    /// The time of issue in seconds since 1970, by the issuer's clock.
     package let issuedAt: UInt64
-    /// Whether the certificate, or its issuer's, ended more than five minutes ago. Acceptable for a current row between managers, with a warning.
+    /// Whether the certificate or its issuer's expired more than five minutes ago. Managers still accept it from each
+    /// other, with a warning, if the node's row is current.
     package let isExpired: Bool
 }
 
-/// What a node trusts: one cluster's root. Chains are root → issuing key of one manager → node, neither longer
-/// nor shorter.
+/// A node's trust anchor: one cluster's root. Chains are root → issuing key of one manager → node, neither longer nor
+/// shorter.
 package struct Anchor: Equatable, Sendable {
     package let clusterID: ClusterID
     package let rootKey: VerifyingKey
@@ -33,9 +34,9 @@ package struct Anchor: Equatable, Sendable {
         self.rootKey = rootKey
     }
 
-    /// Checks a node's encoded certificate and that of the key which signed it; two signatures, 75 µs.
+    /// Checks a node's encoded certificate and its issuer's certificate; two signatures, 75 µs.
     ///
-    /// What has ended is told, not thrown. Who may come in is for the node table (`check(against:)`).
+    /// Expiry is reported in `isExpired`, not thrown. The node table decides on admission (`check(against:)`).
     ///
     /// - Throws: `IdentityError.certificate` naming the check.
     package func check(
@@ -56,7 +57,7 @@ package struct Anchor: Equatable, Sendable {
             issuedAt: node.notBefore + Validity.allowance, isExpired: now.seconds > end + Self.toleranceSeconds)
     }
 
-    /// The body of `certificate` once the signature over the received bytes holds.
+    /// The body of the encoded certificate, after its signature is verified over the received bytes.
     private func body(
         of encoded: Bytes, signer: VerifyingKey, _ which: String, at now: Timestamp
     ) throws(IdentityError) -> CertificateBody {
@@ -98,13 +99,13 @@ package struct Anchor: Equatable, Sendable {
 }
 
 extension CertifiedNode {
-    /// Holds the node against its row of the node table, which is the list of who may come in; the row's role is the
-    /// one that counts.
+    /// Checks the node against its row in the node table, which lists the admitted nodes; the row's role is
+    /// authoritative.
     ///
-    /// `handle` names the ticket that opened the link. The serial before the current one is taken until its
-    /// deadline, so that a renewal needs no pause.
+    /// `handle` names the ticket that opened the link. The previous serial is accepted until its deadline, so that a
+    /// renewal needs no pause.
     ///
-    /// - Throws: `IdentityError.notListed` naming what differs.
+    /// - Throws: `IdentityError.notListed` naming the field that differs.
     package func check(against row: Node?, handle: Handle, at now: Timestamp) throws(IdentityError) {
         guard let row, row.id == nodeID else { throw .notListed("node") }
         guard row.key == key.bytes else { throw .notListed("key") }

@@ -1,6 +1,6 @@
-/// Why an identity, a certificate or a token is refused. For the own log; a peer is told nothing.
+/// The reason why an identity, a certificate or a token is refused. For the local log; a peer is told nothing.
 package enum IdentityError: Error, Equatable {
-    /// The certificate is not what the cluster's root has signed, or not for this use; says which check failed.
+    /// The certificate does not chain to the cluster's root, or has another purpose; says which check failed.
     case certificate(String)
     /// The node table does not have this node, key, serial or ticket; says which.
     case notListed(String)

@@ -2,14 +2,14 @@ import Bytes
 import Model
 import Primitives
 
-/// A join token as its holder has it: `CNCLT-1-w-…` for a worker, `CNCLT-1-m-…` for a manager; 145 characters.
+/// A join token in its holder's form: `CNCLT-1-w-…` for a worker, `CNCLT-1-m-…` for a manager; 145 characters.
 ///
-/// `proto/README.md` §5. Printing one shows its kind and the beginning of its handle, never what it opens.
+/// `proto/README.md` §5. Printing a token shows its role and the start of its handle, never its secret.
 package struct JoinSecret: Sendable, CustomStringConvertible {
     package let role: Role
-    /// What the joiner will trust: `Root.digest`.
+    /// The root that the joining node will trust: `Root.digest`.
     package let rootDigest: Digest
-    /// Said in the clear hello.
+    /// Sent in the unencrypted hello.
     package let handle: Handle
     /// 32 bytes.
     package let secret: SecretBox
@@ -41,7 +41,7 @@ package struct JoinSecret: Sendable, CustomStringConvertible {
         SecretBox(secret.lend { BLAKE2b.derive(from: $0, input: Bytes(utf8: "psk"), personal: "cnclt-psk") })
     }
 
-    /// What signs the enrolment; the store has its public half.
+    /// The key that signs the enrolment; the store has its public half.
     package var signingKey: SigningKey {
         SigningKey(seed: secret.lend { BLAKE2b.derive(from: $0, input: Bytes(utf8: "seed"), personal: "cnclt-seed") })
     }
@@ -65,7 +65,7 @@ package struct JoinSecret: Sendable, CustomStringConvertible {
         }
     }
 
-    /// Reads a token's text, without the white space around it.
+    /// Parses a token's text, ignoring surrounding white space.
     ///
     /// - Throws: `IdentityError.token` with a sentence for the person who typed it.
     package init(parsing text: UnsafeRawBufferPointer) throws(IdentityError) {
@@ -115,7 +115,7 @@ package struct JoinSecret: Sendable, CustomStringConvertible {
         }
     }
 
-    /// Four bytes of a hash.
+    /// The checksum: four bytes of a hash.
     private static func check(_ content: UnsafeRawBufferPointer) -> Bytes {
         unsafe BLAKE2b.digest(content, personal: "cnclt-check").bytes.slice(0..<4)
     }
@@ -131,7 +131,7 @@ extension Enrol {
     private static let prefix: StaticString = "conclave/enrol/v1\0"
     private var signed: Bytes { Bytes(key.array + issuingKey.array) }
 
-    /// Signs the keys that it enrols by the token.
+    /// Signs the keys being enrolled with the token.
     package mutating func sign(by token: JoinSecret) {
         tokenSignature = token.signingKey.sign(signed, prefix: Self.prefix)
     }

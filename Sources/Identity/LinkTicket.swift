@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Primitives
 
-/// What opens a link beside the certificate: a handle that is said in the clear, and a key that is not.
+/// The ticket that, with the certificate, opens a link: a handle that is sent in the clear, and a secret key.
 package struct LinkTicket: Sendable {
     package let handle: Handle
     /// 32 bytes; the pre-shared key of the handshake.
@@ -13,7 +13,7 @@ package struct LinkTicket: Sendable {
         self.key = key
     }
 
-    /// The ticket of that handle under the cluster's link key of one epoch; managers recompute it and keep no table.
+    /// The ticket for `handle` under one epoch's link key; managers recompute it and keep no table.
     package init(handle: Handle, linkKey: borrowing SecretBytes) {
         self.handle = handle
         var input = Array("conclave ticket v1".utf8)

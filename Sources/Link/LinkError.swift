@@ -1,14 +1,14 @@
-/// Why a channel ends by this end's judgement. What the peer learns of it is `Goodbye`, or nothing.
+/// The reason why this end closes a channel. The peer learns at most a `Goodbye`.
 package enum LinkError: Error, Equatable, Sendable {
-    /// Not the first bytes of a link of ours.
+    /// The first bytes are not those of a Conclave link.
     case notALink
     /// A version or suite that this end does not speak.
     case version(UInt8)
-    /// A handle that names no key here, or a key that the peer does not have. Which, is for nobody to learn.
+    /// The handle names no key here, or the peer does not have the key. The two cases are deliberately not told apart.
     case refused
     /// A handshake message or a record does not open.
     case damaged
-    /// A length beyond its bound.
+    /// A length exceeds its bound.
     case tooLarge
     /// Framing that no encoder of ours writes.
     case malformed(String)
@@ -18,7 +18,7 @@ package enum LinkError: Error, Equatable, Sendable {
     case unread
     /// This end built a message that is too large, or belongs on the other connection.
     case unsendable(type: UInt16, bytes: Int)
-    /// Nothing was heard for too long.
+    /// Nothing was received for too long.
     case silent
     /// The connection ended without `Goodbye`.
     case cut

@@ -4,26 +4,26 @@ import Noise
 import Primitives
 import Wire
 
-/// The opening of a link over TCP: hello, three handshake messages, and the questions that they raise.
+/// The opening of a link over TCP: a hello, three handshake messages, and the questions that they raise for the driver.
 ///
 ///     dialler:   start ──message 2──▶ ask responder ──answer──▶ established
 ///     acceptor:  hello ──▶ ask key ──provide──▶ message 1 ──▶ ask opening ──admit──▶ message 3 ──▶ ask initiator
 ///                ──finish──▶ established
 ///
-/// A value that a driver may move into a job and back: a step takes up to 100 µs. What is known of keys, certificates and
-/// rows is not known here; the driver answers the questions, or drops the connection without a word. Lengths are
-/// checked before anything is read or kept. `proto/README.md` §2.
+/// A value that a driver may move into a job and back: a step takes up to 100 µs. It knows nothing of keys,
+/// certificates and rows; the driver answers the questions, or drops the connection silently. Lengths are checked
+/// before anything is read or kept. `proto/README.md` §2.
 package struct LinkHandshake: Sendable {
-    /// What only the driver can answer before the handshake goes on.
+    /// A question that the driver must answer before the handshake continues.
     package enum Question: Sendable {
         /// Which pre-shared key the handle names: answered by `provide`.
         case key(LinkHello)
-        /// Whether nobody opened a link with this ephemeral key before: answered by `admit`. A repeated opening costs the
-        /// repeater nothing and this end two agreements.
+        /// Whether this ephemeral key is new: answered by `admit`. A replayed opening costs the attacker nothing, but
+        /// costs this end two key agreements.
         case opening(Bytes)
-        /// Whether the responder is who it must be: answered by `answer`.
+        /// Whether the responder is the expected node: answered by `answer`.
         case responder(ResponderPayload, PublicKey)
-        /// Whether the initiator may come in: answered by `finish`.
+        /// Whether the initiator is admitted: answered by `finish`.
         case initiator(InitiatorPayload, PublicKey)
     }
 
@@ -36,17 +36,17 @@ package struct LinkHandshake: Sendable {
 
     private enum Stage: Equatable {
         case hello, key, first, opened, second, third, judged
-        /// An error ended it.
+        /// The handshake has failed, or is complete.
         case over
     }
 
-    /// Bounds of the messages, so that a stranger costs next to nothing.
+    /// Bounds on the messages, so that an unauthenticated peer costs next to nothing.
     static let firstBytes = 256
     static let laterBytes = 4096
     static let paddingBytes = 512
-    /// What an end keeps of one that has not proven anything: a hello and the first message.
+    /// The most bytes buffered for a peer that has proven nothing: a hello and the first message.
     static let strangerBytes = 512
-    /// What it keeps beside the last message, after which a dialler may speak at once.
+    /// The most bytes buffered beyond the last message, after which a dialler may send at once.
     static let earlyBytes = 3 * Limits.sentFrameBytes
 
     private var stage: Stage
@@ -55,7 +55,7 @@ package struct LinkHandshake: Sendable {
     private let local: AgreementKey
     private var payload = Bytes()
     private var buffer: [UInt8] = []
-    /// What must be written, in order; taken by `takeOutput`.
+    /// The bytes to write, in order; taken by `takeOutput`.
     private var output: [Bytes] = []
 
     /// The dialler's end: its first bytes are in `takeOutput` at once.
@@ -80,22 +80,22 @@ package struct LinkHandshake: Sendable {
         stage = .hello
     }
 
-    /// What must be written to the peer now, in order.
+    /// Takes the bytes that must now be written to the peer, in order.
     package mutating func takeOutput() -> [Bytes] {
         defer { output = [] }
         return output
     }
 
-    /// Takes bytes; the next question, or `nil` while more bytes are needed.
+    /// Accepts received bytes and returns the next question, or `nil` while more bytes are needed.
     ///
-    /// - Throws: `LinkError`: close the connection, without a word to the peer.
+    /// - Throws: `LinkError`: close the connection and send the peer nothing.
     package mutating func receive(_ bytes: Bytes) throws(LinkError) -> Question? {
         guard buffer.count + bytes.count <= mostBytes else { throw .tooLarge }
         buffer.append(contentsOf: bytes)
         return try proceed()
     }
 
-    /// What may wait here unread: by what the peer has proven, and may say at this point.
+    /// The most bytes that may be buffered, given what the peer has proven and may send at this stage.
     package var mostBytes: Int {
         switch stage {
         case .hello, .key, .first, .opened: Self.strangerBytes
@@ -108,7 +108,7 @@ package struct LinkHandshake: Sendable {
         switch stage {
         case .hello:
             guard buffer.count >= LinkHello.byteCount else {
-                // A stranger's first bytes are enough to see that he is one.
+                // The first bytes are enough to recognise another protocol.
                 guard buffer.starts(with: "CNCL".utf8.prefix(buffer.count)) else { throw .notALink }
                 return nil
             }
@@ -137,7 +137,7 @@ package struct LinkHandshake: Sendable {
         }
     }
 
-    /// The acceptor's answer to `key`: the pre-shared key, and what it says of itself once the key proved right.
+    /// The acceptor's answer to `key`: the pre-shared key, and the payload to send once the peer has proven that key.
     package mutating func provide(
         _ key: SecretBox, payload: ResponderPayload, generator: inout some RandomNumberGenerator
     ) throws(LinkError) -> Question? {
@@ -158,14 +158,14 @@ package struct LinkHandshake: Sendable {
         return try proceed()
     }
 
-    /// The dialler's answer to `responder`: the link is open for it.
+    /// The dialler's answer to `responder`, which opens the link at this end.
     package mutating func answer(_ payload: InitiatorPayload) throws(LinkError) -> Established {
         precondition(stage == .judged, "an answer that nobody asked for")
         try write(padded(payload.encoded()))
         return try established()
     }
 
-    /// The acceptor's answer to `initiator`: the link is open for it.
+    /// The acceptor's answer to `initiator`, which opens the link at this end.
     package mutating func finish() throws(LinkError) -> Established {
         precondition(stage == .judged, "an answer that nobody asked for")
         return try established()
@@ -201,7 +201,7 @@ extension LinkHandshake {
         }
     }
 
-    /// Why the link can't be, as far as anybody may know.
+    /// The link error for `error`, with no more detail than is safe to reveal.
     private func reason(of error: NoiseError) -> LinkError {
         switch error {
         case .forged, .weakKey: .refused
@@ -220,7 +220,7 @@ extension LinkHandshake {
         }
     }
 
-    /// Sizes of certificates and names do not show on the wire.
+    /// Pads `payload`, so that the sizes of certificates and names do not show on the wire.
     private func padded(_ payload: Bytes) -> Bytes {
         let count = (payload.count / Self.paddingBytes + 1) * Self.paddingBytes
         var array = payload.array
@@ -237,7 +237,7 @@ extension LinkHandshake {
 
     private func remoteKey() throws(LinkError) -> PublicKey {
         guard let key = noise?.remoteKey else { throw .damaged }
-        // A link to oneself would prove nothing about anybody else.
+        // A link to this node itself would prove nothing about any other node.
         guard key != local.publicKey else { throw .unauthorised("the peer has this node's own key") }
         return key
     }

@@ -1,12 +1,12 @@
 import Bytes
 import Model
 
-/// The clear first bytes of a link: what it is for, and which pre-shared key opens it. `proto/README.md` §2.1.
+/// The unencrypted first bytes of a link: its purpose, and which pre-shared key opens it. `proto/README.md` §2.1.
 package struct LinkHello: Equatable, Sendable {
     package enum Purpose: UInt8, Sendable {
         /// Between nodes of a cluster; the handle is a link ticket's.
         case node = 1
-        /// Of a joiner; the handle is a join token's.
+        /// From a joining node; the handle is a join token's.
         case join = 2
     }
 
@@ -14,7 +14,7 @@ package struct LinkHello: Equatable, Sendable {
     /// Epoch of the cluster's link key; 0 when joining.
     package var epoch: UInt32
     package var handle: Handle
-    /// Asks for the bulk connection beside a link that there is.
+    /// Whether this is the bulk connection of an existing link.
     package var wantsBulk = false
 
     package static let byteCount = 32
@@ -36,7 +36,7 @@ package struct LinkHello: Equatable, Sendable {
         guard bytes[12..<16].allSatisfy({ $0 == 0 }) else { throw .notALink }
         self.purpose = purpose
         wantsBulk = bytes[7] & 1 == 1
-        // A joiner has one question, and no link beside which a second connection could be.
+        // A joining node makes one request, and has no link to add a bulk connection to.
         guard !wantsBulk || purpose == .node else { throw .notALink }
         epoch = bytes[8..<12].reduce(0) { $0 << 8 | UInt32($1) }
         handle = unsafe bytes.slice(16..<32).withUnsafeBytes { unsafe Handle(bytes: $0) }
@@ -51,6 +51,6 @@ package struct LinkHello: Equatable, Sendable {
         return Bytes(bytes)
     }
 
-    /// What the handshake is bound to: every clear byte before it.
+    /// The prologue that binds the handshake to every unencrypted byte before it.
     var prologue: Bytes { Bytes(Array("conclave/link/v1".utf8) + [0] + encoded().array) }
 }

@@ -3,7 +3,7 @@ import Model
 import Wire
 
 extension Multiplexer {
-    /// Takes bytes of the stream and returns the messages that are whole now.
+    /// Accepts received bytes and returns the messages that are now complete.
     ///
     /// - Throws: `LinkError` when the peer broke the framing; the channel can't go on.
     package mutating func receive(_ bytes: Bytes, at now: Moment) throws(LinkError) -> [Incoming] {
@@ -36,7 +36,7 @@ extension Multiplexer {
             return nil
         case .ping where stream == 0:
             guard let ping = try? Ping.decode(frame.body) else { throw .malformed("ping") }
-            // A peer that has so much to read hears from this end without it.
+            // A peer with this much to read gets signs of life without a pong.
             if isFull { return nil }
             var pong = Pong()
             pong.number = ping.number
@@ -54,7 +54,8 @@ extension Multiplexer {
         return Incoming(type: type, stream: stream, flags: frame.header.flags, body: body)
     }
 
-    /// Holds a frame against the streams that are open; `false`: it is late, or one too many, and dropped.
+    /// Checks a frame against the open streams; `false`: the frame is late or exceeds the request limit, and is
+    /// dropped.
     private mutating func admit(_ frame: Frame, _ type: FrameType) throws(FrameError) -> Bool {
         let stream = frame.header.stream
         let goesOn = frame.header.flags.contains(.more)
@@ -73,7 +74,7 @@ extension Multiplexer {
             }
         }
         guard type.isStreamed else { return true }
-        // Data is given credit when it was taken, so that half a message could wait for ever.
+        // Credit is returned only for consumed data, so half a message could wait for ever.
         guard !goesOn, frame.body.count <= Limits.sentFrameBytes else { throw .malformed("data in parts") }
         return try streams.spend(frame.body.count, of: stream, window: window)
     }
@@ -84,7 +85,7 @@ extension Multiplexer {
         if type == .request {
             var reply = Reply()
             reply.failure = failure
-            // A manager asks again by itself: its clients have no part in this connection's load.
+            // A manager retries by itself: its clients are not to blame for this connection's load.
             if mostRequests == Self.requestsOfManager { reply.failure?.code = .notLeader }
             send(.reply, stream: stream, flags: [.end, .response], reply.encoded())
         } else {
@@ -94,8 +95,8 @@ extension Multiplexer {
 
     private func key(_ stream: UInt32, _ type: FrameType) -> UInt64 { UInt64(stream) << 16 | UInt64(type.rawValue) }
 
-    /// The message that a frame completes. Messages of different types may interleave on one stream: consensus passes
-    /// the others.
+    /// The message that a frame completes, if any. Messages of different types may interleave on one stream, since
+    /// consensus overtakes the others.
     private mutating func join(_ frame: Frame, _ type: FrameType) throws(FrameError) -> Bytes? {
         let key = key(frame.header.stream, type)
         let goesOn = frame.header.flags.contains(.more)
@@ -113,7 +114,7 @@ extension Multiplexer {
             partial[key, default: Partial()].count = total
             return nil
         }
-        // Put together once: an array that grew would leave what it held behind.
+        // Assembled once: a growing array would leave copies in freed memory.
         var whole: [UInt8] = []
         whole.reserveCapacity(total)
         for part in (begun?.parts ?? []) + [frame.body] {
@@ -125,14 +126,14 @@ extension Multiplexer {
         return body
     }
 
-    /// A part in a buffer of its own: a few bytes would keep the whole piece that they came in.
+    /// A copy of `part` in its own buffer: a small view would keep the whole received piece alive.
     private func kept(_ part: Bytes, _ type: FrameType) -> Bytes {
         let own = part.copied()
         if type.isSecret, own.owner.count != part.owner.count { part.wipe() }
         return own
     }
 
-    /// Gives the peer credit for data of a stream that was taken; in half windows, not in drops.
+    /// Gives the peer credit for consumed data of a stream, at least half a window at a time.
     package mutating func consumed(_ bytes: Int, of stream: UInt32) {
         guard let owed = streams.consume(bytes, of: stream, atLeast: window / 2) else { return }
         var credit = Credit()
@@ -140,7 +141,7 @@ extension Multiplexer {
         send(.credit, stream: stream, credit.encoded())
     }
 
-    /// Data of the stream that waits for credit, in bytes: what its producer must respect.
+    /// The bytes of the stream that wait for credit; its producer must pace itself by them.
     package func heldBytes(of stream: UInt32) -> Int {
         windows[stream]?.heldBytes ?? 0
     }

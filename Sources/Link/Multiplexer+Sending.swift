@@ -5,8 +5,8 @@ import Wire
 extension Multiplexer {
     /// Queues a message. `flags` may hold END, RESPONSE and ERROR.
     ///
-    /// The body of a secret type belongs to the channel from now on, which wipes it; a literal is not to be wiped.
-    /// A message that the peer would have to refuse ends this channel (`failure`), never the process.
+    /// The body of a secret type belongs to the channel from now on, which wipes it, so it must not be a literal. A
+    /// message that the peer would have to refuse ends this channel (`failure`), never the process.
     package mutating func send(_ type: FrameType, stream: UInt32, flags: FrameFlags = [], _ body: Bytes) {
         guard carries(type), body.count <= (type.isStreamed ? sentFrameBytes : Limits.messageBytes) else {
             if type.isSecret { body.wipe() }
@@ -36,8 +36,8 @@ extension Multiplexer {
             return part.wipe()
         }
         queuedBytes += part.wireBytes
-        // What follows something held waits too: a stream keeps its order. Credit is for the other direction, and two
-        // ends that hold data would wait for each other's.
+        // A frame behind a held one waits too, so a stream keeps its order. Credit frames are exempt: they serve the
+        // other direction, and two ends that both hold data would deadlock.
         let waits = part.type.isStreamed || part.type != .credit && windows[part.stream]?.isHolding == true
         guard waits else {
             queues[Int(part.type.priority)].append(part)
@@ -53,7 +53,7 @@ extension Multiplexer {
         }
     }
 
-    /// - Throws: `FrameError.malformed` for more than anybody lends.
+    /// - Throws: `FrameError.malformed` if the total credit would exceed `mostCredit`.
     mutating func grant(_ bytes: Int, to stream: UInt32) throws(FrameError) {
         guard let credit = windows[stream]?.credit else { return }
         guard credit + bytes <= Self.mostCredit else { throw .malformed("more credit than there is") }

@@ -4,19 +4,19 @@ import Wire
 
 /// Frames of many streams over one channel: priorities, parts, credits and keepalive. A core without sockets.
 ///
-/// Bytes go in by `receive` in any cutting and come out as whole messages; messages go in by `send` and come out as
-/// bytes by `take`, consensus first, the others in the order they were queued. A message larger than one frame
-/// travels in frames marked MORE, which the other end puts together again within `Limits.messageBytes`. Streams of
-/// data (`FrameType.isStreamed`) stop at the credit that the receiver gave.
+/// Bytes enter through `receive`, cut anywhere, and come out as whole messages. Messages enter through `send` and come
+/// out of `take` as bytes: consensus first, bulk last, each class in the order queued. A message larger than one frame
+/// travels in frames marked MORE, which the other end reassembles up to `Limits.messageBytes`. Streams of data
+/// (`FrameType.isStreamed`) stop at the credit that the receiver gave.
 ///
-/// Streams are numbered by who opens them, odd from the dialler, even from the acceptor; 0 is the link itself.
+/// The end that opens a stream numbers it: odd from the dialler, even from the acceptor; 0 is the link itself.
 ///
-/// Bodies of the types that may hold a value in the clear (`FrameType.isSecret`) leave no copy here: what was put
-/// together is wiped where it was taken from, and what is given up is wiped whole.
+/// Bodies of the types that may hold a value in the clear (`FrameType.isSecret`) leave no copy here: parts are wiped
+/// once they are reassembled, and dropped messages are wiped whole.
 package struct Multiplexer: Sendable {
     package enum Side: Sendable { case dialler, acceptor }
 
-    /// A whole message, as it came.
+    /// A complete received message.
     package struct Incoming: Sendable {
         package var type: FrameType
         package var stream: UInt32
@@ -33,14 +33,14 @@ package struct Multiplexer: Sendable {
         package var isLast: Bool { flags.contains(.end) }
     }
 
-    /// A piece of what must be written.
+    /// A piece of the bytes to write.
     package struct Piece: Sendable {
         package var bytes: Bytes
-        /// Whether it must be wiped once it was sealed, or taken by the kernel.
+        /// Whether the piece must be wiped once it is sealed or the kernel has taken it.
         package var isSecret: Bool
     }
 
-    /// What one end has to send, in frames.
+    /// A frame that waits to be sent.
     struct Queued: Sendable {
         var type: FrameType
         var stream: UInt32
@@ -48,31 +48,31 @@ package struct Multiplexer: Sendable {
         var body: Bytes
     }
 
-    /// Parts of a message that is not whole yet.
+    /// The parts of an incomplete message.
     struct Partial: Sendable {
         var parts: [Bytes] = []
         var count = 0
     }
 
     var reader: FrameReader
-    /// Which types travel here; `nil`: all, since this is the only connection.
+    /// The lane whose types travel here; `nil`: all types, since this is the only connection.
     let lane: FrameType.Lane?
     let window: Int
     var queues: [[Queued]] = [[], [], []]
     var heads = [0, 0, 0]
     /// Bytes queued and not yet taken.
     package internal(set) var queuedBytes = 0
-    /// Those of them that wait for credit.
+    /// The queued bytes that wait for credit.
     var creditlessBytes = 0
     /// Why a message could not be queued, `.unread` or `.unsendable`: the channel ends.
     package internal(set) var failure: LinkError?
-    /// Messages of which parts came, by stream and type.
+    /// The incomplete messages, by stream and type.
     var partial: [UInt64: Partial] = [:]
     var partialBytes = 0
     let mostPartialBytes: Int
-    /// What this end puts into one frame: less at a worker, of whom managers take no larger one.
+    /// The largest frame body that this end sends: smaller on a worker, from which managers accept less.
     package var sentFrameBytes = Limits.sentFrameBytes
-    /// Requests and programs of the peer under way; one more is answered that this end is busy.
+    /// The most requests and programs that the peer may have under way; any more are answered "busy".
     package var mostRequests = Self.requestsOfOne
     var windows: [UInt32: SendingWindow] = [:]
     var streams: StreamTable
@@ -85,7 +85,7 @@ package struct Multiplexer: Sendable {
 
     /// - Parameters:
     ///   - lane: which connection of a link this is; `nil`: the only one, as on a unix socket.
-    ///   - frameBytes: the largest frame body that is taken: `Limits.workerFrameBytes` from a worker.
+    ///   - frameBytes: the largest frame body accepted: `Limits.workerFrameBytes` from a worker.
     package init(
         _ side: Side, lane: FrameType.Lane? = nil, frameBytes: Int, window: Int = Self.initialCredit, at now: Moment
     ) {
@@ -97,38 +97,38 @@ package struct Multiplexer: Sendable {
         heardAt = now
     }
 
-    /// What a stream of data may send before the other end gives more.
+    /// The bytes that a stream of data may send before the other end grants more.
     package static let initialCredit = 256 * 1024
-    /// Beyond this a sender with respect waits, and the peer's new requests are answered that this end is busy;
-    /// heartbeats and consensus go on.
+    /// Beyond this many queued bytes a well-behaved sender waits, and the peer's new requests are answered "busy";
+    /// heartbeats and consensus continue.
     package static let fullBytes = 4 * 1024 * 1024
-    /// What a peer may leave unread: all values of one worker, or a window of consensus, with room to spare.
+    /// The most that a peer may leave unread: all values of one worker, or a window of consensus, with room to spare.
     package static let mostQueuedBytes = 64 * 1024 * 1024
-    /// What a driver hands to the kernel ahead of it: consensus waits behind no more than this and what the socket has
-    /// taken, which is as small.
+    /// The most that a driver hands over ahead of the kernel: consensus waits behind no more than this plus the
+    /// socket's buffer, which is as small.
     package static let aheadBytes = 128 * 1024
-    /// How many messages may be in parts at once; more is a peer that wants our memory.
+    /// The most incomplete messages at once; a peer with more is trying to exhaust memory.
     static let mostPartial = 16
-    /// And in how many parts each: of 2 KiB in the mean, at the largest message.
+    /// The most parts of one message: 2 KiB on average for the largest message.
     static let mostParts = 1024
-    /// Bytes of them; a worker has one such message at a time.
+    /// The most bytes of all incomplete messages; a worker is allowed one message's worth.
     static let partialBytes = 4 * Limits.messageBytes
-    /// Requests in flight of one client; of a manager, behind which many clients stand.
+    /// The most requests in flight from one client, and from a manager, which forwards for many clients.
     package static let requestsOfOne = 256
     package static let requestsOfManager = 4096
-    /// What a peer can lend in all on one stream: more is no arithmetic of ours.
+    /// The most credit that a peer may grant on one stream; no correct peer comes near it.
     static let mostCredit = 1 << 30
-    /// After this much silence the peer is asked for a sign of life, and after the second it is gone.
+    /// After `quiet` of silence the peer is pinged; after `dead` it is given up.
     package static let quiet = Duration.seconds(5)
     package static let dead = Duration.seconds(15)
 
-    /// A stream whose reader stands still is no sign of that: what it holds waits for its credit alone.
+    /// Whether the queue has reached `fullBytes`. Frames that only wait for a stalled stream's credit do not count.
     package var isFull: Bool { queuedBytes - creditlessBytes >= Self.fullBytes }
-    /// Bytes that this channel holds: of what it has not sent, and of messages that are not whole.
+    /// The bytes that this channel holds: unsent frames and incomplete messages.
     package var heldBytes: Int { queuedBytes + partialBytes + reader.heldBytes }
 
     package mutating func openStream() -> UInt32 { streams.open() }
-    /// Whether this end has opened about as many streams as there are numbers: the channel must end, and another one begin.
+    /// Whether this end has nearly run out of stream numbers: the channel must be replaced by a new one.
     package var isUsedUp: Bool { streams.isUsedUp }
 
     /// Forgets a stream that ended.
@@ -150,7 +150,7 @@ package struct Multiplexer: Sendable {
         for part in gone.parts { part.wipe() }
     }
 
-    /// The channel ended: nothing that waits here will be read any more.
+    /// Wipes and drops all queued frames and incomplete messages, when the channel has ended.
     package mutating func discard() {
         for queue in queues.indices {
             for part in queues[queue][heads[queue]...] { part.wipe() }
@@ -173,14 +173,14 @@ package struct Multiplexer: Sendable {
 extension Multiplexer.Queued {
     var wireBytes: Int { body.count + FrameHeader.byteCount }
 
-    /// What was queued and will not be sent.
+    /// Wipes the secret body of a queued frame that will not be sent.
     func wipe() {
         if type.isSecret { body.wipe() }
     }
 }
 
 extension FrameType {
-    /// Whether its body may hold a value or a token in the clear: the buffer is wiped by whoever is done with it.
+    /// Whether the body may hold a value or a token in the clear; the buffer's last user must wipe it.
     package var isSecret: Bool {
         self == .request || self == .reply || self == .enrolAnswer || self == .execInput || self == .execOutput
     }
@@ -189,7 +189,7 @@ extension FrameType {
 // MARK: - Keepalive
 
 extension Multiplexer {
-    /// Looks at the clock: asks a silent peer for a sign of life, and gives up one that stays silent or does not read.
+    /// Checks the clock: pings a silent peer, and gives up on one that stays silent or does not read.
     ///
     /// - Throws: `LinkError.silent`, or `failure`.
     package mutating func tick(at now: Moment) throws(LinkError) {
@@ -210,6 +210,6 @@ extension Multiplexer {
     /// For how long no stream has been open, counted from the first tick without one.
     package func idle(at now: Moment) -> Duration { streams.wasUsed ? .zero : idleSince.map { now - $0 } ?? .zero }
 
-    /// Counts the idle time anew: a stream is about to be opened.
+    /// Restarts the idle time, because a stream is about to be opened.
     package mutating func resetIdle() { idleSince = nil }
 }

@@ -5,10 +5,10 @@ import Noise
 package struct Records: Sendable {
     private var send: TransportCipher
     private var receive: TransportCipher
-    /// Of a record that is not whole.
+    /// The bytes of an incomplete record.
     private var buffer: [UInt8] = []
 
-    /// Plaintext of one record: a heartbeat waits at most so long behind bulk.
+    /// The plaintext of one record: a heartbeat waits behind at most this much bulk data.
     static let plainBytes = 16_384
 
     init(send: TransportCipher, receive: TransportCipher) {
@@ -18,7 +18,7 @@ package struct Records: Sendable {
 
     /// Seals `pieces`, one after the other, into records, and wipes those that are secret.
     ///
-    /// - Throws: `LinkError.damaged` when the key has no more numbers.
+    /// - Throws: `LinkError.damaged` when the cipher's counter is exhausted.
     package mutating func seal(_ pieces: [Multiplexer.Piece]) throws(LinkError) -> Bytes {
         let sealed = try seal(pieces.map(\.bytes))
         for piece in pieces where piece.isSecret { piece.bytes.wipe() }
@@ -51,7 +51,7 @@ package struct Records: Sendable {
         return Bytes(sealed)
     }
 
-    /// Makes `record` of the next `count` bytes of `source`: a length of two bytes, then what they are sealed.
+    /// Fills `record` from the next `count` bytes of `source`: a length of two bytes, then the ciphertext.
     private mutating func seal(
         _ count: Int, of source: inout PieceReader, into record: UnsafeMutableRawBufferPointer
     ) throws(NoiseError) {
@@ -64,14 +64,14 @@ package struct Records: Sendable {
         try unsafe send.seal(UnsafeRawBufferPointer(plain), into: body)
     }
 
-    /// Takes bytes and returns the plaintext of the records that are whole now.
+    /// Accepts received bytes and returns the plaintext of the records that are now complete.
     ///
-    /// - Throws: `LinkError` for a length that no record has, or anything but the next record.
+    /// - Throws: `LinkError` for an impossible length, or anything but the next record.
     package mutating func open(_ bytes: Bytes) throws(LinkError) -> Bytes {
         buffer += bytes
         var start = 0
         var plain: [UInt8] = []
-        // Room for all of it at once: an array that grew would leave plaintext behind.
+        // Reserve everything at once: a growing array would leave plaintext in freed memory.
         plain.reserveCapacity(buffer.count)
         while buffer.count - start >= 2 {
             let length = Int(buffer[start]) << 8 | Int(buffer[start + 1])
@@ -101,7 +101,7 @@ package struct Records: Sendable {
             }
             start += 2 + length
         }
-        // What is left is less than a record; an idle link keeps no buffer at all.
+        // The remainder is less than a record; an idle link keeps no buffer at all.
         buffer = Array(buffer[start...])
         return Bytes(plain)
     }
@@ -115,7 +115,7 @@ private struct PieceReader {
 
     init(_ pieces: [Bytes]) { self.pieces = pieces }
 
-    /// Fills `output` with the next bytes. Bug: there are fewer.
+    /// Fills `output` with the next bytes. Precondition: enough bytes are left.
     mutating func read(into output: UnsafeMutableRawBufferPointer) {
         var filled = 0
         while filled < output.count {

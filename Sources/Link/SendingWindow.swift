@@ -1,15 +1,15 @@
 import Bytes
 import Model
 
-/// What a stream may still send, and what it holds back until it may, in order.
+/// A stream's sending credit, and the frames that wait for more credit, in order.
 ///
-/// Many small frames may wait here while their reader stands still: each of its calls costs the same however many.
+/// Many small frames may wait here while their reader is stalled, so no call's cost grows with their number.
 struct SendingWindow: Sendable {
     typealias Queued = Multiplexer.Queued
 
     private(set) var credit: Int
     private var held: [Queued] = []
-    /// Where the first that waits stands in `held`.
+    /// The index in `held` of the first waiting frame.
     private var head = 0
     /// Bytes of the bodies that wait.
     private(set) var heldBytes = 0
@@ -17,10 +17,10 @@ struct SendingWindow: Sendable {
     init(credit: Int) { self.credit = credit }
 
     var isHolding: Bool { head < held.count }
-    /// What waits, in order.
+    /// The waiting frames, in order.
     var waiting: ArraySlice<Queued> { held[head...] }
 
-    /// Whether `part`, whose type is streamed, may go at once; it is taken off the credit then.
+    /// Whether `part`, whose type is streamed, may be sent at once; if so, its size is deducted from the credit.
     mutating func spends(_ part: Queued) -> Bool {
         guard !isHolding, credit > 0 else { return false }
         credit -= part.body.count
@@ -34,11 +34,11 @@ struct SendingWindow: Sendable {
 
     mutating func add(_ credit: Int) { self.credit += credit }
 
-    /// The next one that may go now.
+    /// The next frame that may be sent now.
     mutating func next() -> Queued? {
         guard isHolding, credit > 0 else { return nil }
         let part = held[head]
-        // What has gone is not kept until its place is used again.
+        // Release the body now, not when its slot is reused.
         held[head].body = Bytes()
         head += 1
         heldBytes -= part.body.count
@@ -50,7 +50,7 @@ struct SendingWindow: Sendable {
         return part
     }
 
-    /// Gives up all that waits.
+    /// Drops all waiting frames.
     mutating func drop(_ body: (Queued) -> Void) {
         for part in waiting { body(part) }
         held = []

@@ -4,20 +4,20 @@ import Wire
 /// The streams of one channel: which are open, and what the peer may still send on each.
 ///
 ///     opened here:      openStream ──▶ open ──END of the answer, of our signal, LogsEnd or failure──▶ gone
-///     opened by a peer: Request, ExecStart, LogsStart, SnapshotOffer ──▶ open ──END of our answer or of its failure──▶ gone
+///     opened by a peer: a frame that `isOpening` ──▶ open ──END of our answer or of its failure──▶ gone
 ///
-/// Data of a stream that is not open crossed its end, and is dropped. Looked up by number alone: nothing depends on
-/// an order.
+/// Data for a stream that is not open was in flight when the stream ended, and is dropped. Streams are looked up only
+/// by number: nothing depends on their order.
 struct StreamTable: Sendable {
     enum Verdict { case open, busy }
 
     /// A stream that is open.
     private struct Stream: Sendable {
-        /// Counts against the peer's requests.
+        /// Whether the stream counts against the peer's request limit.
         var isRequest: Bool
-        /// What the peer may still send, once it began to; overdrawn by one frame at most.
+        /// The peer's remaining credit, once it has begun to send; overdrawn by one frame at most.
         var lent: Int?
-        /// Taken by its reader and not yet given back as credit.
+        /// The bytes that the reader has consumed and that are not yet returned as credit.
         var owed = 0
     }
 
@@ -31,7 +31,7 @@ struct StreamTable: Sendable {
     private var streams: [UInt32: Stream] = [:]
     /// The peer's requests, programs and readers of logs that have no answer yet.
     private(set) var requests = 0
-    /// The snapshot that comes: a newer one takes its place.
+    /// The stream of the incoming snapshot; a newer offer replaces it.
     private var snapshot: UInt32?
 
     init(_ side: Multiplexer.Side) {
@@ -39,7 +39,7 @@ struct StreamTable: Sendable {
         next = isDialler ? 1 : 2
     }
 
-    /// Whether hardly any number is left for another stream.
+    /// Whether the stream numbers are nearly exhausted.
     var isUsedUp: Bool { next > .max - 1 << 24 }
 
     mutating func open() -> UInt32 {
@@ -52,7 +52,7 @@ struct StreamTable: Sendable {
 
     /// Opens a stream of the peer.
     ///
-    /// - Throws: `FrameError.malformed` for a number that is not the peer's to open, or open already.
+    /// - Throws: `FrameError.malformed` for a number that is not the peer's to open, or is already open.
     mutating func accept(_ type: FrameType, _ stream: UInt32, most: Int) throws(FrameError) -> Verdict {
         guard stream != 0, stream.isMultiple(of: 2) == isDialler, !isOpen(stream) else {
             throw .malformed("stream \(stream) is not the peer's to open")
@@ -79,7 +79,7 @@ struct StreamTable: Sendable {
     private func isOurs(_ stream: UInt32) -> Bool { stream.isMultiple(of: 2) != isDialler }
 
     mutating func sentEnd(_ type: FrameType, _ stream: UInt32) {
-        // A request has END at once, and waits for its answer.
+        // A request carries END at once, but its stream stays open for the answer.
         let isLastWord = [.execSignal, .logsEnd, .failure].contains(type)
         if !isOurs(stream) || isLastWord { close(stream) }
     }
@@ -92,7 +92,7 @@ struct StreamTable: Sendable {
 // MARK: - Credit
 
 extension StreamTable {
-    /// Counts data that came; `false`: of a stream that is not open.
+    /// Charges received data to its stream's credit; `false`: the stream is not open.
     ///
     /// - Throws: `FrameError.malformed` when the peer had no credit left.
     mutating func spend(_ bytes: Int, of stream: UInt32, window: Int) throws(FrameError) -> Bool {
@@ -104,7 +104,7 @@ extension StreamTable {
         return true
     }
 
-    /// The credit to be given now, once it is worth a frame.
+    /// The credit to grant now, once it is enough to be worth a frame.
     mutating func consume(_ bytes: Int, of stream: UInt32, atLeast: Int) -> Int? {
         guard var open = streams[stream], let lent = open.lent else { return nil }
         open.owed += bytes
@@ -118,7 +118,7 @@ extension StreamTable {
 }
 
 extension FrameType {
-    /// Whether its frame opens the stream that it came on.
+    /// Whether a frame of this type opens the stream that it arrives on.
     package var isOpening: Bool {
         switch self {
         case .request, .execStart, .logsStart, .getUsage, .snapshotOffer: true

@@ -1,7 +1,7 @@
 import Glibc
 import Seams
 
-/// Where this host's control groups are, as the table of mounts tells.
+/// The locations of this host's control groups, according to the mount table.
 struct CgroupLayout {
     /// The top of the unified hierarchy.
     var unified: String?
@@ -10,7 +10,7 @@ struct CgroupLayout {
     /// Version 1: the controllers used here, and the top of each one's hierarchy; sorted by controller.
     var separate: [(controller: String, top: String)] = []
 
-    /// What limits, kills and counts need; others are left alone.
+    /// The controllers that limits, kills and usage figures need; others are left alone.
     private static let used = ["cpu", "cpuacct", "freezer", "memory", "pids"]
 
     var name: String {
@@ -22,7 +22,7 @@ struct CgroupLayout {
         }
     }
 
-    /// - Parameter mounts: as `/proc/self/mountinfo` has them.
+    /// - Parameter mounts: in the format of `/proc/self/mountinfo`.
     init(mounts: String = readSmall("/proc/self/mountinfo")) {
         for line in mounts.split(separator: "\n") {
             let fields = line.split(separator: " ")

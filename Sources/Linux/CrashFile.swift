@@ -3,25 +3,26 @@ import CLinux
 import Model
 import Seams
 
-/// The file in which a daemon's processes leave word of the duties that they crashed in: IDs and numbers, never a value.
+/// The file in which a daemon's processes record the duties that they crashed in: IDs and numbers, never a value.
 ///
-/// A kill leaves no word, since it says nothing of the work that it interrupted.
+/// A kill leaves no record, since it says nothing about the work that it interrupted.
 package struct CrashFile {
     private let path: String
     private let files = LinuxFiles()
 
-    /// The newest records that are kept; a duty is left out after three.
+    /// How many of the newest records are kept; a duty is left out after three.
     private static let mostRecords = 768
 
     package init(_ path: String) { self.path = path }
 
-    /// Reads the earlier crashes, and has this process add its own. Once a process, on the loop's thread.
+    /// Reads the earlier crashes, and arranges for this process to record its own. Once per process, on the loop's
+    /// thread.
     package func open() throws(SystemError) -> Caution {
         let size = MemoryLayout<cl_crash>.size
         let found = (try? files.read(path, limit: 2 * Self.mostRecords * size)) ?? Bytes()
         let count = found.count / size
         let kept = found.slice(max(0, count - Self.mostRecords) * size..<count * size)
-        // Half a record, or what could not be read, would spoil the next ones.
+        // A partial record, or unreadable content, would corrupt the records appended after it.
         if kept.isEmpty {
             clear()
         } else if kept.count != found.count {
@@ -38,7 +39,7 @@ package struct CrashFile {
         return Caution(after: crashes) { Duty(cl_exchange_duty($0?.raw ?? cl_duty())) }
     }
 
-    /// Forgets the crashes: after a stop in good order, as for an upgrade, every duty is tried again.
+    /// Forgets the crashes: after a clean stop, as for an upgrade, every duty is tried again.
     package func clear() { _ = try? files.remove(path) }
 }
 

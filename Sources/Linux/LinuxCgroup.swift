@@ -8,7 +8,7 @@ final class LinuxCgroup: Cgroup {
     private let name: String
     private let host: CgroupLayout
     private let places: [(top: String, path: String)]
-    /// Rounds of reading the members and killing them, where nothing stops them from multiplying meanwhile.
+    /// The most rounds of listing and killing the members, for hosts where they can fork in the meantime.
     private static let killRounds = 64
 
     init(_ name: String, _ host: CgroupLayout, _ places: [(top: String, path: String)]) {
@@ -40,7 +40,7 @@ final class LinuxCgroup: Cgroup {
         try limitProcessor(limits)
     }
 
-    /// Writes one limit where it is kept. A limit not `wanted` may have no place.
+    /// Writes one limit to its control file. The file may be missing if the limit is not `wanted`.
     private func limit(
         _ what: String, _ wanted: Bool, unified file: String, separate old: (controller: String, file: String),
         _ value: String, _ oldValue: String? = nil
@@ -81,7 +81,7 @@ final class LinuxCgroup: Cgroup {
         let memory = directory + "/memory.limit_in_bytes"
         let value = limits.memoryBytes.map(String.init) ?? "-1"
         let swapless = limits.forbidsSwap && limits.memoryBytes != nil
-        // Out of the way first: either order of two new values is refused in one of the directions.
+        // The combined limit is lifted first: otherwise the kernel refuses either raising or lowering the two limits.
         _ = writeControl(both, "-1")
         try set(memory, value, "memory")
         if swapless { _ = writeControl(both, value) }
@@ -89,7 +89,7 @@ final class LinuxCgroup: Cgroup {
 
     private func limitProcessor(_ limits: TaskLimits) throws(SystemError) {
         let what = "processor time"
-        // A tenth of a second; ten times as long where the quota would fall below the kernel's least, 1 ms.
+        // A tenth of a second; ten times as long where the quota would fall below the kernel's minimum, 1 ms.
         var period: UInt64 = 100_000
         var quota: UInt64?
         if let wanted = limits.nanoCPUs {
@@ -129,7 +129,7 @@ final class LinuxCgroup: Cgroup {
         return usage
     }
 
-    /// Without the cache of files that was not used lately: the kernel takes it when it is needed.
+    /// The memory in use, without the inactive file cache, which the kernel reclaims when needed.
     private func usedMemory() -> UInt64? {
         if let unified, let all = Self.number(unified + "/memory.current") {
             return all - min(all, Self.value("inactive_file", in: readSmall(unified + "/memory.stat")) ?? 0)
@@ -157,7 +157,7 @@ final class LinuxCgroup: Cgroup {
         return !members().isEmpty
     }
 
-    /// Numbers in any of the directories, in order; a process that joined only some of them counts.
+    /// The process IDs in any of the directories, sorted; a process that joined only some of them counts.
     private func members() -> [Int32] {
         var all: [Int32] = []
         for path in directories {
@@ -169,7 +169,7 @@ final class LinuxCgroup: Cgroup {
 
     func kill() throws(SystemError) {
         if let unified { _ = writeControl(unified + "/cgroup.kill", "1") }
-        // Frozen, the members can't have children that are missed.
+        // Frozen members can't fork children that would be missed.
         let freezer = separate("freezer").map { $0 + "/freezer.state" }
         if let freezer { _ = writeControl(freezer, "FROZEN") }
         killEach()
@@ -185,7 +185,7 @@ final class LinuxCgroup: Cgroup {
             let found = members().filter { !killed.contains($0) }
             if found.isEmpty { return }
             let handles = found.map { cl_pidfd_open($0) }
-            // The number may have been another's when it was opened; one that is still a member was not.
+            // The ID may have been reused before its pidfd was opened; an ID that is still a member was not.
             let still = members()
             for (pid, pidfd) in zip(found, handles) where pidfd >= 0 {
                 if still.contains(pid) { cl_pidfd_signal(pidfd, SIGKILL) }
@@ -195,7 +195,7 @@ final class LinuxCgroup: Cgroup {
         }
     }
 
-    // MARK: - The end
+    // MARK: - Removal
 
     func destroy() throws(SystemError) {
         for (top, path) in places {
@@ -204,17 +204,17 @@ final class LinuxCgroup: Cgroup {
             var above = name.split(separator: "/").dropLast().joined(separator: "/")
             above = "\(top)/\(LinuxCgroups.parent)" + (above.isEmpty ? "" : "/" + above)
             while above.count > top.count {
-                // In use by another group: the last one takes it along.
+                // A parent that another group still uses is removed with the last group.
                 guard unsafe rmdir(above) == 0 || errno == ENOENT else { break }
                 above = String(above[..<above.lastIndex(of: "/")!])
             }
         }
     }
 
-    /// Removes what was made in vain.
+    /// Removes a group whose creation failed.
     func abandon() { try? destroy() }
 
-    /// A group with those that its members made in it; 0 or an errno.
+    /// Removes a group and the subgroups that its members made; returns 0 or an errno.
     private static func removeTree(_ path: String) -> Int32 {
         if unsafe rmdir(path) == 0 || errno == ENOENT { return 0 }
         let code = errno

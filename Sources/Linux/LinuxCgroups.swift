@@ -3,12 +3,12 @@ import Seams
 
 /// Control groups named `conclave/NAME` below the top of every hierarchy that limits or kills.
 ///
-/// They are outside of the daemon's own group, so that tasks outlive the daemon whatever it is started by. `conclave`
-/// itself is made with the first group and removed with the last; several daemons of a host share it.
+/// They are outside the daemon's own group, so that tasks outlive the daemon however it was started. `conclave` itself
+/// is made with the first group and removed with the last; several daemons of a host share it.
 package final class LinuxCgroups: Cgroups {
     private let host: CgroupLayout
     static let parent = "conclave"
-    /// Another daemon may remove the common parent between our making it and our using it; so often we try again.
+    /// How often creation is tried: another daemon may remove the common parent between its creation and its use.
     private static let attempts = 16
 
     package convenience init() { self.init(CgroupLayout()) }
@@ -24,7 +24,7 @@ package final class LinuxCgroups: Cgroups {
             switch makeDirectory(name, below: top) {
             case .success(let path): directories.append((top, path))
             case .failure(let error):
-                // A hierarchy that can't be written is missed only when a limit needs it.
+                // A hierarchy that can't be written is an error only if a limit needs it.
                 if error.code == EROFS || error.code == EACCES || error.code == EPERM { continue }
                 LinuxCgroup(name, host, directories).abandon()
                 throw error
@@ -63,7 +63,7 @@ package final class LinuxCgroups: Cgroups {
             var path = top
             code = 0
             for part in parts {
-                // Controllers are handed down step by step, by the group above.
+                // Each group enables the controllers for the level below it.
                 if top == host.unified { delegate(path) }
                 path += "/" + part
                 if unsafe mkdir(path, 0o755) != 0, errno != EEXIST {
@@ -77,7 +77,8 @@ package final class LinuxCgroups: Cgroups {
         return .failure(SystemError("make the control group", name, code: code))
     }
 
-    /// Each by itself: one that is refused must not cost the others. What is missing shows when a limit is set.
+    /// Enables each controller separately, so that one refusal does not affect the others. A missing one shows up when
+    /// a limit is set.
     private func delegate(_ path: String) {
         for each in ["cpu", "memory", "pids"] where host.unifiedControllers.contains(each) {
             _ = writeControl(path + "/cgroup.subtree_control", "+" + each)

@@ -2,7 +2,7 @@ import Model
 import Primitives
 import Seams
 
-/// The real world, on one loop.
+/// The real environment, on one loop.
 package final class LinuxEnvironment: Host {
     package let loop: Loop
     package var time: any Time { loop }

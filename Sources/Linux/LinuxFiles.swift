@@ -12,9 +12,9 @@ package final class LinuxFiles: Files {
     }
 
     package func read(_ path: String, limit: Int) throws(SystemError) -> Bytes {
-        // Opened without waiting: a pipe of that name, which can't be read so, has perhaps no writer.
+        // Opened non-blocking: the path may be a pipe without a writer, which must fail to read instead of hanging.
         let file = try LinuxFile(path, O_RDONLY | O_NONBLOCK)
-        // One byte more than allowed, so that a longer file shows itself; kernel files have no size to ask.
+        // Reads one byte more than allowed, to detect a longer file; kernel files don't report a size.
         let content = try file.read(at: 0, count: limit + 1)
         guard content.count <= limit else { throw SystemError("read", path, code: EFBIG) }
         return content
@@ -45,7 +45,7 @@ package final class LinuxFiles: Files {
             try check(fchown(file.descriptor, uid, gid), "set the owner of", path)
             try check(fchmod(file.descriptor, mode), "set the mode of", path)
         } catch {
-            // A part of a secret is none.
+            // A partly written secret must not be left behind.
             _ = try? remove(path)
             throw error
         }
@@ -85,7 +85,7 @@ package final class LinuxFiles: Files {
         var (file, disk) = (stat(), statvfs())
         guard unsafe lstat(path, &file) == 0, unsafe statvfs(path, &disk) == 0 else { return nil }
         let free = UInt64(disk.f_bavail).multipliedReportingOverflow(by: UInt64(disk.f_frsize))
-        // A file system without a bound has no blocks.
+        // A file system without a size limit reports zero blocks.
         return (UInt64(file.st_blocks) * 512, disk.f_blocks == 0 || free.overflow ? .max : free.partialValue)
     }
 
@@ -124,7 +124,7 @@ package final class LinuxFiles: Files {
     private func removeTree(_ path: String, device: UInt64) throws(SystemError) {
         var found = stat()
         try check(unsafe lstat(path, &found), "inspect", path)
-        // Only folders tell: on overlayfs a file has the device of its layer. A file that is a mount can't be removed.
+        // Only folders are compared: on overlayfs a file has the device of its layer. A mounted file can't be removed.
         if found.st_mode & S_IFMT == S_IFDIR {
             guard UInt64(found.st_dev) == device else { throw SystemError("remove", path, code: EXDEV) }
             for name in try list(path) { try removeTree(path + "/" + name, device: device) }
@@ -150,7 +150,7 @@ package final class LinuxFiles: Files {
     }
 
     package func lock(_ path: String) throws(SystemError) -> any FileLock {
-        // The folder's own lock stays when somebody removes the file.
+        // The folder's lock holds even if the file is removed.
         let folder = try LinuxFile(parent(path), O_RDONLY | O_DIRECTORY)
         let file = try LinuxFile(path, O_RDWR | O_CREAT | O_NOFOLLOW)
         for descriptor in [folder.descriptor, file.descriptor] where !take(descriptor) {
@@ -159,13 +159,13 @@ package final class LinuxFiles: Files {
             throw SystemError(
                 "lock", path, code: EWOULDBLOCK, detail: "held by \(owner.isEmpty ? "a process" : "process \(owner)")")
         }
-        // The number is for people: a full disk takes nothing from the lock.
+        // The process ID is only informative: the lock works on a full disk too.
         let owner = Bytes(utf8: "\(getpid())")
         if (try? file.write([owner], at: 0)) != nil { try? file.truncate(UInt64(owner.count)) }
         return LinuxLock(folder, file)
     }
 
-    /// A child that the last owner was starting has its locks until its own program begins.
+    /// Takes a lock, retrying briefly: a child that the last owner was spawning holds its locks until the exec.
     private func take(_ descriptor: Int32) -> Bool {
         for _ in 0..<20 {
             if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return true }
@@ -182,7 +182,7 @@ package final class LinuxFiles: Files {
     }
 }
 
-/// A file by its descriptor. Used by one thread at a time, which is the owner's promise.
+/// A file by its descriptor. The owner must use it from one thread at a time.
 final class LinuxFile: OpenFile, @unchecked Sendable {
     private(set) var descriptor: Int32
     private let path: String
@@ -209,7 +209,7 @@ final class LinuxFile: OpenFile, @unchecked Sendable {
     func read(at offset: UInt64, count: Int) throws(SystemError) -> Bytes {
         var all: [UInt8] = []
         var buffer = [UInt8](repeating: 0, count: min(count, 1 << 20))
-        // What was read may be a key. The caller wipes what it is given, and knows nothing of this.
+        // The data may be a key. The caller wipes the result, but knows nothing of this buffer.
         defer { Bytes(buffer).wipe() }
         while all.count < count {
             let wanted = min(buffer.count, count - all.count)

@@ -55,13 +55,13 @@ extension Loop: Network {
         }
     }
 
-    /// A socket that listens at `path`, or a negative errno; one that a killed daemon left there is replaced.
+    /// A socket that listens at `path`, or a negative errno; a socket file left by a killed daemon is replaced.
     private static func bind(_ path: String) -> Descriptor {
         let descriptor = unsafe cl_unix_listen(path)
         guard descriptor == -EADDRINUSE else { return descriptor }
         let probe = unsafe cl_unix_connect(path)
         if probe >= 0 { Glibc.close(probe) }
-        // Nobody is behind a file that refuses.
+        // A socket file that refuses connections has no listener.
         guard probe == -ECONNREFUSED else { return descriptor }
         unsafe unlink(path)
         return unsafe cl_unix_listen(path)
@@ -76,7 +76,7 @@ extension Loop: Network {
 
     static func isNumeric(_ host: String) -> Bool { unsafe cl_is_numeric(host) != 0 }
 
-    /// May take many seconds for what is not a number.
+    /// Resolves a host to numeric addresses; may block for many seconds if `host` is a name.
     static func resolve(_ host: String) -> Result<[String], SystemError> {
         if isNumeric(host) { return .success([host]) }
         let found = unsafe text(4096) { out in unsafe cl_resolve(host, out, 4096) }
@@ -112,7 +112,7 @@ final class LoopListener: Listener {
     let address: SocketAddress
     private let poll: Poll
     private let loop: Loop
-    /// Given up to take and drop one connection when descriptors run out, or the loop would spin on it.
+    /// Released to accept and drop one connection when descriptors run out; otherwise the loop would spin on it.
     private var spare: Descriptor
     /// Connections accepted in one turn.
     private static let turnConnections = 64
@@ -152,7 +152,7 @@ final class LoopListener: Listener {
     }
 }
 
-/// A dial: resolve, then one address after the other.
+/// A dial: resolves the name, then tries one address after the other.
 final class Dial: Dialing {
     private let loop: Loop
     private let address: SocketAddress
@@ -160,10 +160,10 @@ final class Dial: Dialing {
     private var alarm: (any Seams.Timer)?
     private var poll: Poll?
     private var left: [String] = []
-    /// For one of several addresses: one that swallows what is sent to it must leave time for the others.
+    /// The timeout for each of several addresses: one that drops packets must leave time for the others.
     private var share = Duration.zero
     private var turn: (any Seams.Timer)?
-    /// Somebody is at one of the addresses, however the others fail.
+    /// Whether an address reset the connection, which shows that a peer is there, however the others fail.
     private var wasReset = false
 
     init(
@@ -215,7 +215,7 @@ final class Dial: Dialing {
                 poll.close()
                 return next(code)
             }
-            // libuv watches a descriptor once, so the connection gets a number of its own.
+            // libuv can watch a descriptor only once, so the connection gets a duplicate.
             let own = fcntl(descriptor, F_DUPFD_CLOEXEC, 3)
             poll.close()
             if own < 0 { next(EMFILE) } else { connected(own) }

@@ -35,7 +35,7 @@ extension Loop: Processes {
         do throws(SystemError) {
             return try LinuxProcess(self, pid: pid, pidfd: pidfd, startTime: Self.startTime(pid) ?? 0)
         } catch {
-            // A child that can't be watched must not run. Its number is its own until it is waited for.
+            // A child that can't be watched must not run. Its ID can't be reused until it is waited for.
             var ignored: Int32 = 0
             Glibc.kill(pid, SIGKILL)
             while unsafe waitpid(pid, &ignored, 0) < 0 && errno == EINTR {}
@@ -52,7 +52,7 @@ extension Loop: Processes {
     package func adopt(pid: Int32, startTime: UInt64?) throws(SystemError) -> any ProcessHandle {
         let pidfd = cl_pidfd_open(pid)
         guard pidfd >= 0 else { throw SystemError("find process", "\(pid)", code: pidfd) }
-        // Read after the pidfd is open: what is read is about the process that the pidfd holds.
+        // The start time is read after the pidfd is open, so that both refer to the same process.
         guard let found = Self.startTime(pid), startTime == nil || startTime == found else {
             Glibc.close(pidfd)
             throw SystemError("find process", "\(pid)", code: ESRCH)
@@ -100,7 +100,7 @@ extension Loop: Processes {
     }
 }
 
-/// A null-terminated array of C strings, for as long as it lives.
+/// A null-terminated array of C strings, valid as long as this object lives.
 @safe
 final class CStrings {
     /// `count + 1` pointers, the last null.
@@ -118,7 +118,7 @@ final class CStrings {
     }
 }
 
-/// A small file of the kernel's, as text; empty when it can't be read.
+/// A small kernel file as text; empty when it can't be read.
 func readSmall(_ path: String) -> String {
     let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return "" }

@@ -9,10 +9,10 @@ extension Loop: Signals {
     }
 }
 
-/// A handler of a signal, on libuv's watcher, which frees itself when it was cancelled.
+/// A signal handler on a libuv watcher, which frees itself when it is cancelled.
 @safe
 final class LoopSignal: Seams.Timer {
-    /// Freed by libuv's close callback; `nil` once that is on its way.
+    /// Freed by libuv's close callback; `nil` once closing has begun.
     private var uv: UnsafeMutablePointer<uv_signal_t>?
     private var handler: (() -> Void)?
     private let loop: Loop

@@ -34,11 +34,11 @@ final class StandardStream: Connection {
     private var isClosed = false
     private var owesDrained = false
 
-    /// Taken by one read.
+    /// The most bytes of one read.
     private static let readBytes = 65_536
-    /// More than this unsent fails the stream: its owner ignored `pendingBytes`.
+    /// The stream fails when more bytes than this are unsent: its owner ignored `pendingBytes`.
     private static let queueBytes = 64 << 20
-    /// From here on a writer is told when it is drained.
+    /// Above this many pending bytes the writer gets `drained` once they are sent.
     private static let drainBytes = 65_536
 
     init(_ loop: Loop, _ descriptor: Descriptor, writes: Bool) throws(SystemError) {
@@ -93,7 +93,7 @@ final class StandardStream: Connection {
 
     func abort() { finish(.closed) }
 
-    // MARK: - The work
+    // MARK: - Reading and writing
 
     private func read() {
         guard !writes, !isBusy, !isPaused, !isClosed, events != nil else { return }
@@ -133,7 +133,7 @@ final class StandardStream: Connection {
         }
     }
 
-    /// Empty at the end of input, and when `wake` was closed.
+    /// Reads the next bytes; empty at the end of input, and when `wake` was closed.
     private static func take(_ descriptor: Descriptor, _ wake: Descriptor) -> Result<Bytes, SystemError> {
         var buffer = [UInt8](repeating: 0, count: readBytes)
         while true {
@@ -145,7 +145,7 @@ final class StandardStream: Connection {
                 return .success(Bytes(buffer))
             }
             let code = errno
-            // A terminal that is gone.
+            // The terminal was hung up.
             if code == EIO, isatty(descriptor) == 1 { return .success(Bytes()) }
             if code != EINTR && code != EAGAIN {
                 return .failure(SystemError("read", "descriptor \(descriptor)", code: code))

@@ -4,7 +4,7 @@ import Glibc
 import Seams
 import Synchronization
 
-/// One piece of work, from the loop to another thread and back; in one thread's hands at a time.
+/// One piece of work, passed from the loop to another thread and back; used by one thread at a time.
 private final class Piece<R: Sendable>: @unchecked Sendable {
     private let work: @Sendable () -> R
     private let done: (R) -> Void
@@ -19,7 +19,7 @@ private final class Piece<R: Sendable>: @unchecked Sendable {
     func finish() { done(result!) }
 }
 
-/// What libuv's pool carries.
+/// A request to libuv's thread pool.
 private final class PoolRequest {
     let run: () -> Void
     let finish: () -> Void
@@ -56,9 +56,9 @@ extension Loop: Work {
     }
 }
 
-/// A thread with a queue. The thread holds `Queue` alone, never the worker.
+/// A thread with a queue. The thread retains only `Queue`, never the worker.
 final class SerialThread: SerialWorker {
-    /// What both threads share: the queue under its lock, and a count of what is in it.
+    /// The state that both threads share: the queue under its lock, and a semaphore that counts its items.
     @safe
     private final class Queue: @unchecked Sendable {
         let items = Mutex<[Loop.Posted?]>([])
@@ -104,11 +104,11 @@ final class SerialThread: SerialWorker {
         self.bound = bound
         var thread = pthread_t()
         let argument = unsafe Unmanaged.passRetained(queue).toOpaque()
-        // Signals are the loop's to handle.
+        // Signals are blocked here, since the loop's thread handles them.
         var all = sigset_t()
         var before = sigset_t()
         unsafe sigfillset(&all)
-        // A fault is this thread's own: blocked, it would end the process without its record in `CrashFile`.
+        // Faults stay unblocked: a blocked one would end the process without a record in `CrashFile`.
         for fault in [SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV] { unsafe sigdelset(&all, fault) }
         unsafe pthread_sigmask(SIG_SETMASK, &all, &before)
         let code = unsafe pthread_create(

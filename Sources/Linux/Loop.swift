@@ -5,10 +5,10 @@ import Model
 import Seams
 import Synchronization
 
-/// One libuv loop and all that it owns. Used from the thread that made it, but for `post`.
+/// One libuv loop and all that it owns. Used only from the thread that made it, except for `post`.
 @safe
 package final class Loop {
-    /// Owned; closed never: a daemon has one for its life, a test leaks it at its end.
+    /// Owned, and never closed: a daemon keeps its loop for life, and a test leaks it.
     let uv: UnsafeMutablePointer<uv_loop_t>
     private var endOfTurn: [() -> Void] = []
     private var turnBegan: Moment?
@@ -18,10 +18,10 @@ package final class Loop {
     private let posted = Mutex<[Posted]>([])
     private var isStopping = false
     private(set) lazy var names = NameLookup(self)
-    /// Where all streams gather what they send and read: one buffer for the whole loop.
+    /// The one buffer that all streams of the loop use for sending and reading.
     let scratch = UnsafeMutableRawBufferPointer.allocate(byteCount: 262_144, alignment: 16)
 
-    /// A closure on its way from another thread. It was made here and runs here; only the other thread carries it.
+    /// A closure posted from another thread. It is made and run on the loop's thread; the other thread only carries it.
     struct Posted: @unchecked Sendable {
         let run: () -> Void
     }
@@ -66,7 +66,7 @@ package final class Loop {
         unsafe uv_stop(uv)
     }
 
-    /// Runs turns until `condition` holds or `limit` is over; whether it holds.
+    /// Runs turns until `condition` holds or `limit` is over; returns whether it holds.
     package func run(until condition: () -> Bool, limit: Duration = .seconds(10)) -> Bool {
         let end = Self.clock() + limit
         let alarm = after(limit) {}
@@ -84,7 +84,7 @@ package final class Loop {
         unsafe uv_async_send(wake)
     }
 
-    /// Makes sure that the end of a turn comes, also for what is asked before the loop runs.
+    /// Makes sure that a turn ends soon, even for handlers that are registered before the loop runs.
     func nudge() {
         if turnBegan == nil { unsafe uv_async_send(wake) }
     }
@@ -147,10 +147,10 @@ extension Loop: Time {
     }
 }
 
-/// A timer of libuv's that frees itself when it has run or was cancelled.
+/// A libuv timer that frees itself when it has run or was cancelled.
 @safe
 final class LoopTimer: Seams.Timer {
-    /// Freed by libuv's close callback; `nil` once that is on its way.
+    /// Freed by libuv's close callback; `nil` once closing has begun.
     private var uv: UnsafeMutablePointer<uv_timer_t>?
     private var handler: (() -> Void)?
     private let loop: Loop
@@ -163,7 +163,7 @@ final class LoopTimer: Seams.Timer {
         unsafe uv_timer_init(loop.uv, uv)
         unsafe uv.pointee.data = Unmanaged.passRetained(self).toOpaque()
         unsafe uv_update_time(loop.uv)
-        // Rounded up: a timer that is early by a part of a millisecond breaks what it guards.
+        // Rounded up: a timer that fires a fraction of a millisecond early would miss the deadline that it guards.
         let milliseconds = delay <= .zero ? 0 : min(delay.milliseconds, .max - 1) + 1
         unsafe uv_timer_start(
             uv,

@@ -1,7 +1,7 @@
 import CUV
 
 extension UnsafeMutablePointer {
-    /// Closes a handle of libuv's whose `data` retains the object that owns it; frees both once libuv lets go of it.
+    /// Closes a libuv handle whose `data` retains the object that owns it; frees both once libuv lets go of it.
     func closeHandle() {
         unsafe withMemoryRebound(to: uv_handle_t.self, capacity: 1) { handle in
             unsafe uv_close(handle) { handle in

@@ -4,9 +4,9 @@ import Seams
 
 /// Addresses of hosts, by name. On the loop's thread.
 ///
-/// A resolver that gets no answer blocks its caller for many seconds, so it has a thread of its own, and nobody's work waits
-/// behind it. One name is looked up at a time, however many ask for it, and the answer counts for a while: who gave up
-/// before it came has it when he asks again.
+/// A resolver that gets no answer blocks its caller for many seconds, so it has a thread of its own and delays no other
+/// work. Names are looked up one at a time, once for all callers, and the answer is cached for a while: a caller that
+/// timed out before it came gets it on the next try.
 final class NameLookup {
     typealias Found = Result<[String], SystemError>
 

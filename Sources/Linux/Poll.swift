@@ -7,13 +7,13 @@ import Seams
 final class Poll {
     let descriptor: Descriptor
     private let loop: Loop
-    /// Freed by libuv's close callback; `nil` once that is on its way.
+    /// Freed by libuv's close callback; `nil` once closing has begun.
     private var uv: UnsafeMutablePointer<uv_poll_t>?
     private var events: Int32 = 0
     /// Called with readiness for reading and for writing.
     var ready: ((_ readable: Bool, _ writable: Bool) -> Void)?
 
-    /// Something happened to a socket that is not being read; once for each `want`.
+    /// Called on a hang-up or error of a socket that is not being read; once for each `want`.
     var disturbed: (() -> Void)?
 
     /// Owns `descriptor` from here on: it is closed also when this throws.
@@ -32,7 +32,7 @@ final class Poll {
         unsafe uv.pointee.data = Unmanaged.passRetained(self).toOpaque()
     }
 
-    /// What to be called for. `end`: of a peer that is gone, without reading.
+    /// Sets the events to wait for. `end`: the peer's hang-up, detected without reading.
     func want(read: Bool, write: Bool, end: Bool = false) {
         guard let uv = unsafe uv else { return }
         let wanted =
@@ -47,7 +47,7 @@ final class Poll {
         unsafe uv_poll_start(uv, wanted) { handle, status, events in
             let poll = unsafe Unmanaged<Poll>.fromOpaque(handle!.pointee.data).takeUnretainedValue()
             poll.loop.enter()
-            // An error shows itself in the read or write that follows; libuv has stopped watching.
+            // The next read or write reports the error; libuv has stopped watching.
             let failed = status < 0
             let wanted = poll.events
             if failed { poll.events = 0 }
@@ -73,7 +73,7 @@ final class Poll {
 }
 
 extension SystemError {
-    /// What the kernel said; `code` is an errno of either sign.
+    /// An error with the system's message; `code` is an errno of either sign.
     init(_ operation: String, _ subject: String = "", code: Int32) {
         let code = code < 0 ? -code : code
         self.init(operation, subject, code: code, detail: errorText(code))

@@ -3,13 +3,13 @@ import CLinux
 import Glibc
 import Seams
 
-/// Ways for a secret into this process that never pass through ordinary memory.
+/// Ways to read a secret into this process without passing it through ordinary memory.
 package enum SecretInput {
     /// A longer line can't be typed: the kernel's own bound.
     package static let lineBytes = 4096
     private static let pasteMilliseconds: Int32 = 50
 
-    /// All of `descriptor`, standard input for one; `nil`: it is empty.
+    /// Reads all of `descriptor`, such as standard input; `nil`: it is empty.
     ///
     /// Takes a file, a pipe or a terminal, blocking or not; it stays open. `subject` names it in errors.
     /// - Throws: `EFBIG` when there are more than `limit` bytes.
@@ -19,7 +19,7 @@ package enum SecretInput {
         try take(descriptor, limit: limit, room: room(descriptor, limit), subject: subject, toLine: false)
     }
 
-    /// All of a file, whose links are followed; `nil`: it is empty.
+    /// Reads a whole file, following links; `nil`: it is empty.
     package static func read(path: String, limit: Int) throws(SystemError) -> SecretBytes? {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY)
         guard descriptor >= 0 else { throw SystemError("open", path, code: errno) }
@@ -27,11 +27,11 @@ package enum SecretInput {
         return try read(descriptor, limit: limit, subject: path)
     }
 
-    /// Asks on the person's terminal, whatever the standard streams are, and takes a line that is not shown, without
-    /// its newline; `nil`: it is empty.
+    /// Prompts on the controlling terminal, whatever the standard streams are, and reads one line without echo; returns
+    /// it without its newline, or `nil` if it is empty.
     ///
-    /// - Throws: `ENXIO` when there is no terminal, `ECANCELED` when input ended instead, `EMSGSIZE` for several lines, as
-    ///   of a pasted key, or one that the terminal may have cut.
+    /// - Throws: `ENXIO` when there is no terminal, `ECANCELED` when input ended instead, `EMSGSIZE` for several lines,
+    ///   such as a pasted key, or for a line that the terminal may have truncated.
     package static func ask(_ question: String) throws(SystemError) -> SecretBytes? {
         let terminal = unsafe open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY)
         guard terminal >= 0 else { throw SystemError("ask on the terminal", code: errno) }
@@ -45,7 +45,7 @@ package enum SecretInput {
         try StandardOutput.write(Bytes(utf8: question), to: terminal)
         let line = try take(
             terminal, limit: lineBytes, room: lineBytes + 1, subject: "the terminal", toLine: true)
-        // What is pasted comes at once.
+        // The further lines of a paste arrive at once.
         let hasMore = cl_wait(terminal, false, -1, pasteMilliseconds) != 0
         mode.restore()
         guard let line else { return nil }
@@ -57,7 +57,7 @@ package enum SecretInput {
         return line
     }
 
-    /// One more than allowed shows that there is more; a file's size saves locking all that is allowed.
+    /// The buffer size: one extra byte detects excess input; a file's size avoids locking memory for the whole limit.
     private static func room(_ descriptor: Descriptor, _ limit: Int) -> Int {
         precondition(limit > 0, "a limit of \(limit) bytes takes nothing")
         var status = stat()
@@ -97,7 +97,7 @@ package enum SecretInput {
             throw SystemError("read", subject, code: EFBIG, detail: "longer than \(limit) bytes")
         }
         guard filled > 0 else { return nil }
-        // What was read is wiped with `all`.
+        // The bytes that were read are wiped with `all`.
         return unsafe all.borrow { unsafe SecretBytes(copying: UnsafeRawBufferPointer(rebasing: $0[..<filled])) }
     }
 }

@@ -3,11 +3,11 @@ import CLinux
 import Glibc
 import Seams
 
-/// Output that waits until it is taken: for a program whose loop has nothing else to do.
+/// Blocking output: for a program whose loop has nothing else to do.
 package enum StandardOutput {
     /// Writes all of `bytes` to `descriptor`, also when it is not blocking.
     ///
-    /// - Throws: `EPIPE` when nobody reads any more.
+    /// - Throws: `EPIPE` when the reader is gone.
     package static func write(_ bytes: Bytes, to descriptor: Descriptor = STDOUT_FILENO) throws(SystemError) {
         try unsafe bytes.withUnsafeBytes { (bytes) throws(SystemError) in
             var done = 0

@@ -18,9 +18,9 @@ final class Stream: Connection {
     private let isSocket: Bool
     private var events: (any ConnectionEvents)?
     private var queue: [Bytes] = []
-    /// Places in `queue`, ascending, of pieces that are wiped when they are sent.
+    /// The indices in `queue`, ascending, of the pieces that are wiped once sent.
     private var secrets: [Int] = []
-    /// Sent from `queue[first]` already.
+    /// The index of the first unsent piece; `sent` bytes of it have already gone out.
     private var first = 0
     private var sent = 0
     private var isPaused = true
@@ -35,12 +35,12 @@ final class Stream: Connection {
     private var owesDrained = false
     /// A pipe's writing end has nothing to read.
     private let canRead: Bool
-    /// While nothing is read, only the peer's disappearance is waited for; once it was seen, nothing.
+    /// Whether the peer's hang-up was seen. While the stream is not reading, it waits only for that, and only once.
     private var wasDisturbed = false
 
-    /// Bytes taken from one stream in one turn, so that none starves the others.
+    /// The most bytes read from one stream in one turn, so that no stream starves the others.
     private static let turnBytes = 262_144
-    /// More than this unsent fails the stream: its owner ignored `pendingBytes`.
+    /// The stream fails when more bytes than this are unsent: its owner ignored `pendingBytes`.
     private static let queueBytes = 64 << 20
 
     init(
@@ -54,7 +54,7 @@ final class Stream: Connection {
         poll = try Poll(loop, descriptor)
     }
 
-    // One that was dropped without a word; after `close` this has no effect.
+    // Closes a stream that was dropped without `close`; otherwise this has no effect.
     deinit { poll.close() }
 
     func start(_ events: any ConnectionEvents) {
@@ -63,7 +63,7 @@ final class Stream: Connection {
         poll.ready = { [self] readable, writable in
             if writable { flush() }
             if readable, canRead, !isPaused, !hasEnded, !isClosed { read() }
-            // After an error libuv watches no more, and what was read may not have been all.
+            // After an error libuv stops watching, and there may be more to read.
             if !isClosed { watch() }
         }
         poll.disturbed = { [self] in disturb() }
@@ -86,7 +86,7 @@ final class Stream: Connection {
         for piece in pieces where !piece.isEmpty {
             queue.append(piece)
             pendingBytes += piece.count
-            // Also when the kernel takes it at once: somebody gives credit back for it.
+            // Even if the kernel takes the piece at once: the owner may return credit on `drained`.
             owesDrained = true
         }
         if pendingBytes > Self.queueBytes {
@@ -124,7 +124,7 @@ final class Stream: Connection {
         finish(.closed)
     }
 
-    // MARK: - The work
+    // MARK: - Reading and writing
 
     private func watch() {
         guard !isClosed else { return }
@@ -132,7 +132,7 @@ final class Stream: Connection {
         poll.want(read: reads, write: waitsForRoom, end: !reads && !wasDisturbed && events != nil)
     }
 
-    /// The peer reset the connection, or only sends no more, which the next read tells in its order.
+    /// Handles a hang-up: the peer reset the connection, or only stopped sending, which a later read reports in order.
     private func disturb() {
         guard !isClosed else { return }
         wasDisturbed = true
@@ -232,7 +232,7 @@ final class Stream: Connection {
         }
     }
 
-    /// Copies what comes next into the loop's buffer: one call to the kernel for many small frames.
+    /// Copies the next queued bytes into the loop's buffer: one system call for many small frames.
     private func gather() -> Int {
         let scratch = unsafe loop.scratch
         var filled = 0
@@ -252,7 +252,7 @@ final class Stream: Connection {
         return filled
     }
 
-    /// What went through in the clear does not stay: over TCP everything is sealed.
+    /// Wipes plaintext from the loop's buffer. Not needed for TCP, where everything is sealed.
     private func wipeScratch(_ count: Int) {
         if case .tcp = peer { return }
         unsafe explicit_bzero(loop.scratch.baseAddress!, count)

@@ -1,6 +1,6 @@
 import Glibc
 
-/// How much a line matters.
+/// The severity of a log line.
 package enum LogLevel: String, CaseIterable, Comparable, Sendable {
     case debug, info, warning, error
 
@@ -12,8 +12,8 @@ package enum LogLevel: String, CaseIterable, Comparable, Sendable {
 ///
 ///     2026-11-24T00:00:00.000Z info     member 3 leads term 8  member=3 term=8
 ///
-/// Sentences and fields are text that the caller made; there is no way to pass a secret but by its length. Control
-/// characters are escaped, so that what a peer said can't forge a line.
+/// Sentences and fields are strings that the caller built; a secret can appear only as its length. Control characters
+/// are escaped, so that text from a peer can't forge a line.
 package struct Logger: Sendable {
     package typealias Sink = @Sendable (String) -> Void
 

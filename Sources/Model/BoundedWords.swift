@@ -1,9 +1,9 @@
 import Wire
 
 extension TaskStatus {
-    /// The status with no more in it than a node may say of a task: the node may be hostile.
+    /// The status, cut to the size that a node may report for a task: the node may be hostile.
     ///
-    /// Texts are cut. What only a newer version knows goes as a whole when it is too long.
+    /// Texts are truncated. Fields of a newer version are dropped altogether when they are too long.
     package var bounded: TaskStatus {
         var status = self
         status.message = message.abridged
@@ -21,7 +21,7 @@ extension Failure {
 }
 
 extension String {
-    /// At most `Limits.sentenceBytes`. The middle goes, since a sentence often gives its verdict after a long quotation.
+    /// The text cut to `Limits.sentenceBytes`. The middle is dropped, since a verdict often follows a long quotation.
     package var abridged: String {
         guard utf8.count > Limits.sentenceBytes else { return self }
         let end = utf8.suffix(Limits.sentenceBytes / 4).drop(while: UTF8.isContinuation)
@@ -29,7 +29,7 @@ extension String {
         return prefix(bytes: Limits.sentenceBytes - rest.utf8.count) + rest
     }
 
-    /// Whole scalars from the beginning, at most `count` bytes of them.
+    /// The longest prefix of whole scalars that has at most `count` bytes.
     package func prefix(bytes count: Int) -> String {
         guard utf8.count > count else { return self }
         var left = count

@@ -1,20 +1,20 @@
-/// A piece of a daemon's work that can be left out: what is done, and for which object in which state.
+/// A piece of a daemon's work that can be skipped: its kind, its object and that object's revision.
 ///
-/// The revision is part of it, so that a changed object is tried anew.
+/// The revision is included so that a changed object is tried again.
 package struct Duty: Hashable, Sendable {
-    /// The numbers are in the record of crashes.
+    /// The raw values are stored in the crash record.
     package enum Kind: UInt64, Sendable {
-        /// For a service; without one, all that the planner does.
+        /// Planning one service; without a service, all the planner's work.
         case planning = 1
-        /// For a service: its tasks are made ready for their nodes.
+        /// Preparing one service's tasks for their nodes.
         case assigning = 2
-        /// For a node: its assignment is put together and sent.
+        /// Building and sending one node's assignment.
         case sending = 3
-        /// For a worker: its messages are taken.
+        /// Handling one worker's messages.
         case listening = 4
-        /// For a service: the agent runs its tasks.
+        /// Running one service's tasks, in the agent.
         case running = 5
-        /// For a service with its tasks; without one, anything else of a snapshot.
+        /// Saving one service and its tasks; without a service, the rest of a snapshot.
         case saving = 6
     }
 
@@ -30,14 +30,14 @@ package struct Duty: Hashable, Sendable {
         self.revision = revision ?? .zero
     }
 
-    /// For the spec that a task was made from: the task's successor would do the same harm.
+    /// A duty for the spec that a task was made from: the task's successor would do the same harm.
     package init(_ kind: Kind, _ task: StoredTask) { self.init(kind, task.serviceID, task.serviceRevision) }
 
     package var service: ServiceID { ID(high: object.high, low: object.low) }
     package var node: NodeID { ID(high: object.high, low: object.low) }
 }
 
-/// The end of a process by a fault of its own, in the middle of a duty.
+/// A crash of the process during a duty.
 package struct Crash: Equatable, Sendable {
     package var duty: Duty
     package var moment: Moment
@@ -48,21 +48,21 @@ package struct Crash: Equatable, Sendable {
     }
 }
 
-/// The duties that a daemon leaves out because they ended it again and again, and its way to say which one it is at.
+/// The duties that a daemon skips because they crashed it repeatedly, and a way to record the current duty.
 ///
-/// Cores are handed one. Only `omitted` bears on what they decide.
+/// Cores are given a `Caution`. Only `omitted` affects their decisions.
 package struct Caution: Sendable {
-    /// Makes a duty that of the calling thread, and returns the one before.
+    /// Sets the calling thread's duty and returns the previous one.
     package typealias Exchange = @Sendable (Duty?) -> Duty?
 
     package private(set) var omitted: [Duty] = []
     private let exchange: Exchange
 
-    /// So many crashes in one duty within this time are no accident.
+    /// This many crashes in one duty within `window` are no accident.
     package static let crashes = 3
     package static let window = Duration.seconds(600)
 
-    /// - Parameter crashes: since the last stop in good order, oldest first.
+    /// - Parameter crashes: the crashes since the last clean stop, oldest first.
     package init(after crashes: [Crash] = [], exchange: @escaping Exchange = { _ in nil }) {
         self.exchange = exchange
         var recent: [Duty: [Moment]] = [:]
@@ -77,13 +77,13 @@ package struct Caution: Sendable {
 
     package func omits(_ duty: Duty) -> Bool { omitted.contains(duty) }
 
-    /// Runs `body` so that a crash in it counts against `duty`. Of duties inside each other the innermost counts.
+    /// Runs `body` so that a crash in it counts against `duty`. When duties are nested, the innermost counts.
     package func during<Value, Failed>(_ duty: Duty?, _ body: () throws(Failed) -> Value) throws(Failed) -> Value {
         let outer = exchange(duty)
         defer { _ = exchange(outer) }
         return try body()
     }
 
-    /// The same unless the duty is left out: then `nil`.
+    /// Like `during`, but returns `nil` without running `body` if the duty is skipped.
     package func perform<Value>(_ duty: Duty, _ body: () -> Value) -> Value? { omits(duty) ? nil : during(duty, body) }
 }

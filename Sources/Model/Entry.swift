@@ -1,12 +1,12 @@
 import Bytes
 import Wire
 
-/// What an entry is for. `EntryKind` in `proto/raft.proto`.
+/// The purpose of an entry. `EntryKind` in `proto/raft.proto`.
 @frozen
 public struct EntryKind: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
-    /// In no valid entry.
+    /// Never appears in a valid entry.
     @inlinable public static var unspecified: EntryKind { EntryKind(rawValue: 0) }
     /// A command to the store: `body` is a `Proposal`.
     public static let command = EntryKind(rawValue: 1)
@@ -20,16 +20,16 @@ public struct EntryKind: WireEnum {
     ]
 }
 
-/// One place of the log. `Entry` in `proto/raft.proto`.
+/// One entry of the log. `Entry` in `proto/raft.proto`.
 ///
-/// Opaque to consensus but for term, index and configurations. `sealed` is ciphertext (a value's envelope): it is
-/// never shown to a compressor. `body` may be compressed where it rests, each entry alone.
+/// Opaque to consensus except for term, index and configurations. `sealed` is ciphertext (a value's envelope) and is
+/// never shown to a compressor. `body` may be compressed on disk, each entry separately.
 @frozen
 public struct Entry: Message {
     public var term = Term.zero
     public var index = Index.zero
     public var kind = EntryKind.unspecified
-    /// The lowest level of a member that may apply the entry; one below it stops before, rather than diverge.
+    /// The lowest level that may apply the entry; a member below it stops before the entry rather than diverge.
     public var minLevel: UInt32 = 0
     public var body = Bytes()
     public var sealed = Bytes()
@@ -60,20 +60,20 @@ public struct Entry: Message {
         try coder.unknown(&unknown)
     }
 
-    /// What the entry weighs in windows and limits, in bytes.
+    /// The entry's size as windows and limits count it, in bytes.
     @inlinable public var weight: Int { body.count + sealed.count + unknown.raw.count + 24 }
 }
 
-/// What a member must not forget. `HardState` in `proto/raft.proto`.
+/// The state that a member must not forget. `HardState` in `proto/raft.proto`.
 @frozen
 public struct HardState: Message {
     public var term = Term.zero
-    /// Whom the member voted for in `term`; none: nobody.
+    /// The candidate that the member voted for in `term`; none: it has not voted.
     public var vote = MemberID.none
-    /// A lower bound of what is committed; never the reason for a sync of its own.
+    /// A lower bound on the commit index; never a reason for a sync by itself.
     public var commit = Index.zero
-    /// How far the member's log once went, when it has lost a part of it; `nil`: nothing is lost. Until the log goes as
-    /// far again the member does not campaign, and votes only for a candidate whose log does.
+    /// The position that the member's log had reached before it lost a part; `nil`: nothing is lost. Until the log
+    /// reaches it again, the member does not campaign and votes only for a candidate whose log reaches it.
     public var doubt: LogPosition?
     public var unknown = UnknownFields()
 
@@ -96,10 +96,10 @@ public struct HardState: Message {
     }
 }
 
-/// How far a log goes: the term and the index of its last entry. `LogPosition` in `proto/raft.proto`.
+/// The end of a log: the term and index of its last entry. `LogPosition` in `proto/raft.proto`.
 ///
-/// The later position has the greater term or, with equal terms, the greater index. What a member has on disk only ever
-/// moves on in this order, but for a snapshot that takes the place of entries which were never committed.
+/// The later position has the greater term or, with equal terms, the greater index. A member's stored log only moves
+/// forward in this order, except when a snapshot replaces entries that were never committed.
 @frozen
 public struct LogPosition: Message, Comparable {
     public var term = Term.zero
@@ -112,7 +112,7 @@ public struct LogPosition: Message, Comparable {
         self.index = index
     }
 
-    /// Terms and indexes of others are below it: near the end of the numbers, arithmetic on them could trap.
+    /// Terms and indexes from peers must be below this bound: near the integer maximum, arithmetic on them could trap.
     public static var bound: UInt64 { 1 << 62 }
 
     @inlinable
@@ -128,7 +128,7 @@ public struct LogPosition: Message, Comparable {
     }
 }
 
-/// Who counts. `Configuration` in `proto/raft.proto`. All lists ascending, without duplicates.
+/// The members that consensus counts. `Configuration` in `proto/raft.proto`. All lists ascend, without duplicates.
 ///
 /// Joint while `outgoing` is not empty: then decisions need a majority of both `voters` and `outgoing`.
 @frozen

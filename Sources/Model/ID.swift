@@ -115,11 +115,11 @@ public typealias RequestID = ID<RequestKind>
 public typealias ValueID = ID<ValueKind>
 /// A certificate's serial number.
 public typealias Serial = ID<SerialKind>
-/// Drawn anew each time a state directory is made: a wiped member is a new one.
+/// Drawn afresh whenever a state directory is created: a wiped member is a new member.
 public typealias Incarnation = ID<IncarnationKind>
 /// Names a pre-shared key in the clear hello: a link ticket's or a join token's.
 public typealias Handle = ID<HandleKind>
-/// Holds the pieces of a stack together until they are published; drawn by the client.
+/// Groups the pieces of a stack until they are published; drawn by the client.
 public typealias DeploymentID = ID<DeploymentKind>
-/// Where a page of a list begins: at an object's ID or, of objects that are named, at a reference's number from 1.
+/// The start of a list's page: an object's ID or, for named objects, a reference's number counted from 1.
 public typealias PageID = ID<PageKind>

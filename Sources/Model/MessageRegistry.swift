@@ -1,8 +1,8 @@
 import Wire
 
-/// Every message of this module, for what holds for all of them: the schema of `proto/`, and round trips.
+/// Every message of this module, for checks that apply to all of them: the schema in `proto/`, and round trips.
 ///
-/// By file, in the order of each file. A test finds what `proto/` has and this list has not.
+/// Grouped by file, in each file's order. A test finds messages that are in `proto/` but missing here.
 public enum MessageRegistry {
     public static let messages: [any Message.Type] = [
         Bootstrap.self, CreateSecret.self, UpdateSecret.self, RemoveSecret.self, CreateConfig.self, RemoveConfig.self,

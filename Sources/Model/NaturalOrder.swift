@@ -20,7 +20,7 @@ extension String {
             }
         }
         if left.isEmpty != right.isEmpty { return left.isEmpty }
-        // Equal but for leading zeros or case: any order will do as long as it is one.
+        // Equal except for leading zeros or case: any order will do as long as it is consistent.
         return utf8.lexicographicallyPrecedes(other.utf8)
     }
 }

@@ -47,7 +47,7 @@ public struct Moment: RawRepresentable, Hashable, Comparable, Sendable, CustomSt
     @inlinable public init(milliseconds: UInt64) { rawValue = milliseconds }
     @inlinable public static var zero: Moment { Moment(milliseconds: 0) }
     @inlinable public static func < (left: Moment, right: Moment) -> Bool { left.rawValue < right.rawValue }
-    /// The last moment there is, for more.
+    /// Saturates at the largest moment.
     @inlinable public static func + (left: Moment, right: Duration) -> Moment {
         let (sum, isOver) = left.rawValue.addingReportingOverflow(right.milliseconds)
         return Moment(milliseconds: isOver ? .max : sum)
@@ -60,7 +60,7 @@ public struct Moment: RawRepresentable, Hashable, Comparable, Sendable, CustomSt
 }
 
 extension Duration {
-    /// Whole milliseconds, rounded down; negative is zero, and more than there are is the most.
+    /// Whole milliseconds, rounded down and clamped to the range of `UInt64`.
     @inlinable public var milliseconds: UInt64 {
         let parts = components
         guard parts.seconds >= 0 else { return 0 }
@@ -70,7 +70,7 @@ extension Duration {
     }
 }
 
-/// Wall-clock time: nanoseconds since 1970 in UTC; what people and certificates are shown.
+/// Wall-clock time: nanoseconds since 1970 in UTC; used for display and in certificates.
 @frozen
 public struct Timestamp: RawRepresentable, Hashable, Comparable, Sendable {
     public var rawValue: UInt64

@@ -1,5 +1,5 @@
-// Swift's own functions of these names stop a release build without a word. These take their place wherever `Model` is
-// imported, so that a stopped daemon, or a simulation, names the rule that was broken.
+// Swift's own functions of these names stop a release build without a message. These replace them wherever `Model` is
+// imported, so that a stopped daemon or simulation names the rule that was broken.
 
 /// Stops the process with `message` unless `condition` holds.
 @inlinable

@@ -7,10 +7,10 @@ package enum SignalName {
         "IO": 29, "PWR": 30, "SYS": 31, "IOT": 6, "CLD": 17, "POLL": 29, "RTMIN": 34, "RTMAX": 64,
     ]
 
-    /// Real-time signals as glibc counts them: the two below are its own.
+    /// Real-time signals as glibc counts them: it reserves the two below this range.
     private static let realTime: ClosedRange<Int32> = 34...64
 
-    /// The number of `SIGTERM`, `term`, `15` or `SIGRTMIN+3`; empty is 15. `nil`: there is none.
+    /// The number of `SIGTERM`, `term`, `15` or `SIGRTMIN+3`; empty is 15. `nil`: there is no such signal.
     package static func number(_ text: String) -> Int32? {
         if text.isEmpty { return 15 }
         if let number = Int32(text) { return (1...64).contains(number) ? number : nil }

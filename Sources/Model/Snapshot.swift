@@ -1,7 +1,7 @@
 import Bytes
 import Wire
 
-/// A snapshot begins to arrive on this stream. `SnapshotOffer` in `proto/raft.proto`. Type 17.
+/// Announces a snapshot on this stream. `SnapshotOffer` in `proto/raft.proto`. Type 17.
 @frozen
 public struct SnapshotOffer: Message {
     public var mark: SnapshotMark?
@@ -47,7 +47,7 @@ public struct SnapshotChunk: Message {
 public struct SnapshotOutcome: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
-    /// It has not: the sender goes on.
+    /// The transfer has not ended: the sender continues.
     public static let unspecified = Self(rawValue: 0)
     public static let settled = Self(rawValue: 1)
     public static let refused = Self(rawValue: 2)
@@ -56,10 +56,10 @@ public struct SnapshotOutcome: WireEnum {
     ]
 }
 
-/// What a snapshot's receiver says, at the beginning and at the end. `SnapshotAnswer` in `proto/raft.proto`. Type 19.
+/// The receiver's answer at the start and end of a transfer. `SnapshotAnswer` in `proto/raft.proto`. Type 19.
 @frozen
 public struct SnapshotAnswer: Message {
-    /// Where in the canonical stream the sender is to begin.
+    /// The offset in the canonical stream at which the sender should start.
     public var offset: UInt64 = 0
     public var outcome = SnapshotOutcome.unspecified
 

@@ -5,12 +5,12 @@ import Primitives
 ///
 ///     write ──▶ read ──▶ write ──▶ … ──▶ isComplete ──▶ ciphers()
 ///
-/// A value that may be moved to another thread, where its steps take 30 to 90 µs, and back. After an error it is
-/// of no use; every further step is refused.
+/// The value may be moved to another thread for its steps, which take 30 to 90 µs, and back. After an error it is
+/// unusable: every further step is refused.
 package struct Handshake: Sendable {
     package enum Part: Sendable { case initiator, responder }
 
-    /// A message of Noise has at most so many bytes.
+    /// The largest Noise message, in bytes.
     package static let maxMessageBytes = 65_535
 
     package let part: Part
@@ -19,16 +19,16 @@ package struct Handshake: Sendable {
     private let ephemeral: AgreementKey?
     private let sharedKey: SecretBox?
     private var symmetric: SymmetricState
-    /// The other end's static key: given, or read, and then proven once the handshake is complete.
+    /// The peer's static key: given in advance, or read and then proven once the handshake is complete.
     package private(set) var remoteKey: PublicKey?
     private var remoteEphemeral: PublicKey?
     private var done = 0
     private var hasFailed = false
 
-    /// A run at its start.
+    /// A handshake before its first message.
     ///
-    /// `local` is this end's static key where the pattern sends or knows it; `ephemeral` is used in this run alone;
-    /// `remoteKey` is given where the pattern knows it; `sharedKey` has 32 bytes.
+    /// `local` is this end's static key, if the pattern sends or presumes it; `ephemeral` is used in this run only;
+    /// `remoteKey` is given if the pattern presumes it; `sharedKey` has 32 bytes.
     package init(
         _ pattern: Pattern, as part: Part, prologue: Bytes, local: AgreementKey?, ephemeral: AgreementKey?,
         remoteKey: PublicKey? = nil, sharedKey: SecretBox? = nil
@@ -51,24 +51,24 @@ package struct Handshake: Sendable {
     package var writesNext: Bool {
         done < pattern.messages.count && !hasFailed && done.isMultiple(of: 2) == (part == .initiator)
     }
-    /// The hash of all that was said; 64 bytes.
+    /// The handshake hash, over all messages so far; 64 bytes.
     package var hash: Bytes { unsafe symmetric.hash.span.withUnsafeBytes { unsafe Bytes($0) } }
 
-    /// The next message, with `payload` in it. Bug: it is not this end's turn.
+    /// Writes the next message, with `payload` in it. Precondition: it is this end's turn.
     package mutating func write(_ payload: Bytes) throws(NoiseError) -> Bytes {
         try unsafe payload.withUnsafeBytes { (buffer: UnsafeRawBufferPointer) throws(NoiseError) -> Bytes in
             try unsafe write(buffer)
         }
     }
 
-    /// The same with a secret payload.
+    /// Writes the next message with a secret payload.
     package mutating func write(secret payload: borrowing SecretBytes) throws(NoiseError) -> Bytes {
         try unsafe payload.borrow { (buffer: UnsafeRawBufferPointer) throws(NoiseError) -> Bytes in
             try unsafe write(buffer)
         }
     }
 
-    /// The payload of the other end's message. Bug: it is this end's turn.
+    /// Reads the peer's message and returns its payload. Precondition: it is the peer's turn.
     package mutating func read(_ message: Bytes) throws(NoiseError) -> Bytes {
         let place = try readTokens(message)
         let field = message.slice(place..<message.count)
@@ -81,7 +81,7 @@ package struct Handshake: Sendable {
         return Bytes(payload)
     }
 
-    /// The same for a payload that is secret; an empty one is refused.
+    /// Reads a message whose payload is secret; an empty payload is refused.
     package mutating func readSecret(_ message: Bytes) throws(NoiseError) -> SecretBytes {
         let place = try readTokens(message)
         let field = message.slice(place..<message.count)
@@ -92,7 +92,7 @@ package struct Handshake: Sendable {
         }
     }
 
-    /// The ciphers of the transport. Bug: the handshake is not complete.
+    /// The transport ciphers. Precondition: the handshake is complete.
     package func ciphers() -> (send: TransportCipher, receive: TransportCipher) {
         precondition(isComplete, "a handshake after \(done) of \(pattern.messages.count) messages")
         let (first, second) = symmetric.split()
@@ -147,7 +147,7 @@ extension Handshake {
         return Bytes(message)
     }
 
-    /// Takes all of `message` but its payload, and tells where that begins.
+    /// Reads all of `message` but its payload, and returns the payload's offset.
     private mutating func readTokens(_ message: Bytes) throws(NoiseError) -> Int {
         guard !hasFailed else { throw .forged }
         precondition(done < pattern.messages.count && !writesNext, "a message out of turn")
@@ -201,7 +201,7 @@ extension Handshake {
     }
 
     private mutating func mixAgreement(_ token: Pattern.Token) throws(NoiseError) {
-        // Whether the ephemeral key takes part, of the initiator and of the responder.
+        // Whether the initiator and the responder each use their ephemeral key.
         let (initiators, responders) =
             switch token {
             case .ee: (true, true)

@@ -1,10 +1,10 @@
-/// Why a message of the other end is refused. No more is told, for nobody may learn more.
+/// The reason why a peer's message is refused. It gives no detail, so that an attacker learns nothing.
 package enum NoiseError: Error, Equatable {
-    /// Changed, of another key, of another prologue, or out of turn.
+    /// The message was changed, uses another key or prologue, or is out of turn.
     case forged
     /// A public key of small order.
     case weakKey
-    /// Shorter or longer than any such message.
+    /// The message is too short or too long.
     case length
     /// The counter has no more values: 2⁶⁴ − 1 is reserved.
     case exhausted

@@ -1,4 +1,5 @@
-/// Who sends which keys when, and which agreements go into the chaining key: §7 of the Noise specification as data.
+/// The keys that each end sends, and the agreements that go into the chaining key: §7 of the Noise specification as
+/// data.
 package struct Pattern: Sendable {
     package enum Token: Sendable {
         case e, s, ee, es, se, ss, psk
@@ -25,12 +26,12 @@ package struct Pattern: Sendable {
     /// Whether a pre-shared key is used; then every ephemeral key goes into the chaining key, too.
     var usesSharedKey: Bool { messages.contains { $0.contains(.psk) } }
 
-    /// Links: both ends prove their keys, and nobody without the pre-shared key gets an answer.
+    /// For links: both ends prove their keys, and a peer without the pre-shared key gets no answer.
     package static let link = Pattern(
         name: "Noise_XXpsk0_25519_ChaChaPoly_BLAKE2b",
         messages: [[.psk, .e], [.e, .ee, .s, .es], [.s, .se]])
 
-    /// One message to a known key, from a proven one: what is sealed to a node.
+    /// For sealing to a node: one message from a proven key to a known key.
     package static let sealing = Pattern(
         name: "Noise_X_25519_ChaChaPoly_BLAKE2b", responderIsKnown: true, messages: [[.e, .es, .s, .ss]])
 }

@@ -1,9 +1,9 @@
 import Bytes
 import Primitives
 
-/// The chaining key, the hash of all said so far, and the key of the moment: §5.2 of the Noise specification.
+/// The chaining key, the handshake hash and the current cipher key: §5.2 of the Noise specification.
 ///
-/// A value: its keys are shared boxes that are replaced, never changed, so that a copy can be worked on elsewhere.
+/// A value type: its keys are shared boxes that are replaced, never changed, so that a copy can be used elsewhere.
 struct SymmetricState: Sendable {
     private(set) var hash: InlineArray<64, UInt8> = InlineArray(repeating: 0)
     private var chainingKey: SecretBox
@@ -37,7 +37,7 @@ struct SymmetricState: Sendable {
         take(chainingKey: output, keyFrom: 128)
     }
 
-    /// Appends what `plaintext` becomes under the key of the moment, if there is one.
+    /// Appends `plaintext`, encrypted under the current key if there is one.
     mutating func seal(_ plaintext: UnsafeRawBufferPointer, onto message: inout [UInt8]) throws(NoiseError) {
         let start = message.count
         if let key {

@@ -1,9 +1,10 @@
 import Bytes
 import Primitives
 
-/// One direction of a finished handshake: records in order, under a key that turns by itself.
+/// One direction of a finished handshake: records in order, under a key that is replaced automatically.
 ///
-/// After every 65,536 records both ends replace the key by a one-way function, without a word. The counter goes on.
+/// After every 65,536 records both ends replace the key by a one-way function, with no message. The counter keeps
+/// counting.
 package struct TransportCipher: Sendable {
     package static let tagBytes = ChaCha.tagBytes
     /// How many records one key seals.

@@ -1,11 +1,11 @@
 import Model
 import Store
 
-/// Finds tasks whose node no longer is one that they may run on: a label was taken away, a role changed, there is less
-/// memory than before.
+/// Finds tasks that may no longer run on their node: a label was removed, the role changed, or the node has less memory
+/// than before.
 ///
-/// Only where the service's spec is the one that the task was made from: a changed spec is an update's business, which
-/// goes step by step. A paused node keeps what it has, and a global service's task goes with its node.
+/// Constraints are enforced only if they are the ones that the task was made with: changed ones are left to the update,
+/// which proceeds step by step. A paused node keeps its tasks; the orchestrator handles those of a global service.
 enum ConstraintEnforcer {
     static let reason = "assigned node no longer meets constraints"
 
@@ -16,7 +16,7 @@ enum ConstraintEnforcer {
         return !constraints.allSatisfy { $0.matches(node) }
     }
 
-    /// Tasks whose reservations the node can't keep any more: the youngest ones.
+    /// The tasks whose reservations the node can no longer honour: the youngest ones.
     static func surplus(on node: Node, _ tasks: [StoredTask]) -> [TaskID] {
         guard node.spec?.availability == .active, node.status?.state == .ready else { return [] }
         let held = tasks.filter { !$0.hasEnded && $0.desired <= .running && $0.spec?.reservations != nil }

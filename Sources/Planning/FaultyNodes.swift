@@ -1,8 +1,8 @@
 import Model
 import Store
 
-/// Nodes on which a service failed so often lately that they are its last choice. Read from the ended tasks that are
-/// kept, so that a new leader knows them too.
+/// Nodes on which a service recently failed so often that they are its last choice. Derived from the ended tasks in the
+/// store, so that a new leader knows them too.
 enum FaultyNodes {
     static func find(for task: StoredTask, _ view: PlanView) -> Set<NodeID> {
         var failures: [NodeID: Int] = [:]

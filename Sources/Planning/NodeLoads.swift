@@ -1,7 +1,7 @@
 import Model
 import Store
 
-/// What of each node is taken by tasks that are assigned to it and have not ended; kept up task by task.
+/// The load on each node from its assigned tasks that have not ended; maintained task by task.
 struct NodeLoads: Sendable {
     struct Load: Equatable, Sendable {
         var tasks = 0
@@ -9,7 +9,7 @@ struct NodeLoads: Sendable {
         var cpuNano: UInt64 = 0
         var memoryBytes: UInt64 = 0
 
-        /// Whether the node has free what the task reserves.
+        /// Whether the node has enough free resources for the task's reservations.
         func leavesRoom(for task: StoredTask, on node: Node) -> Bool {
             guard let wanted = task.spec?.reservations else { return true }
             func fits(_ wanted: UInt64, _ taken: UInt64, _ all: UInt64) -> Bool {
@@ -19,7 +19,7 @@ struct NodeLoads: Sendable {
                 && fits(wanted.memoryBytes, memoryBytes, node.description?.memoryBytes ?? 0)
         }
 
-        /// Whether the node's agent can hold another task with so many files.
+        /// Whether the node's agent can hold another task with this many files.
         func canHold(files more: Int) -> Bool { tasks < PlanLimits.nodeTasks && files + more <= PlanLimits.nodeFiles }
 
         mutating func add(_ task: StoredTask) {
@@ -47,7 +47,7 @@ struct NodeLoads: Sendable {
     /// How many tasks of the service each node has.
     func counts(of service: ServiceID) -> [NodeID: Int] { ofService[service] ?? [:] }
 
-    /// Takes a task as it is now; `nil`: it is gone.
+    /// Records a task's current state; `nil`: the task was removed.
     mutating func note(_ id: TaskID, _ task: StoredTask?) {
         if let old = shares.removeValue(forKey: id) { add(old, -1) }
         guard let task, task.nodeID != .none, !task.hasEnded else { return }

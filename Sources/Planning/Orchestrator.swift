@@ -1,15 +1,15 @@
 import Model
 import Store
 
-/// Which tasks a service should have: one a position, the next one only when the last has ended, or as the order of
-/// its update allows.
+/// Decides which tasks a service should have: one per position, and the next one only when the last has ended or the
+/// update order allows it.
 ///
 /// A position's life, as its tasks show it:
 ///
 ///     empty ──create──▶ active ──scaled, drained, replaced──▶ stopping ──ended──▶ create
 ///                          └──ended by itself──▶ restart policy ──▶ create with a delay, or rest
 ///
-/// Positions are slots from 1 of a replicated service, and the nodes that suit a global one.
+/// The positions of a replicated service are slots, numbered from 1; those of a global one are the nodes that suit it.
 struct Orchestrator {
     let view: PlanView
     let history: Int
@@ -18,10 +18,10 @@ struct Orchestrator {
     var plan = Plan()
     /// Tasks that the plan creates, for the scheduler.
     var created: [StoredTask] = []
-    /// Whether the last service that was planned goes on when its tasks get on.
+    /// Whether the service that was planned last is waiting for its tasks to make progress.
     private(set) var awaitsTasks = false
 
-    /// - Parameter crowdedOut: tasks that their nodes have no room for any more.
+    /// - Parameter crowdedOut: tasks for which their node no longer has room.
     init(_ view: PlanView, crowdedOut: Set<TaskID>, generator: any RandomNumberGenerator & Sendable) {
         self.view = view
         self.crowdedOut = crowdedOut
@@ -29,7 +29,7 @@ struct Orchestrator {
         history = TaskReaper.history(view.store.cluster?.spec)
     }
 
-    /// Plans one service; false: the batch is full, and it is to be looked at again.
+    /// Plans one service; false: the batch is full, and the service must be planned again.
     mutating func run(_ id: ServiceID) -> Bool {
         awaitsTasks = false
         guard let service = view.store.service(id) else { return clear(id) }
@@ -54,7 +54,8 @@ struct Orchestrator {
         return update(wanted.compactMap { places[$0] }, service, supervisor)
     }
 
-    /// Tasks of a removed service: apply asked them to stop; those on lost nodes never will. Nobody looks at those that ended.
+    /// Clears a removed service: removes its ended tasks, and orphans those on lost nodes. Apply asked all of them to
+    /// stop.
     private mutating func clear(_ id: ServiceID) -> Bool {
         for task in view.store.tasks(of: id) where task.hasEnded || view.loss(task) == .gone {
             guard !plan.isFull else { return false }
@@ -64,11 +65,11 @@ struct Orchestrator {
     }
 }
 
-// MARK: - What there is
+// MARK: - Existing tasks
 
 extension Orchestrator {
-    /// Sorts the service's tasks into their positions. Those that can't stay where they are are asked to stop, or
-    /// given up with their node. `nil`: the batch is full.
+    /// Sorts the service's tasks into their positions. Tasks that can't stay on their node are asked to stop, or
+    /// orphaned if the node is lost. `nil`: the batch is full.
     private mutating func occupied(_ service: Service, _ spec: TaskSpec) -> [Position: Occupied]? {
         var places: [Position: Occupied] = [:]
         let constraints = spec.constraints
@@ -103,7 +104,7 @@ extension Orchestrator {
     }
 }
 
-// MARK: - What there should be
+// MARK: - Wanted positions
 
 extension Orchestrator {
     /// The positions that should have a task, in order; all others are on their way out. `nil`: the batch is full.
@@ -129,11 +130,11 @@ extension Orchestrator {
         var next = Position(slot: 1)
         let waiting = held.count { $0.active.first?.nodeID == NodeID.none }
         let most = min(count, held.count - waiting + PlanLimits.waitingTasks)
-        // No more than fit into a batch: the rest comes with the next one.
+        // Adds no more slots than fit into a batch: the rest follow in the next one.
         while wanted.count < min(most, held.count + PlanLimits.changes) {
             let place = places[next]
             if place == nil || place?.isLeaving == true && place?.isVacant == true {
-                // What was there before is forgotten: it is a new slot.
+                // The slot counts as new: its earlier tasks are ignored.
                 places[next] = Occupied(next)
                 wanted.append(next)
             }
@@ -143,7 +144,8 @@ extension Orchestrator {
         return wanted.sorted()
     }
 
-    /// So many slots to take away: those that do not run first, then those on the nodes with most of this service.
+    /// The `count` slots to remove: first those without a running task, then those on the nodes that run the most tasks
+    /// of this service.
     private func surplus(_ held: [Occupied], _ count: Int) -> [Occupied] {
         var surplus: [Occupied] = []
         var running: [NodeID: [Occupied]] = [:]
@@ -154,9 +156,9 @@ extension Orchestrator {
                 surplus.append(place)
             }
         }
-        // The highest first.
+        // The highest slots first.
         surplus = Array(surplus.suffix(count).reversed())
-        // What does not fit into a batch goes with the next one.
+        // Slots that do not fit into this batch are removed in the next one.
         while surplus.count < min(count, PlanLimits.changes) {
             let fullest = running.max {
                 ($0.value.count, $0.value.last?.position ?? Position())
@@ -187,7 +189,7 @@ extension Orchestrator {
         return wanted
     }
 
-    /// Asks all tasks of a position to stop, and to be forgotten.
+    /// Asks all tasks of a position to stop and, if `forgets`, marks them for removal.
     private mutating func leave(
         _ place: Occupied, _ places: inout [Position: Occupied], forgets: Bool = true
     ) {
@@ -201,7 +203,7 @@ extension Orchestrator {
         places[place.position] = nil
     }
 
-    /// Gives a position that has no task its next one, when the policy wants it.
+    /// Creates the next task of a vacant position, if the restart policy allows it.
     private mutating func fill(_ place: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
         guard place.isVacant else { return }
         guard let last = place.tasks.decisiveTask(isCurrent: supervisor.isCurrent), supervisor.isCurrent(last) else {
@@ -224,7 +226,7 @@ extension Orchestrator {
 // MARK: - Images
 
 extension Orchestrator {
-    /// The first node that fetched the service's image decides what its tag means for all.
+    /// The first node that fetched the service's image decides which digest its tag means for all nodes.
     private mutating func pin(_ service: Service) {
         guard service.awaitsDigest, let revision = service.meta?.specRevision else { return }
         for task in view.store.tasks(of: service.id) where task.serviceRevision == revision {
@@ -269,7 +271,7 @@ extension Orchestrator {
         return true
     }
 
-    /// Leaves a position one task: the one that the spec asks for, once it runs or when nothing may run beside it.
+    /// Reduces a position to one task: the up-to-date one, once it runs or if no other task may run beside it.
     private mutating func thin(_ place: Occupied, _ supervisor: UpdateSupervisor) {
         let current = place.active.filter(supervisor.isCurrent)
         let kept = current.first(where: view.runs) ?? current.last ?? place.active.first(where: view.runs)
@@ -317,11 +319,11 @@ extension Orchestrator {
         stop(&task)
     }
 
-    /// - Parameter reason: kept in the task's status; empty: it did nothing wrong.
+    /// - Parameter reason: kept in the task's status; empty: the task is not at fault.
     private mutating func stop(_ task: inout StoredTask, because reason: String = "") {
         guard task.desired < .shutdown else { return }
         task.desired = .shutdown
-        // As apply will: the time that a task has to stop counts from here.
+        // Apply does the same: the task's time to stop counts from here.
         task.meta?.updated = view.time
         plan.edit(task.id) { $0.desired = max($0.desired, .shutdown) }
         guard !reason.isEmpty, var status = task.status else { return }

@@ -1,23 +1,24 @@
 import Model
 import Store
 
-/// What the planner wants committed, and when it wants to look again.
+/// The changes that the planner wants committed, and when it wants to plan again.
 package struct Plan: Equatable, Sendable {
     /// For one `ChangeTasks`, in order.
     package var changes: [TaskChange] = []
-    /// For the same entry: how updates go on.
+    /// For the same entry: the progress of updates.
     package var updates: [UpdateProgress] = []
-    /// For the same entry: what nodes found images to be.
+    /// For the same entry: the image digests that nodes reported.
     package var pins: [ImagePin] = []
-    /// When time alone will make something due.
+    /// When the next deadline is due.
     package var wakeAt: Timestamp?
-    /// The batch is full, or not every service was looked at: plan again once it is applied, also if it is empty.
+    /// Whether the batch is full or some services were not examined: plan again once it is applied, even if it is
+    /// empty.
     package var isPartial = false
 
-    /// How many tasks were looked at for it.
+    /// How many tasks were examined for this plan.
     package var lookedTasks = 0
 
-    /// All is as it should be.
+    /// Whether there is nothing to change.
     package var isEmpty: Bool { changes.isEmpty && updates.isEmpty && pins.isEmpty }
 
     private var places: [TaskID: Int] = [:]
@@ -29,7 +30,7 @@ package struct Plan: Equatable, Sendable {
             && left.wakeAt == right.wakeAt && left.isPartial == right.isPartial
     }
 
-    /// Edits the one change of a task.
+    /// Edits a task's change; a plan has at most one per task.
     mutating func edit(_ task: TaskID, _ edit: (inout TaskChange) -> Void) {
         if places[task] == nil {
             places[task] = changes.count
@@ -45,9 +46,9 @@ package struct Plan: Equatable, Sendable {
         wakeAt = min(wakeAt ?? time, time)
     }
 
-    /// Whether the batch has room: callers stop at the boundary of a position.
+    /// Whether the batch is full: callers stop at the boundary of a position.
     var isFull: Bool { count >= PlanLimits.changes }
 
-    /// Its elements of all kinds. None holds a spec or a user's words, so their number bounds the entry's size.
+    /// The number of elements of all kinds. No element holds a spec or user text, so this bounds the entry's size.
     var count: Int { changes.count + updates.count + pins.count }
 }

@@ -1,15 +1,15 @@
 import Model
 import Store
 
-/// What the planner sees: the store under the leader's observations.
+/// The planner's view: the store, overlaid with the leader's observations.
 struct PlanView {
     let store: ReplicatedStore
     let observed: [TaskID: TaskStatus]
     let time: Timestamp
-    /// When this leader first planned: what was going on before may not have been reported to it yet.
+    /// When this leader first planned: earlier events may not have been reported to it yet.
     let begun: Timestamp
 
-    /// The status of a task: the later of what is stored and what is observed.
+    /// The status of a task: the later of its stored and its observed status.
     func status(_ task: StoredTask) -> TaskStatus {
         var status = task.status ?? TaskStatus()
         if !status.state.hasEnded, let seen = observed[task.id], seen.state >= status.state { status = seen }
@@ -17,7 +17,7 @@ struct PlanView {
         return status
     }
 
-    /// Whether a time was noted while a clock was ahead. It takes more than the small steps by which clocks are set right.
+    /// Whether a time was recorded by a clock that ran ahead. Small clock corrections, up to a second, don't count.
     func isAhead(_ noted: Timestamp) -> Bool { noted > time.adding(milliseconds: 1000) }
 
     func state(_ task: StoredTask) -> TaskState { status(task).state }
@@ -27,7 +27,7 @@ struct PlanView {
     enum Loss {
         /// The node can still stop it.
         case drained
-        /// Nobody can say what became of it.
+        /// The node is down or removed, so the task's fate is unknown.
         case gone
     }
 

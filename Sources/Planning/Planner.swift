@@ -3,30 +3,30 @@ import Store
 
 /// The leader's planner: which tasks exist (`Orchestrator`) and where they run (`Scheduler`).
 ///
-/// It holds nothing that matters: what it remembers is derived from the store, and a new leader begins with an empty
-/// one. Call `plan` after changes of services, nodes, tasks or observations, and at `wakeAt`; commit what it returns,
-/// and call it again only once that is applied, or it would plan the same twice (apply leaves out what no longer
-/// applies, so that nothing breaks).
+/// The planner holds no essential state: all of it is derived from the store, and a new leader starts with an empty
+/// planner. Call `plan` after changes of services, nodes, tasks or observations, and at `wakeAt`; commit the result,
+/// and call again only once that is applied, or the same changes would be planned twice (apply skips stale changes, so
+/// nothing would break).
 ///
-/// Only services that something changed for are looked at: a call costs as much as what happened since the last one.
+/// Only services affected by a change are examined: a call's cost is proportional to the changes since the last call.
 package struct Planner: Sendable {
     private var generator: any RandomNumberGenerator & Sendable
-    /// The store was looked at up to here; `nil`: not at all.
+    /// The index up to which the store's changes were processed; `nil`: none yet.
     private var seen: Index?
-    /// When it planned first.
+    /// When this planner first planned.
     var begun: Timestamp?
-    /// Services to be looked at.
+    /// The services to be examined.
     private var due: Set<ServiceID> = []
-    /// Services that time alone makes due.
+    /// The next deadline of each service that has one.
     private var wakes: [ServiceID: Timestamp] = [:]
-    /// Services for which it matters how far their tasks are, beyond what a time limit does.
+    /// Services that depend on their tasks' progress, apart from time limits.
     private var watched: Set<ServiceID> = []
     private var loads = NodeLoads()
-    /// Tasks that their nodes have no room for any more.
+    /// Tasks for which their node no longer has room.
     private var crowdedOut: Set<TaskID> = []
     /// Tasks that have no node yet.
     private var waiting = WaitingTasks()
-    /// The service that the last plan had no time for: the next one begins there, so that each has its turn.
+    /// The service that the last plan had no time for: the next plan starts there, so that each service gets its turn.
     private var resumeAt = ServiceID.none
 
     private let caution: Caution
@@ -36,10 +36,10 @@ package struct Planner: Sendable {
         self.generator = generator
     }
 
-    /// What should change now.
+    /// Returns the changes that are due now.
     ///
     /// - Parameters:
-    ///   - observed: what agents reported of tasks that have not ended; newer than the store.
+    ///   - observed: the statuses that agents reported for tasks that have not ended; newer than the store.
     ///   - news: the tasks whose observation changed since the last call; `nil`: any may have.
     ///   - time: the wall clock, the one that entries are stamped with.
     package mutating func plan(
@@ -72,7 +72,7 @@ package struct Planner: Sendable {
         resumeAt = .none
     }
 
-    /// A service that had changes is looked at again: what it needs next depends on what becomes of them.
+    /// Plans one service. If that yields changes, the service stays due: its next step depends on their outcome.
     private mutating func look(at service: ServiceID, _ orchestrator: inout Orchestrator) {
 
         let before = (orchestrator.plan.changes.count, orchestrator.plan.updates.count)
@@ -90,7 +90,7 @@ package struct Planner: Sendable {
     }
 }
 
-// MARK: - What happened
+// MARK: - Changes since the last plan
 
 extension Planner {
     private mutating func notice(_ store: ReplicatedStore) {
@@ -121,7 +121,7 @@ extension Planner {
         guard let node, node.status?.state != .down, node.spec?.availability != .drain, !crowdedOut.contains(task.id),
             let service = store.service(task.serviceID), let spec = service.spec?.task
         else { return true }
-        // Whether a task of an earlier spec is like one of this depends on its node.
+        // Whether a task of an earlier spec counts as up to date depends on its node.
         guard task.serviceRevision == service.meta?.specRevision || task.spec == spec else { return true }
         return ConstraintEnforcer.violates(task, spec.constraints, of: spec, on: node)
     }
@@ -155,7 +155,7 @@ extension Planner {
             due.formUnion(store.allServices.map(\.id))
             return
         }
-        // What ends is in the store.
+        // Ended tasks show up as changes of the store.
         for id in news {
             guard let service = store.task(id)?.serviceID else { continue }
             let isNewImage = observed[id]?.fetchedDigest.map { $0 != store.service(service)?.imageDigest } ?? false

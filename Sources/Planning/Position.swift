@@ -1,9 +1,9 @@
 import Model
 import Store
 
-/// What one task of a service at a time occupies: a slot, or a node of a global service.
+/// The place that one task of a service occupies at a time: a slot, or a node of a global service.
 struct Position: Hashable, Comparable {
-    /// From 1; 0: of a global service.
+    /// Numbered from 1; 0 for a global service.
     var slot: UInt64 = 0
     var node = NodeID.none
 
@@ -30,7 +30,7 @@ struct Occupied {
 
     init(_ position: Position) { self.position = position }
 
-    /// Takes one more of its tasks, in its place by age.
+    /// Adds a task, keeping the order by age.
     mutating func add(_ task: StoredTask) {
         Self.insert(task, into: &tasks)
         guard !task.hasEnded else { return }
@@ -41,16 +41,17 @@ struct Occupied {
         }
     }
 
-    /// There are few, and mostly one: tasks are large, and sorting would move all of a service.
+    /// Inserts by age. A position has few tasks, usually one; tasks are large, and sorting would move all of a
+    /// service's.
     private static func insert(_ task: StoredTask, into list: inout [StoredTask]) {
         let older = list.lastIndex { age($0) < age(task) }
         list.insert(task, at: older.map { $0 + 1 } ?? 0)
     }
 
-    /// By the log, which knows no clock that is set back.
+    /// A task's age by log order, which a clock that is set back can't disturb.
     private static func age(_ task: StoredTask) -> (Revision, TaskID) { (task.meta?.specRevision ?? .zero, task.id) }
 
-    /// Scaled away: to be forgotten.
+    /// Whether the position was scaled away and is to be removed.
     var isLeaving: Bool { !tasks.isEmpty && tasks.allSatisfy { $0.desired == .remove } }
     var isVacant: Bool { active.isEmpty && stopping.isEmpty }
     /// Whether a second task may begin.

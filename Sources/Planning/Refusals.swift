@@ -4,7 +4,7 @@ struct Refusals: Error {
         case unavailable, resources, runner, constraints, maxReplicas, full
     }
 
-    /// That the task needs.
+    /// The runner that the task needs.
     var runner = ""
     private var counts: [Reason: Int] = [:]
 

@@ -1,19 +1,19 @@
 import Model
 import Store
 
-/// Where tasks run: among the nodes that suit a task, the one that ranks lowest.
+/// Decides where tasks run: on the lowest-ranking node among those that suit a task.
 ///
 /// The rank: a node on which the service failed often comes last; then the branch of the spread preferences with the
-/// fewest tasks of the service; then the node with the fewest of the service, the fewest of all, and the lowest ID.
+/// fewest tasks of the service; then the node with the fewest tasks of the service, the fewest in all, the lowest ID.
 /// A task that was assigned is never moved.
 struct Scheduler {
     private let view: PlanView
     private let loads: NodeLoads
     private let nodes: [Node]
     private lazy var places = Dictionary(uniqueKeysWithValues: zip(nodes.map(\.id), nodes.indices))
-    /// By place in `nodes`: what is taken, with what was placed so far.
+    /// The load of each node, by index in `nodes`, including the tasks placed so far.
     private var taken: [NodeLoads.Load]
-    /// Of each service, what was placed so far.
+    /// How many tasks were placed so far, by service and node.
     private var placed: [ServiceID: [NodeID: Int]] = [:]
     private var groups: [SchedulingGroup.Key: SchedulingGroup] = [:]
 
@@ -24,9 +24,9 @@ struct Scheduler {
         taken = nodes.map { loads.load(of: $0.id) }
     }
 
-    /// Assigns a task that waits, or says why it can't; before its time it only asks to be woken.
+    /// Assigns a waiting task, or records why no node takes it. A task that is not yet due only schedules a wake-up.
     mutating func place(_ task: StoredTask, _ plan: inout Plan) {
-        // A task that was made later than now tells of a clock that was ahead: nobody knows when its time would be.
+        // A creation time in the future means that a clock was ahead, so the task's start time is meaningless.
         guard task.startAfter <= view.time || view.isAhead(task.meta?.created ?? .zero) else {
             return plan.wake(at: task.startAfter)
         }
@@ -48,7 +48,7 @@ struct Scheduler {
         groups[key] = group
     }
 
-    /// Whether no node takes a task, for the reason that its status gives already.
+    /// Whether no node takes a task, for the same reason that its status already gives.
     mutating func isStuck(_ task: StoredTask) -> Bool {
         var group = SchedulingGroup(task, nodes, range(of: task), [], counts(of: task))
         guard task.startAfter <= view.time, case .failure(let refusals) = group.choose(task, nodes, taken) else {
@@ -57,18 +57,18 @@ struct Scheduler {
         return refusals.explanation == task.status?.error
     }
 
-    /// Where there is no choice there is no last choice.
+    /// The nodes to rank last for a task; empty if it has only one possible node.
     private func faulty(for task: StoredTask) -> Set<NodeID> {
         task.boundNode == .none && nodes.count > 1 ? FaultyNodes.find(for: task, view) : []
     }
 
-    /// The places of the nodes that come into question: of a global service's task there is one.
+    /// The indices of the candidate nodes: a global service's task has only one.
     private mutating func range(of task: StoredTask) -> Range<Int> {
         guard task.boundNode != .none else { return nodes.indices }
         return places[task.boundNode].map { $0..<$0 + 1 } ?? 0..<0
     }
 
-    /// With what was placed for an earlier spec of the service: the tasks of one come after those of the one before.
+    /// The service's tasks per node, including those just placed for an earlier spec, whose tasks are placed first.
     private func counts(of task: StoredTask) -> [NodeID: Int] {
         guard task.boundNode == .none else { return [:] }
         return loads.counts(of: task.serviceID).merging(placed[task.serviceID] ?? [:], uniquingKeysWith: +)

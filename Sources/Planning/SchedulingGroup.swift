@@ -1,13 +1,13 @@
 import Model
 import Store
 
-/// The nodes that suit all tasks of one spec, and how the service's tasks are spread over them: found once a plan, for
-/// however many tasks of it wait.
+/// The nodes that suit the tasks of one spec, and how the service's tasks are spread over them: computed once per plan,
+/// however many of these tasks wait.
 struct SchedulingGroup {
     struct Key: Hashable {
         var service: ServiceID
         var revision: Revision
-        /// Of a global service, whose tasks each have a node of their own.
+        /// Set for a global service, whose tasks each have a node of their own.
         var node: NodeID
 
         init(_ task: StoredTask) {
@@ -18,25 +18,25 @@ struct SchedulingGroup {
     }
 
     private struct Candidate {
-        /// In the scheduler's list of nodes.
+        /// An index into the scheduler's list of nodes.
         var node: Int
         var isFaulty: Bool
         var ofService: Int
-        /// By level of the spread preferences, in `branchCounts`.
+        /// Indices into `branchCounts`, one per level of the spread preferences.
         var branches: [Int]
     }
 
     private var candidates: [Candidate] = []
-    /// Why the other nodes are none.
+    /// Why the other nodes are not candidates.
     private var refused = Refusals()
-    /// Why no node takes one more: while tasks are placed, room only gets less.
+    /// Why no node takes another task. Cached, since room only shrinks while tasks are placed.
     private var exhausted: Refusals?
     /// Tasks of the service in each branch of the preferences.
     private var branchCounts: [Int] = []
 
     /// - Parameters:
-    ///   - places: of the nodes that come into question.
-    ///   - counts: of the service's tasks on each node.
+    ///   - places: the indices of the nodes to consider.
+    ///   - counts: how many of the service's tasks each node has.
     init(_ task: StoredTask, _ nodes: [Node], _ places: Range<Int>, _ faulty: Set<NodeID>, _ counts: [NodeID: Int]) {
         refused.runner = task.spec?.runner ?? ""
         let constraints = task.spec?.constraints ?? []
@@ -72,7 +72,7 @@ struct SchedulingGroup {
 
     // MARK: - Choosing
 
-    /// The place of the lowest candidate that has room for the task.
+    /// The index of the lowest-ranking candidate that has room for the task.
     mutating func choose(
         _ task: StoredTask, _ nodes: [Node], _ taken: [NodeLoads.Load]
     ) -> Result<Int, Refusals> {

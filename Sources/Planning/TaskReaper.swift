@@ -1,17 +1,17 @@
 import Model
 import Store
 
-/// Which tasks are history no more: of each position so many ended ones are kept, none that was scaled away.
+/// Prunes the task history: each position keeps a limited number of ended tasks, but none that were scaled away.
 enum TaskReaper {
-    /// The ended tasks of a position that are to be forgotten.
+    /// The ended tasks of a position that are to be removed.
     ///
-    /// - Parameter first: one that an update counts from, and that stays as long as it does.
+    /// - Parameter first: the task from which a running update measures its progress; kept while the update needs it.
     static func surplus(
         _ place: Occupied, keeping history: Int, and first: TaskID? = nil, isCurrent: (StoredTask) -> Bool
     ) -> [StoredTask] {
         var past = place.tasks.filter { !$0.isAlive }
         let excess = max(0, past.count - history)
-        // The restart policy judges by the decisive task, so that one goes last.
+        // The restart policy depends on the decisive task, so that task is removed last.
         if excess > 0, let decisive = place.tasks.decisiveTask(isCurrent: isCurrent),
             let index = past.firstIndex(where: { $0.id == decisive.id })
         {

@@ -1,20 +1,20 @@
 import Model
 import Store
 
-/// How long a task may stay in a state on its way to running: nothing waits for ever, and the task says why it was
-/// given up.
+/// How long a task may stay in each state on its way to running: no task waits for ever, and its status says why it was
+/// stopped.
 enum TimeLimits {
-    /// A task on a node that was too slow: why, or when it will be.
+    /// The verdict on a task that has a node: its deadline, or how it overran it.
     enum Verdict: Equatable {
         case inTime(until: Timestamp)
         case overrun(String)
     }
 
-    /// - Returns: `nil` for a state that may last.
+    /// - Returns: `nil` for a state without a time limit.
     static func judge(_ task: StoredTask, _ view: PlanView) -> Verdict? {
         let status = view.status(task)
         guard task.nodeID != .none, let limit = limit(status.state, task.spec?.program) else { return nil }
-        // That a task runs is not stored. A new leader knows it once the node has reported, or counts as lost.
+        // The running state is not stored: a new leader must wait for the node to report, or to count as lost.
         let end = max(status.since, view.begun).adding(milliseconds: limit)
         guard end <= view.time else { return .inTime(until: end) }
         return .overrun("task was stopped: \(word(status.state)) for more than \(limit / 1000) s")
@@ -41,7 +41,7 @@ enum TimeLimits {
 }
 
 extension UInt64 {
-    /// A task with a health check is starting until it is well or has failed its checks.
+    /// Adds the time of a health check: such a task is starting until it is healthy or has failed its checks.
     fileprivate func saturating(health: HealthCheck?) -> UInt64 {
         guard let health, health.test.first != "NONE" else { return self }
         func given(_ value: UInt64, _ standard: UInt64) -> UInt64 { value == 0 ? standard : value }

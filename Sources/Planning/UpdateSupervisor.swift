@@ -1,25 +1,25 @@
 import Model
 import Store
 
-/// How a service's update goes on: which tasks are replaced next, when too many fail, when it is over.
+/// Drives a service's update: which tasks are replaced next, when too many have failed, when it is complete.
 ///
 ///     none ──tasks differ──▶ updating ──all watched──▶ completed
 ///                               ├──too many failed──▶ paused
 ///                               └──too many failed──▶ rollback started ──all watched──▶ rollback completed
 ///                                                           └──too many failed──▶ rollback paused
 ///
-/// All is read from the tasks and from `Service.updateStatus`, so that a new leader carries on where the old one
-/// stopped. A paused update goes on only with another spec. Rules and sentences are Swarm's.
+/// All state is read from the tasks and from `Service.updateStatus`, so that a new leader carries on where the old one
+/// stopped. Only a new spec resumes a paused update. Rules and messages are Swarm's.
 struct UpdateSupervisor {
-    /// What to do now.
+    /// The update's next steps.
     struct Decision {
-        /// To be committed; `nil`: nothing new.
+        /// The progress to commit; `nil`: unchanged.
         var progress: UpdateProgress?
         /// Positions whose task is to be replaced.
         var replace: [Position] = []
-        /// When time alone will change the decision.
+        /// The next deadline that will change the decision.
         var wakeAt: Timestamp?
-        /// Whether tasks that get on change it too.
+        /// Whether the progress of tasks can change the decision too.
         var awaitsTasks = false
 
         mutating func wake(at time: Timestamp) { wakeAt = min(wakeAt ?? time, time) }
@@ -27,17 +27,17 @@ struct UpdateSupervisor {
 
     /// Where a position stands in the update.
     enum Stage: Equatable {
-        /// Its task is of the spec, or like it, and was not made by this update.
+        /// The position's task is up to date, but was not created by this update.
         case untouched
-        /// It still has its old task.
+        /// The position still has its old task.
         case dirty
-        /// The old task stops, or the new one is on its way.
+        /// The old task is stopping, or the new one is starting.
         case underWay
-        /// The first new task runs, or has ended, since then; or the position can't go on.
+        /// The first new task has been running, or ended, since this time; or the position has been stuck since then.
         case settled(Timestamp, runs: Bool)
     }
 
-    /// What keeps a position from going on, and until when an update waits for it.
+    /// The reason why a position is blocked, and until when an update waits for it.
     private struct Obstacle {
         var end: Timestamp
         var reason: String
@@ -67,17 +67,17 @@ struct UpdateSupervisor {
     private var isRunning: Bool { state == .updating || state == .rollbackStarted }
     private var monitor: UInt64 { config.monitorMilliseconds ?? PlanLimits.monitorMilliseconds }
 
-    /// Whether a task is what the service asks for.
+    /// Whether a task is up to date: it matches the service's spec and image.
     func isCurrent(_ task: StoredTask) -> Bool { isOfSpec(task) && !hasAnotherImage(task) }
 
-    /// Where a task runs matters only when its node no longer suits.
+    /// Whether a task matches the spec. A changed placement matters only if the task's node no longer suits it.
     private func isOfSpec(_ task: StoredTask) -> Bool {
         if task.serviceRevision == revision || task.spec == spec { return true }
         guard let node = view.store.node(task.nodeID), service.isRun(by: task, view.status(task)) else { return false }
         return spec.constraints.allSatisfy { $0.matches(node) }
     }
 
-    /// Whether a task was on its way when the digest became known, and found another one.
+    /// Whether a task was already starting when the digest was pinned, and fetched a different image.
     private func hasAnotherImage(_ task: StoredTask) -> Bool {
         guard !service.imageDigest.isEmpty, task.imageDigest != service.imageDigest,
             task.spec?.isOfSameImage(as: spec) == true,
@@ -91,7 +91,7 @@ struct UpdateSupervisor {
         place.tasks.filter { $0.serviceRevision == revision && !hasAnotherImage($0) }
     }
 
-    /// The task that says since when a position has what the update under way gives it.
+    /// The task that shows since when the running update has replaced a position.
     func first(_ place: Occupied) -> TaskID? {
         isRunning ? attempts(place).first { !wasTakenAway($0) }?.id : nil
     }
@@ -114,14 +114,14 @@ struct UpdateSupervisor {
             }
             return decision
         }
-        // Tasks of another image alone are none: there is nothing to go back to.
+        // Replacing tasks only for their image is not an update: there is no spec to roll back to.
         if state == .unspecified, dirty.contains(where: { !places[$0].active.allSatisfy(isOfSpec) }) {
             decision.progress = progress(.updating, "update in progress")
         }
         let limit = config.parallelism ?? PlanLimits.updateParallelism
         let busy = stages.count { isBusy($0, &decision) }
         let room = limit == 0 ? dirty.count : max(0, Int(clamping: limit) - busy)
-        // Those that do not run lose nothing.
+        // Positions without a running task go first: no capacity is lost.
         let first = dirty.filter { !places[$0].active.contains(where: view.runs) }
         let rest = dirty.filter { places[$0].active.contains(where: view.runs) }
         decision.replace = (first + rest).prefix(room).map { places[$0].position }
@@ -133,19 +133,19 @@ struct UpdateSupervisor {
     private func stage(_ place: Occupied, _ decision: inout Decision) -> Stage {
         let stage = stage(place)
         guard stage == .underWay, let obstacle = obstacle(place) else { return stage }
-        // Whether that is too much of a failure or not: the others don't wait for it.
+        // Past the deadline the other positions stop waiting for this one, whether or not its failure ends the update.
         return isBefore(obstacle.end, &decision) ? .underWay : .settled(obstacle.end, runs: false)
     }
 
     private func stage(_ place: Occupied) -> Stage {
         let attempts = attempts(place)
-        // One that was taken away says nothing of the spec, but the one that follows does.
+        // A task that was stopped through no fault of its own says nothing about the spec; its successor does.
         guard let first = attempts.first(where: { !wasTakenAway($0) }) else {
             guard attempts.isEmpty else { return .underWay }
             guard place.active.contains(where: { !isCurrent($0) }) else {
                 return place.active.isEmpty && !place.stopping.isEmpty ? .underWay : .untouched
             }
-            // A third task beside two is none that an order allows.
+            // No update order allows a third task at one position.
             return startsFirst && !place.hasRoomBeside ? .underWay : .dirty
         }
         let status = view.status(first)
@@ -156,7 +156,7 @@ struct UpdateSupervisor {
         }
     }
 
-    /// Whether a task was asked to stop, or lost, for no reason of its own.
+    /// Whether a task was asked to stop, or was lost, through no fault of its own.
     private func wasTakenAway(_ task: StoredTask) -> Bool {
         task.desired > .running && !RestartSupervisor.endedByItself(task) && task.status?.error.isEmpty != false
     }
@@ -180,7 +180,7 @@ struct UpdateSupervisor {
 
     // MARK: - Time
 
-    /// Whether a position takes one of the places that may be replaced at a time.
+    /// Whether a position counts against the update's parallelism.
     private func isBusy(_ stage: Stage, _ decision: inout Decision) -> Bool {
         switch stage {
         case .untouched, .dirty: return false
@@ -211,7 +211,7 @@ struct UpdateSupervisor {
 
     // MARK: - Failures
 
-    /// The next state, when more positions failed than may, of all that the update concerns.
+    /// The update's next state, if the share of failed positions among those that it affects exceeds the allowed ratio.
     private func failed(_ places: [Occupied], _ stages: [Stage]) -> UpdateProgress? {
         guard config.failureAction != .continue else { return nil }
         let failures = places.compactMap(failure)
@@ -228,7 +228,7 @@ struct UpdateSupervisor {
         return rollback
     }
 
-    /// What went wrong at a position: however often it is tried again, it has failed once.
+    /// The reason why a position failed. A position counts as one failure, however often it is retried.
     private func failure(_ place: Occupied) -> String? {
         if let task = attempts(place).last(where: isFailure) {
             return "failure or early termination of task \(task.id)"
@@ -236,7 +236,7 @@ struct UpdateSupervisor {
         return obstacle(place).flatMap { $0.end <= view.time ? $0.reason : nil }
     }
 
-    /// A task that this update made, and that ended while it was watched.
+    /// Whether a task of this update ended by itself while it was watched.
     private func isFailure(_ task: StoredTask) -> Bool {
         guard RestartSupervisor.endedByItself(task), let status = task.status else { return false }
         return status.started == .zero || status.since <= status.started.adding(milliseconds: monitor)

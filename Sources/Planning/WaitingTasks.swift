@@ -1,7 +1,7 @@
 import Model
 import Store
 
-/// The tasks that have no node yet, in queues of those that fare alike: one of a queue tells whether all must wait on.
+/// The tasks that have no node yet, in queues of equivalent tasks: if one task of a queue is stuck, all are.
 struct WaitingTasks: Sendable {
     private struct Likeness: Hashable {
         var group: SchedulingGroup.Key
@@ -9,13 +9,13 @@ struct WaitingTasks: Sendable {
         var startAfter: Timestamp
     }
 
-    /// With the revision at which each task was made.
+    /// The tasks of each queue, with the revision at which each was created.
     private var queues: [Likeness: [TaskID: Revision]] = [:]
     private var places: [TaskID: Likeness] = [:]
 
     var isEmpty: Bool { places.isEmpty }
 
-    /// Takes a task as it is now; `nil`: it is gone.
+    /// Records a task's current state; `nil`: the task was removed.
     mutating func note(_ id: TaskID, _ task: StoredTask?) {
         if let old = places.removeValue(forKey: id) {
             queues[old]?[id] = nil
@@ -29,7 +29,7 @@ struct WaitingTasks: Sendable {
 
     /// The tasks that are worth a try, oldest first.
     ///
-    /// - Parameter isStuck: asked of any one task of a queue.
+    /// - Parameter isStuck: called for one arbitrary task of a queue.
     func candidates(unless isStuck: (TaskID) -> Bool) -> [TaskID] {
         let open = queues.values.filter { $0.count == 1 || $0.keys.first.map(isStuck) != true }
         return open.joined().sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)

@@ -1,7 +1,7 @@
 import Bytes
 import CSodium
 
-/// XChaCha20-Poly1305: random nonces of 24 bytes, which may be drawn without a counter. For what rests.
+/// XChaCha20-Poly1305: random nonces of 24 bytes, which may be drawn without a counter. For data at rest.
 package enum XChaCha {
     package static let keyBytes = 32
     package static let nonceBytes = 24
@@ -9,7 +9,7 @@ package enum XChaCha {
 
     /// Seals `plaintext` into `output`, which has 16 more bytes and may begin at the same address.
     ///
-    /// Bug: a key, nonce or output of another size.
+    /// Precondition: the key, nonce and output have the right sizes.
     package static func seal(
         _ plaintext: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer,
         nonce: UnsafeRawBufferPointer, associated: UnsafeRawBufferPointer, key: borrowing SecretBytes
@@ -46,7 +46,7 @@ package enum XChaCha {
         guard answer == 0 else { throw .forged }
     }
 
-    /// The same with a nonce drawn from `generator`: nonce ‖ ciphertext ‖ tag, 40 bytes more than `plaintext`.
+    /// Seals with a nonce drawn from `generator`: nonce ‖ ciphertext ‖ tag, 40 bytes more than `plaintext`.
     package static func seal(
         _ plaintext: UnsafeRawBufferPointer, associated: Bytes, key: borrowing SecretBytes,
         random generator: inout some RandomNumberGenerator
@@ -80,7 +80,7 @@ package enum XChaCha {
         unsafe plaintext.borrow { unsafe seal($0, associated: associated, key: key, random: &generator) }
     }
 
-    /// Opens nonce ‖ ciphertext ‖ tag, whose plaintext is no secret.
+    /// Opens nonce ‖ ciphertext ‖ tag whose plaintext is not secret.
     package static func open(
         _ sealed: Bytes, associated: Bytes, key: borrowing SecretBytes
     ) throws(PrimitivesError) -> Bytes {
@@ -124,7 +124,7 @@ package enum XChaCha {
 
 /// ChaCha20-Poly1305 (RFC 8439) with Noise's nonce: four zero bytes, then the counter in little-endian.
 ///
-/// One key must never see the same counter twice. For what travels; what rests takes `XChaCha`.
+/// One key must never see the same counter twice. For data in transit; data at rest uses `XChaCha`.
 package enum ChaCha {
     package static let keyBytes = 32
     package static let tagBytes = 16

@@ -26,7 +26,7 @@ package final class AgreementKey: Sendable {
         self.init(secret: Random.secret(32, from: &generator))
     }
 
-    /// What the two agree on: 32 bytes, to be hashed before they are used.
+    /// The shared secret of this key and `peer`: 32 bytes, to be hashed before use.
     ///
     /// - Throws: `weakKey` when `peer` is of small order.
     package func agree(with peer: PublicKey) throws(PrimitivesError) -> SecretBytes {

@@ -7,7 +7,7 @@ package enum BLAKE2b {
     ///
     /// `personal` is up to 16 bytes of UTF-8, padded with zeros: it keeps the uses of one key apart.
     ///
-    /// Bug: a size out of bounds.
+    /// Precondition: all sizes are within their bounds.
     package static func hash(
         _ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, personal: StaticString = ""
     ) {
@@ -23,7 +23,7 @@ package enum BLAKE2b {
         unsafe input.withUnsafeBytes { unsafe digest($0, personal: personal) }
     }
 
-    /// The keyed hash of `input` in 32 bytes; for what others may see.
+    /// The keyed hash of `input` in 32 bytes, for results that need not stay secret.
     package static func digest(_ input: Bytes, key: borrowing SecretBytes, personal: StaticString = "") -> Digest {
         unsafe key.borrow { key in
             unsafe input.withUnsafeBytes { input in
@@ -63,10 +63,10 @@ package enum BLAKE2b {
     }
 }
 
-/// BLAKE2b over pieces. Its state is wiped with it.
+/// Incremental BLAKE2b. Its state is wiped when the stream is destroyed.
 @safe
 package struct HashStream: ~Copyable {
-    /// Owned: 64-byte aligned, as the library wants it, freed in `deinit`.
+    /// Owned: 64-byte aligned, as the library requires, and freed in `deinit`.
     private let state: UnsafeMutableRawPointer
     private let count: Int
 
@@ -96,13 +96,13 @@ package struct HashStream: ~Copyable {
         unsafe input.withUnsafeBytes { unsafe update($0) }
     }
 
-    /// The hash of all pieces. Bug: the stream was made for another size than 32.
+    /// The hash of all pieces. Precondition: the stream was made for 32 bytes.
     package consuming func digest() -> Digest {
         precondition(count == 32, "a digest of \(count) bytes")
         return unsafe Digest { unsafe finish(into: $0) }
     }
 
-    /// The hash of all pieces into `output`, of the size the stream was made for; nothing may follow.
+    /// Writes the hash of all pieces to `output`, which has the stream's size; no update may follow.
     package func finish(into output: UnsafeMutableRawBufferPointer) {
         precondition(output.count == count, "a hash of \(count) bytes into \(output.count)")
         _ = unsafe crypto_generichash_final(OpaquePointer(state), output.octets, count)

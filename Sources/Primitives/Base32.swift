@@ -2,16 +2,16 @@ import Bytes
 
 /// Crockford's base 32: digits and capitals without I, L, O and U, five bits each, the last padded with zero bits.
 ///
-/// Works between buffers, since what it spells may be a secret.
+/// Works on buffers, not strings, since the bytes may be a secret.
 package enum Base32 {
     private static let alphabet: StaticString = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
-    /// How many characters spell `count` bytes.
+    /// The number of characters that encode `count` bytes.
     package static func textCount(_ count: Int) -> Int { (count * 8 + 4) / 5 }
-    /// How many bytes `count` characters spell.
+    /// The number of bytes that `count` characters encode.
     package static func byteCount(_ count: Int) -> Int { count * 5 / 8 }
 
-    /// Spells `bytes` into `text`, which has `textCount` bytes.
+    /// Encodes `bytes` into `text`, which has `textCount` bytes.
     package static func encode(_ bytes: UnsafeRawBufferPointer, into text: UnsafeMutableRawBufferPointer) {
         precondition(text.count == textCount(bytes.count), "\(bytes.count) bytes into \(text.count) characters")
         var bits: UInt32 = 0
@@ -29,9 +29,9 @@ package enum Base32 {
         if pending > 0 { unsafe text[place] = alphabet.utf8Start[Int(bits << UInt32(5 - pending) & 31)] }
     }
 
-    /// Reads `text` into `bytes`, which has `byteCount` bytes. Small letters are taken; O reads as 0, I and L as 1.
+    /// Decodes `text` into `bytes`, which has `byteCount` bytes. Accepts lower case; O reads as 0, I and L as 1.
     ///
-    /// - Throws: `text` for another character, a length that no bytes have, or padding bits that are not zero.
+    /// - Throws: `text` for an invalid character, an impossible length, or padding bits that are not zero.
     package static func decode(
         _ text: UnsafeRawBufferPointer, into bytes: UnsafeMutableRawBufferPointer
     ) throws(PrimitivesError) {

@@ -1,6 +1,6 @@
 import Bytes
 
-/// CRC-32C (Castagnoli), which finds damage but no forgery. Eight bytes a step, by table.
+/// CRC-32C (Castagnoli), which detects damage but not forgery. Table-driven, eight bytes per step.
 package struct CRC32C: Sendable {
     private static let tables: [UInt32] = {
         var tables = [UInt32](repeating: 0, count: 8 * 256)
@@ -22,7 +22,7 @@ package struct CRC32C: Sendable {
 
     package init() {}
 
-    /// The sum of all bytes so far.
+    /// The checksum of all bytes so far.
     package var value: UInt32 { ~state }
 
     package mutating func update(_ input: UnsafeRawBufferPointer) {

@@ -8,7 +8,7 @@ package enum HMAC {
     package static let hashBytes = 64
     static let blockBytes = 128
 
-    /// The code of `first` ‖ `second` under `key`, at most 128 bytes, into `output`, 64 bytes.
+    /// Writes the MAC of `first` ‖ `second` under `key` (at most 128 bytes) to `output` (64 bytes).
     package static func hash(
         key: UnsafeRawBufferPointer, _ first: UnsafeRawBufferPointer,
         _ second: UnsafeRawBufferPointer = unsafe UnsafeRawBufferPointer(start: nil, count: 0),
@@ -38,7 +38,7 @@ package enum HMAC {
 
     /// HKDF of Noise: fills `output`, 64 to 192 bytes in steps of 64, from a chaining key and `input`.
     ///
-    /// `output` may overlap neither.
+    /// `output` must not overlap either input.
     package static func expand(
         chainingKey: UnsafeRawBufferPointer, input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer
     ) {

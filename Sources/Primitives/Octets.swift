@@ -11,13 +11,13 @@ package struct Octets32<Kind>: Hashable, Sendable, CustomStringConvertible {
 
     private init() {}
 
-    /// Bug: another number of bytes than 32.
+    /// Precondition: `bytes` has exactly 32 bytes.
     package init(bytes: UnsafeRawBufferPointer) {
         precondition(bytes.count == 32, "\(bytes.count) bytes for 32")
         unsafe withUnsafeMutableBytes(of: &words) { unsafe $0.copyMemory(from: bytes) }
     }
 
-    /// The value that `bytes` are, or `nil` when they are not 32.
+    /// The value of `bytes`, or `nil` unless there are exactly 32.
     package init?(_ bytes: Bytes) {
         guard bytes.count == 32 else { return nil }
         self = unsafe bytes.withUnsafeBytes { unsafe Self(bytes: $0) }
@@ -44,7 +44,7 @@ package struct Octets32<Kind>: Hashable, Sendable, CustomStringConvertible {
         unsafe withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
     }
 
-    /// Whether both are the same, in constant time: for what an attacker may guess at.
+    /// Whether both are equal, in constant time: for values that an attacker may try to guess.
     package func matches(_ other: Self) -> Bool {
         unsafe withUnsafeBytes { left in
             unsafe other.withUnsafeBytes { right in unsafe sodium_memcmp(left.baseAddress!, right.baseAddress!, 32) == 0
@@ -64,7 +64,7 @@ package typealias PublicKey = Octets32<AgreementKind>
 /// The public half of an Ed25519 key.
 package typealias VerifyingKey = Octets32<SigningKind>
 
-/// Comparison whose time tells nothing but the lengths.
+/// A comparison whose timing reveals only the lengths.
 package enum ConstantTime {
     package static func equal(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Bool {
         guard left.count == right.count else { return false }

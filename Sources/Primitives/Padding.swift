@@ -26,9 +26,9 @@ package enum Padding {
         }
     }
 
-    /// The value without its padding, in time that depends on the sizes alone.
+    /// The value without its padding; the time taken depends only on the sizes.
     ///
-    /// - Throws: `forged` when the padding is not what `pad` makes, or nothing is left.
+    /// - Throws: `forged` when `pad` would not have made this padding, or the value is empty.
     package static func unpad(_ padded: borrowing SecretBytes) throws(PrimitivesError) -> SecretBytes {
         let total = padded.count
         let count = try unsafe padded.borrow { (buffer: UnsafeRawBufferPointer) throws(PrimitivesError) -> Int in

@@ -1,15 +1,15 @@
 import Bytes
 import CSodium
 
-/// Argon2id: each try at a passphrase costs memory and time.
+/// Argon2id: each guess at a passphrase costs memory and time.
 package enum Passphrase {
     package static let saltBytes = 16
 
-    /// 32 bytes for `passphrase`; takes as long as its costs say, so never on a loop.
+    /// Derives 32 bytes from `passphrase`. Slow by design, so never call it on an event loop.
     ///
-    /// Bug: another salt than 16 bytes, no pass, or less than 8 KiB.
+    /// Precondition: a salt of 16 bytes, at least one pass and at least 8 KiB.
     ///
-    /// - Returns: `nil`: there is not so much memory.
+    /// - Returns: `nil` if that much memory is not available.
     package static func key(
         from passphrase: borrowing SecretBytes, salt: Bytes, passes: Int, memoryKiB: Int
     ) -> SecretBytes? {

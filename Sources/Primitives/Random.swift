@@ -1,15 +1,15 @@
 import Bytes
 import CSodium
 
-/// The kernel's randomness, for everything real; in a simulation what a seed gives.
+/// The kernel's randomness; in a simulation, a stream derived from a seed.
 package struct SecureGenerator: RandomNumberGenerator, Sendable {
-    /// `nil`: the kernel's.
+    /// `nil`: the kernel's randomness is used.
     private var seed: UInt64?
     private var drawn: UInt64 = 0
 
     package init() {}
 
-    /// For simulations alone: whoever knows the seed knows all that is drawn.
+    /// For simulations only: the seed reveals every value that is drawn.
     package init(insecureSeed seed: UInt64) { self.seed = seed }
 
     package mutating func next() -> UInt64 {
@@ -18,7 +18,7 @@ package struct SecureGenerator: RandomNumberGenerator, Sendable {
         return word
     }
 
-    /// Fills `buffer`, which is not empty, at one go.
+    /// Fills `buffer`, which is not empty, in one call.
     fileprivate mutating func fill(_ buffer: UnsafeMutableRawBufferPointer) {
         Sodium.start()
         guard let seed else { return unsafe randombytes_buf(buffer.baseAddress!, buffer.count) }
@@ -29,9 +29,9 @@ package struct SecureGenerator: RandomNumberGenerator, Sendable {
     }
 }
 
-/// Random bytes into given places. Every function takes its generator, so that a simulation can repeat a run.
+/// Fills buffers with random bytes. Every function takes its generator, so that a simulation can repeat a run.
 package enum Random {
-    /// Fills `buffer`; with `SecureGenerator`, at one go.
+    /// Fills `buffer`; with `SecureGenerator`, in one call.
     package static func fill<G: RandomNumberGenerator>(
         _ buffer: UnsafeMutableRawBufferPointer, from generator: inout G
     ) {
@@ -53,7 +53,7 @@ package enum Random {
         }
     }
 
-    /// `count` bytes that are no secret, such as a nonce.
+    /// `count` random bytes that are not secret, such as a nonce.
     package static func bytes(_ count: Int, from generator: inout some RandomNumberGenerator) -> Bytes {
         var array = [UInt8](repeating: 0, count: count)
         unsafe array.withUnsafeMutableBytes { unsafe fill($0, from: &generator) }

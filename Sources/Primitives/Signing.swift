@@ -1,7 +1,7 @@
 import Bytes
 import CSodium
 
-/// An Ed25519 key. Every use signs under a prefix of its own, so that no signature serves for another.
+/// An Ed25519 key. Each purpose signs under its own prefix, so that no signature is valid for another purpose.
 package final class SigningKey: Sendable {
     package let publicKey: VerifyingKey
     private let expanded: SecretBox
@@ -47,7 +47,7 @@ package final class SigningKey: Sendable {
 }
 
 extension Octets32 where Kind == SigningKind {
-    /// - Throws: `forged` unless `signature` is of `prefix` ‖ `message` by the owner of this key.
+    /// - Throws: `forged` unless this key's owner made `signature` over `prefix` ‖ `message`.
     package func verify(_ signature: Bytes, of message: Bytes, prefix: StaticString) throws(PrimitivesError) {
         Sodium.start()
         guard signature.count == SigningKey.signatureBytes else { throw .forged }

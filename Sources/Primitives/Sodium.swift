@@ -1,6 +1,6 @@
 import CSodium
 
-/// The crypto library, prepared once.
+/// The crypto library, initialised once.
 package enum Sodium {
     private static let ready: Bool = {
         let answer = sodium_init()
@@ -8,30 +8,30 @@ package enum Sodium {
         return true
     }()
 
-    /// Prepares the library, or does nothing when it is prepared; every function of the module calls it.
+    /// Initialises the library on the first call; every function of the module calls this.
     ///
-    /// Bug: the library can't start (no source of randomness); nothing may run without it.
+    /// The process stops if the library can't start (no source of randomness), since nothing may run without it.
     @inline(__always)
     package static func start() {
         _ = ready
     }
 }
 
-/// Why an operation of this module refuses its input. Which byte, key or check it was is for nobody to learn.
+/// The reason why an operation of this module refuses its input. It never reveals which byte, key or check failed.
 package enum PrimitivesError: Error, Equatable {
-    /// A ciphertext, signature or padding is not what the key's owner made.
+    /// A ciphertext, signature or padding was not made by the key's owner.
     case forged
     /// A public key of small order: an agreement with it would not be secret.
     case weakKey
-    /// A text is not base32, or its check does not fit.
+    /// A text is not base32, or its checksum does not match.
     case text
 }
 
-// An empty buffer may have no address, and the library's declarations want one: any that is not null does, since
+// An empty buffer may have no address, but the library's declarations require one. Any non-null address will do, since
 // nothing is read there.
 
 extension UnsafeRawBufferPointer {
-    /// The same bytes as the library wants them.
+    /// The bytes as the pointer type that the library expects.
     @inline(__always)
     var octets: UnsafePointer<UInt8> {
         unsafe baseAddress?.assumingMemoryBound(to: UInt8.self) ?? UnsafePointer(bitPattern: 64)!

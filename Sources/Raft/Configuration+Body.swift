@@ -17,7 +17,7 @@ extension Configuration {
         return Bytes(out)
     }
 
-    /// The configuration that `body` holds; `nil` when it is not one, or has no voter.
+    /// The configuration that `body` holds; `nil` if it is malformed or has no voter.
     package init?(body: Bytes) {
         self.init()
         var place = 0

@@ -1,10 +1,10 @@
 import Model
 
-/// One wish about one member.
+/// A requested change to one member.
 package enum MemberChange: Equatable, Sendable {
-    /// Receives the log, does not count.
+    /// The member receives the log but does not vote.
     case addLearner(MemberID)
-    /// Counts; a learner that caught up, as a rule.
+    /// The member votes; usually it is a learner that has caught up.
     case makeVoter(MemberID)
     case remove(MemberID)
 
@@ -15,7 +15,7 @@ package enum MemberChange: Equatable, Sendable {
     }
 }
 
-/// Why a change of the members is not possible.
+/// The reason why a membership change is not possible.
 package enum MemberChangeError: Error, Equatable {
     case joint
     case notJoint

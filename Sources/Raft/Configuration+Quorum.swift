@@ -1,6 +1,6 @@
 import Model
 
-/// What a vote has come to.
+/// The outcome of a vote so far.
 package enum VoteResult: Equatable, Sendable {
     case won, pending, lost
 }
@@ -16,7 +16,7 @@ extension Configuration {
 
     package func contains(_ member: MemberID) -> Bool { isVoter(member) || learners.contains(member) }
 
-    /// Everyone that the log is sent to, ascending.
+    /// All members that the log is sent to, ascending.
     package var members: [MemberID] {
         var all = voters
         for member in outgoing where !all.contains(member) { all.append(member) }
@@ -24,14 +24,14 @@ extension Configuration {
         return all.sorted()
     }
 
-    /// The largest number that a majority, when joint of both halves, has reached; `nil` means not heard from.
+    /// The largest number that a majority (of both halves, when joint) has reached; `nil` means not heard from.
     ///
-    /// Without any voter it is the largest number there is: nothing is left to wait for.
+    /// With no voters the result is `UInt64.max`: nothing is left to wait for.
     package func majority(of reached: (MemberID) -> UInt64?) -> UInt64 {
         min(Self.majority(in: voters, of: reached), Self.majority(in: outgoing, of: reached))
     }
 
-    /// Whether a majority, when joint of both halves, has voted yes, or no longer can.
+    /// Whether a majority (of both halves, when joint) has voted yes, or no longer can.
     package func result(of vote: (MemberID) -> Bool?) -> VoteResult {
         let halves = (Self.result(in: voters, of: vote), Self.result(in: outgoing, of: vote))
         switch halves {

@@ -11,18 +11,18 @@ extension Consensus {
         }
         reads.age += 1
         if isStoringTerm, leader == .none {
-            // The wait for the own disk does not count, and the others' disks are given twice as long.
+            // Time spent waiting for the local disk does not count, and the others' disks are given twice as long.
             timeout = min(timeout + 3, elapsed + Self.mostPatience * settings.electionTicks)
         }
         guard elapsed >= timeout else { return }
         if mayCampaign, !isStoringTerm {
             preCampaign(&effects)
         } else if leader != .none, configuration.voters.isEmpty {
-            // It waits for its first state, and looks for another leader at the managers that it knows of from elsewhere.
-            // Others keep the last one: who was removed may still have to ask it whether it was.
+            // A member that awaits its first state looks for another leader among the managers it knows from elsewhere.
+            // Other members keep the last leader: a removed member may still have to ask it about its removal.
             becomeFollower(term, leader: .none, &effects)
         } else {
-            // The leader that it remembers answers no reads: whoever waits for one looks again.
+            // The remembered leader answers no reads: waiting readers must look for the leader again.
             refuseReads(&effects)
         }
     }
@@ -31,19 +31,19 @@ extension Consensus {
     /// term would undo the election under way, and this member's vote in it would have to wait for the same disk.
     private var isStoringTerm: Bool { durableTerm < term }
 
-    /// Election timeouts that a member with a slow disk waits for an election's outcome, at most.
+    /// The most election timeouts that a member with a slow disk waits for an election's outcome.
     private static let mostPatience: UInt64 = 30
 
     private mutating func tickAsLeader(_ effects: inout [Effect]) {
         for place in progress.indices { progress[place].silence += 1 }
         if let old = successor {
-            // A handover that takes longer than an election has failed; proposals are taken again.
+            // A handover that takes longer than an election has failed; proposals are accepted again.
             successor = old.elapsed + 1 >= settings.electionTicks ? nil : (old.member, old.elapsed + 1)
         }
         if elapsed >= settings.electionTicks {
             elapsed = 0
             guard hearsQuorum(of: configuration) else {
-                // Whoever asked gets an answer elsewhere; the term stays, or each silence would cost one.
+                // Clients get their answers elsewhere. The term stays, or every silence would cost a term.
                 becomeFollower(term, leader: .none, &effects)
                 return
             }
@@ -58,8 +58,8 @@ extension Consensus {
         }
     }
 
-    /// Whether a quorum was heard lately. A new leader takes all others for alive until they could have answered, unless
-    /// `answering` asks for those that have.
+    /// Whether a quorum was heard from recently. A new leader assumes that all members are alive until they have had
+    /// time to answer; with `answering`, only members that have answered count.
     func hearsQuorum(of configuration: Configuration, answering: Bool = false) -> Bool {
         configuration.result { member in
             if member == id { return true }
@@ -73,16 +73,16 @@ extension Consensus {
         timeout = settings.electionTicks + random.next() % settings.electionTicks
     }
 
-    /// A learner, a member whose store is being replaced, and one that lost a part of its log wait to be led.
+    /// A learner, a member whose store is being replaced, and a member that lost part of its log never campaign.
     var mayCampaign: Bool { isElectable && !isReceivingSnapshot && applied >= log.base && doubt == nil }
 
-    /// A member whose removal is not committed may be the only one that has it, when the leader went before it was
-    /// written there: the others then need it to lead until that is done (Ongaro's thesis, 4.2.2).
+    /// A member whose removal is uncommitted may be the only one with that entry, if the leader failed before storing
+    /// it. The others then need this member to lead until the removal commits (Ongaro's thesis, 4.2.2).
     private var isElectable: Bool {
         configuration.isVoter(id) || (configurationIndex > commit && configuration(at: commit).isVoter(id))
     }
 
-    /// Whether candidates are not listened to, since a leader is near.
+    /// Whether candidates are ignored because a leader was heard from recently.
     package var hearsLeader: Bool { role == .leader || (leader != .none && elapsed < settings.electionTicks) }
 
     // MARK: - Roles
@@ -129,8 +129,8 @@ extension Consensus {
         for voter in configuration.members where configuration.isVoter(voter) && voter != id {
             var request = candidacy(.vote, before: voter, term)
             request.transfer = transfer
-            // The own vote is on disk before anyone hears of it, or a restart could vote twice (R2). It counts
-            // here when the batch is reported.
+            // The candidate's vote is on disk before anyone hears of it, or a restart could vote twice (R2). The vote
+            // counts here once the batch is reported durable.
             sendOnceDurable(request)
         }
     }
@@ -186,7 +186,7 @@ extension Consensus {
     mutating func receivePreVote(_ request: RaftMessage, _ effects: inout [Effect]) {
         guard !isStoringTerm else { return }
         let granted = request.term > term && isUpToDate(request)
-        // A grant repeats the asked term; a refusal tells ours, which a candidate that fell behind must follow.
+        // A grant repeats the requested term; a refusal carries ours, which a candidate that fell behind must adopt.
         var answer = response(.preVoteResponse, to: request.from)
         answer.term = granted ? request.term : max(term, Term(1))
         answer.refused = !granted
@@ -208,9 +208,9 @@ extension Consensus {
         tally(&effects)
     }
 
-    /// Whether the candidate's log goes as far as this one does, and as it ever did.
+    /// Whether the candidate's log reaches as far as this member's log does, and as far as it ever did.
     ///
-    /// A doubt may be set too high. Of the term that the candidate itself led, no log ever had more than its own.
+    /// A doubt may be too high. In a term that the candidate led, no log ever had more entries than the candidate's.
     private func isUpToDate(_ request: RaftMessage) -> Bool {
         var most = doubt ?? LogPosition()
         if request.hintTerm == most.term, request.hint < most.index { most.index = request.hint }
@@ -233,8 +233,8 @@ extension Consensus {
         handOver(&effects)
     }
 
-    /// The voter, other than this member, that has most of the log; of those that are heard and may stand, and that can
-    /// write if any can.
+    /// The other voter that has most of the log, among those that are responsive and may campaign. Voters with disk
+    /// space are preferred.
     func bestVoter(withRoom needsRoom: Bool = false) -> MemberID? {
         var best: Progress?
         for member in progress where member.id != id && configuration.isVoter(member.id) {
@@ -247,7 +247,7 @@ extension Consensus {
         return best?.id
     }
 
-    /// Tells the successor to stand once it has the whole log.
+    /// Tells the successor to campaign once it has the whole log.
     mutating func handOver(_ effects: inout [Effect]) {
         guard let successor, let place = find(successor.member) else { return }
         if progress[place].match == log.last {

@@ -1,7 +1,7 @@
 import Bytes
 import Model
 
-/// A number that two values share when, and as good as only when, they will behave alike; for searches of all states.
+/// A hash for state-space searches: values that behave alike share it, and other values almost never do.
 package struct Fingerprint: Equatable, Sendable {
     package private(set) var value: UInt64 = 0x9e37_79b9_7f4a_7c15
 
@@ -68,8 +68,8 @@ package struct Fingerprint: Equatable, Sendable {
 }
 
 extension Consensus {
-    /// Adds all that decides what this member does next, but for time and chance: how long a timer has run, what the next
-    /// one is drawn, and the numbers of batches and reads are left out.
+    /// Mixes in all state that decides what this member does next, except time and chance: elapsed ticks, the next
+    /// random timeout, and the numbers of batches and reads are left out.
     ///
     /// - Precondition: no read waits.
     package func mix(into print: inout Fingerprint) {

@@ -38,7 +38,7 @@ extension Consensus {
         } catch { return .failure(Reason(refusal: .impossible(error))) }
         guard next.members.count <= Settings.maxMembers else { return .failure(Reason(refusal: .busy)) }
         guard hearsQuorum(of: next) else { return .failure(Reason(refusal: .losesQuorum)) }
-        // In force at once: without those who are left it could never be committed, nor taken back.
+        // A configuration takes effect at once: without its voters it could be neither committed nor undone.
         guard hearsQuorum(of: next, answering: true) else { return .failure(Reason(refusal: .changePending)) }
         let leaves = configuration.voters.contains { !next.voters.contains($0) }
         guard !leaves || next.result(of: stores) == .won else {
@@ -47,14 +47,14 @@ extension Consensus {
         return .success(next)
     }
 
-    /// Whether a member takes entries as they come: one that is full, or is sent a snapshot, may need long until it does.
+    /// Whether a member stores entries as they come; a member that is full or is being sent a snapshot may take long.
     private func stores(_ member: MemberID) -> Bool {
         guard hasSpace(member) else { return false }
         guard member != id, let place = find(member) else { return member == id }
         return !progress[place].isRecovering && progress[place].flow == .replicate
     }
 
-    /// Whether a learner may be made a voter: it is heard, sound, and has all but the newest entries.
+    /// Whether a learner may become a voter: it is responsive, healthy, and has all but the newest entries.
     package func isCaughtUp(_ learner: MemberID) -> Bool {
         guard let place = find(learner) else { return false }
         let member = progress[place]
@@ -75,7 +75,7 @@ extension Consensus {
         return index
     }
 
-    /// Once the joint configuration is committed, not before, the old voters stop counting.
+    /// Drops the old voters once the joint configuration is committed, and not before.
     mutating func leaveJoint() {
         guard configuration.isJoint, configuration.autoLeave, commit >= opening, configurationIndex <= commit,
             let next = try? configuration.leavingJoint()
@@ -83,7 +83,7 @@ extension Consensus {
         appendConfiguration(next)
     }
 
-    /// A leader that is no voter replicates its removal without counting itself, then hands over and goes.
+    /// A removed leader replicates its removal without counting itself, then hands over and steps down.
     mutating func stepDownIfRemoved(_ effects: inout [Effect]) {
         guard role == .leader, !configuration.isVoter(id), configurationIndex <= commit, !configuration.isJoint else {
             return

@@ -3,7 +3,7 @@ import Model
 extension Consensus {
     mutating func receive(_ message: RaftMessage, _ effects: inout [Effect]) {
         guard message.to == id, message.from != id else { return }
-        // Of whatever term: what was lost is lost.
+        // A reminder counts in any term: lost entries stay lost.
         if message.kind == .reminder { return receiveReminder(message, &effects) }
         if message.term < term {
             receiveOld(message, &effects)
@@ -14,8 +14,8 @@ extension Consensus {
             if asksVote, hearsLeader { return }
             let isFromLeader = message.kind == .append || message.kind == .heartbeat
             if isFromLeader, role == .leader, configuration.isOnlyVoter(id), log.last > opening {
-                // Nobody is elected without the only voter: this is an old copy of its log. What it added since may have the
-                // same terms as the others' entries, and be something else.
+                // No leader is elected without the only voter, so this member runs on an old copy of its log. Entries
+                // that it added since may have the same terms as the others' entries, but different content.
                 return halt(.conflict(opening), &effects)
             }
             let keepsTerm =
@@ -38,27 +38,27 @@ extension Consensus {
         case .timeoutNow: receiveTimeoutNow(&effects)
         case .readIndex: receiveReadIndex(message, &effects)
         case .readIndexResponse: receiveReadIndexResponse(message)
-        default: break  // A newer member says more.
+        default: break  // A kind that only newer members know.
         }
     }
 
-    /// A message of a past term is answered only where silence would last for ever.
+    /// Answers a message from a past term, but only where silence would block progress for ever.
     private mutating func receiveOld(_ message: RaftMessage, _ effects: inout [Effect]) {
         switch message.kind {
         case .append, .heartbeat:
             // A member whose term ran ahead could otherwise never be led again.
             effects.append(.send(response(.heartbeatResponse, to: message.from)))
         case .preVote:
-            // Dropped, a candidate with the longer log and one with the higher term would wait for each other.
+            // Dropped, a pre-vote could deadlock a candidate with the longer log and one with the higher term.
             receivePreVote(message, &effects)
         default: break
         }
     }
 
-    /// Takes `newLeader` for the leader of this term; `false`: there is another one.
+    /// Accepts `newLeader` as the leader of this term; `false` if the term has another leader.
     ///
-    /// No term has two (R1), but for one that was started from a copy of its log as it was when nobody else voted: that one
-    /// halts, and nobody else listens to it.
+    /// No term has two leaders (R1), unless a member was started from a copy of its log made when it was the only
+    /// voter. That member halts, and the others ignore it.
     mutating func follow(_ newLeader: MemberID, _ effects: inout [Effect]) -> Bool {
         guard leader == .none || leader == newLeader else {
             if configuration.isOnlyVoter(id) { halt(.conflict(commit), &effects) }
@@ -95,7 +95,7 @@ extension Consensus {
             return
         }
         let entries = message.entries
-        // Only a difference cuts: a late, shorter append must not shorten a log that matches.
+        // Only a conflict truncates: a late, shorter append must not shorten a log that matches.
         var place = 0
         while place < entries.count, entries[place].index <= log.last,
             log.term(at: entries[place].index) == entries[place].term
@@ -115,8 +115,8 @@ extension Consensus {
 
     /// The first index up to `commit` at which the leader has another entry: some log was lost or is an older copy.
     ///
-    /// Every leader has what is committed (R5). One that was elected by members that had lost it may not be believed,
-    /// nor may this member's log be cut: which of the two histories is to stay is for a person to say.
+    /// Every leader has all committed entries (R5). A leader elected by members that had lost some must not be
+    /// believed, and this member's log must not be truncated: a person has to decide which history stays.
     private func contradiction(in message: RaftMessage) -> Index? {
         guard message.index <= commit else { return nil }
         if let held = log.term(at: message.index), held != message.logTerm { return message.index }
@@ -127,7 +127,7 @@ extension Consensus {
         return nil
     }
 
-    /// An answer that says in which life it is given, and how its sender is.
+    /// A response that carries this member's life, and whether it is full or recovering.
     func response(_ kind: RaftMessageKind, to member: MemberID) -> RaftMessage {
         var answer = RaftMessage(kind, from: id, to: member, term: term)
         answer.life = life
@@ -136,13 +136,13 @@ extension Consensus {
         return answer
     }
 
-    /// Tells where this log can differ, so that the leader need not probe entry by entry.
+    /// Refuses with a hint of where the logs may diverge, so that the leader need not probe entry by entry.
     private mutating func refuseAppend(_ message: RaftMessage, _ effects: inout [Effect]) {
         var answer = response(.appendResponse, to: message.from)
         answer.refused = true
         answer.index = message.index
         (answer.hint, answer.hintTerm) = log.hint(index: message.index, term: message.logTerm)
-        // It promises nothing of entries, and those that wait may wait for space.
+        // A refusal promises nothing about entries, and pending entries may be waiting for disk space.
         if durableTerm == term, !isHardStateDirty { effects.append(.send(answer)) } else { sendOnceDurable(answer) }
     }
 

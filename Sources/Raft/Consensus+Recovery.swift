@@ -1,28 +1,28 @@
 import Model
 
-/// What a member does when its disk has lost what it had acknowledged, and how the others notice.
+/// Recovery of a member whose disk has lost acknowledged entries, and how the other members notice.
 ///
-/// A majority counted on what was lost. So the member remembers how far its log went, its doubt, stands for no
-/// election, and votes only for a candidate whose log goes as far: then a committed entry is found by an election as
-/// long as one copy is left. A leader that hears of the member's next life begins with it anew.
+/// A majority counted on the lost entries. So the member remembers how far its log went (its doubt), does not campaign,
+/// and votes only for a candidate whose log goes as far: an election then finds a committed entry as long as one copy
+/// is left. A leader that learns of the member's next life resets that member's progress.
 ///
-/// A disk that is an older copy does not know that anything is missing. Leaders therefore tell everyone how far each
-/// member is with what is committed, and everyone reminds a member of it when a channel to it opens. Only committed
-/// entries are told of: they never leave a log by the rules, so that a reminder is never wrong.
+/// A disk that is an older copy does not know that anything is missing. Leaders therefore announce each member's
+/// committed position, and every member reminds a peer of its position when a channel to it opens. Only committed
+/// entries are announced: they never leave a log by the rules, so a reminder is never wrong.
 extension Consensus {
     /// How far this member's log goes in memory.
     package var position: LogPosition { LogPosition(term: log.lastTerm, index: log.last) }
 
     // MARK: - The doubt
 
-    /// The log has gone as far as `lost`, and does not any more.
+    /// Records that the log once reached `lost` and no longer does.
     mutating func doubt(upTo lost: LogPosition) {
         doubt = max(doubt ?? lost, lost)
         isHardStateDirty = true
         spendVote()
     }
 
-    /// A disk that lost entries, or is an older copy, may have lost a vote too: in this term none is given again (R2).
+    /// Gives up this term's vote: a disk that lost entries, or is an older copy, may have lost a vote too (R2).
     private mutating func spendVote() {
         guard vote == .none else { return }
         vote = id
@@ -36,8 +36,8 @@ extension Consensus {
         isHardStateDirty = true
     }
 
-    /// Lowers a doubt that was set too high, since nobody could tell how much was lost: in the leader's own term no log ever
-    /// had more than the leader's has by now, and it says so after it has heard of this life.
+    /// Lowers a doubt that was set too high because the size of the loss was unknown. In the leader's term no log ever
+    /// had more than the leader's has now; only a heartbeat sent after the leader learned of this life counts.
     mutating func lowerDoubt(by heartbeat: RaftMessage) {
         let most = LogPosition(term: heartbeat.hintTerm, index: heartbeat.hint)
         guard let lost = doubt, lost.term == heartbeat.term, most.term == heartbeat.term, most < lost,
@@ -48,10 +48,10 @@ extension Consensus {
         endDoubt()
     }
 
-    /// Takes what the leader knows to match, and to be committed.
+    /// Adopts the commit index up to which the leader knows this log to match.
     ///
-    /// Where this log has another entry, or none, the disk has lost what it had acknowledged. The answer then tells a
-    /// later life, so that the leader forgets what it knew.
+    /// If this log has another entry there, or none, the disk has lost acknowledged entries. The answer then carries a
+    /// later life, so that the leader resets this member's progress.
     mutating func takeCommit(of heartbeat: RaftMessage) {
         if heartbeat.life > life {
             // The leader knows of a later life than this one: the disk is an older copy.
@@ -68,14 +68,14 @@ extension Consensus {
         if lost > (doubt ?? LogPosition()) { doubt(upTo: lost) }
     }
 
-    // MARK: - What is known of others
+    // MARK: - Other members' positions
 
-    /// Keeps how far members are with what is committed; who is no member any more is forgotten.
+    /// Records the members' committed positions, and forgets former members.
     mutating func learn(_ positions: [MemberPosition]) {
         for told in positions {
             let place = known.firstIndex { $0.member >= told.member } ?? known.count
             if place < known.count, known[place].member == told.member {
-                // What is committed only grows: the later word is the greater one, whoever's it is.
+                // Committed positions only grow: the greater report is the later one, whichever member sent it.
                 known[place].position = max(known[place].position, told.position)
             } else if configuration.contains(told.member) {
                 known.insert((told.member, told.position), at: place)
@@ -85,12 +85,12 @@ extension Consensus {
         known.removeAll { !members.contains($0.member) }
     }
 
-    /// The leader's own count of it, with what earlier leaders told.
+    /// Merges the leader's own view of the positions with those that earlier leaders reported.
     mutating func learnFromProgress() {
         learn(
             progress.compactMap { member in
                 let reached = min(member.id == id ? durable : member.match, commit)
-                // Of an entry that is compacted away the term is gone; what was told before stands.
+                // The term of a compacted entry is unknown; the earlier report stands.
                 guard reached > .zero, let term = log.term(at: reached) else { return nil }
                 return MemberPosition(member: member.id, position: LogPosition(term: term, index: reached))
             })
@@ -98,7 +98,7 @@ extension Consensus {
 
     // MARK: - Reminders
 
-    /// A channel to `member` has opened: it is told how far its log is known to have gone.
+    /// Tells `member`, to which a channel has just opened, how far its log is known to have gone.
     mutating func remind(_ member: MemberID, _ effects: inout [Effect]) {
         guard member != id, let place = known.firstIndex(where: { $0.member == member }) else { return }
         var reminder = RaftMessage(.reminder, from: id, to: member, term: max(term, Term(1)))
@@ -106,7 +106,7 @@ extension Consensus {
         effects.append(.send(reminder))
     }
 
-    /// Changes nothing unless something is lost, or each new channel could depose a leader.
+    /// Changes nothing unless entries were lost; otherwise each new channel could depose a leader.
     mutating func receiveReminder(_ reminder: RaftMessage, _ effects: inout [Effect]) {
         guard role != .leader, let own = reminder.positions.first(where: { $0.member == id })?.position,
             own > max(position, doubt ?? LogPosition())
@@ -122,14 +122,14 @@ extension Consensus {
 
     // MARK: - Room
 
-    /// The own disk takes entries again, or does not.
+    /// Records whether the local disk has room for entries.
     mutating func setRoom(_ isThere: Bool, _ effects: inout [Effect]) {
         hasRoom = isThere
         leaveIfFull(&effects)
     }
 
-    /// A leader that can't write, or whose disk does not get on, hands over to who can; again and again, while there is
-    /// nobody or it fails.
+    /// Hands over leadership if this member's disk is full or stalled. Retried while no voter has room or the handover
+    /// fails.
     ///
     /// The successor need not have the whole log yet: this member takes no proposals, so that it catches up.
     mutating func leaveIfFull(_ effects: inout [Effect]) {

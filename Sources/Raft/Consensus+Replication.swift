@@ -4,13 +4,13 @@ import Model
 extension Consensus {
     func find(_ member: MemberID) -> Int? { Self.find(member, in: progress) }
 
-    /// By place, so that no element is copied.
+    /// Iterates by position, so that no element is copied.
     private static func find(_ member: MemberID, in progress: [Progress]) -> Int? {
         for place in progress.indices where progress[place].id.rawValue == member.rawValue { return place }
         return nil
     }
 
-    /// Makes the table follow the configuration; who stays keeps what is known.
+    /// Makes the progress table follow the configuration; remaining members keep their progress.
     mutating func refreshProgress(next: Index) {
         let old = progress
         progress = configuration.members.map { member in
@@ -22,8 +22,8 @@ extension Consensus {
     mutating func heartbeat(telling positions: [MemberPosition] = [], _ effects: inout [Effect]) {
         for member in progress where member.id != id {
             var message = RaftMessage(.heartbeat, from: id, to: member.id, term: term)
-            // Never past what is known to match: the rest of the follower's log may not be ours. Who is behind the
-            // log's start hears of the commit with what it is sent.
+            // Never past the known match: the rest of the follower's log may differ from ours. A follower behind the
+            // log's start learns the commit from the snapshot and appends that it is sent.
             if let term = log.term(at: min(member.match, commit)) {
                 message.commit = min(member.match, commit)
                 message.logTerm = term
@@ -42,14 +42,14 @@ extension Consensus {
 
     // MARK: - Appends
 
-    /// Entries that several followers are to be sent: cut from the log once.
+    /// Entries for several followers, sliced from the log once.
     private struct Slice {
         var from = Index.zero
         var entries: [Entry] = []
         var bytes = 0
     }
 
-    /// Sends each follower what it may have.
+    /// Sends each follower the entries that its flow control allows.
     mutating func replicate(_ effects: inout [Effect]) {
         var slice = Slice()
         for place in progress.indices where progress[place].id != id { replicate(to: place, &slice, &effects) }
@@ -79,7 +79,7 @@ extension Consensus {
         }
     }
 
-    /// What the follower would need next is compacted away. A silent one gets no snapshot until it is heard.
+    /// Sends a snapshot, since the follower's next entry is compacted. A silent follower gets none until it answers.
     private mutating func replicateSnapshot(to place: Int, _ effects: inout [Effect]) {
         guard progress[place].silence < settings.electionTicks else { return }
         progress[place].awaitSnapshot(from: log.base)
@@ -98,7 +98,7 @@ extension Consensus {
         switch progress[place].flow {
         case .probe: progress[place].replicate()
         case .snapshot:
-            // Whatever connects to this log will do, not just the snapshot's own index.
+            // Any index that connects to this log will do, not just the snapshot's own.
             if progress[place].match >= log.base { progress[place].replicate() }
         case .replicate: break
         }
@@ -111,14 +111,14 @@ extension Consensus {
         case .replicate: if answer.index <= progress[place].match { return }
         case .probe: if answer.index.next != progress[place].next { return }
         }
-        // One probe a term instead of one an entry: the follower named its last index of a term not past ours,
-        // and here is our last of a term not past that.
+        // One probe per term instead of one per entry: the follower named its last index whose term is not past ours,
+        // and this finds our last index whose term is not past that one.
         let (hint, _) = log.hint(index: answer.hint, term: answer.hintTerm)
         progress[place].probe(from: min(answer.index, hint.next))
         progress[place].isDue = true
     }
 
-    /// Notes that a member answered; where it is in the table, unless the answer is of an earlier life.
+    /// Records a member's answer and returns its position in the table; `nil` if the answer is from an earlier life.
     private mutating func hear(_ answer: RaftMessage) -> Int? {
         guard role == .leader, let place = find(answer.from), answer.life >= progress[place].life else { return nil }
         if answer.life > progress[place].life {
@@ -135,7 +135,7 @@ extension Consensus {
         guard let place = hear(answer) else { return }
         progress[place].isPaused = false
         progress[place].round = max(progress[place].round, min(answer.round, reads.round))
-        // All that was in flight may be lost: an empty append finds out.
+        // Every append in flight may be lost: an empty append finds out.
         if progress[place].match < log.last || progress[place].flow == .probe { progress[place].isDue = true }
     }
 
@@ -149,7 +149,7 @@ extension Consensus {
     mutating func advanceCommit(_ effects: inout [Effect]) {
         // Nothing to gain, and this runs in every turn.
         guard log.last > commit else { return }
-        // Named, or the closure would hold a copy of everything.
+        // Copied to locals, or the closure would capture a copy of `self`.
         let (id, durable, progress) = (id, durable, progress)
         let reached = Index(
             configuration.majority { member in
@@ -195,19 +195,19 @@ extension Consensus {
         guard successor == nil, configuration.isVoter(id) else { return .transferring }
         guard hasRoom, hasRoomElsewhere else { return .full }
         guard weight <= settings.maxEntryBytes else { return .tooLarge(bytes: weight) }
-        // The others may store it, but here it would gather in memory.
+        // The followers may store the entry, but here it would pile up in memory.
         if unstoredBytes > settings.maxUncommittedBytes { return .busy }
-        // One is always taken, or an entry over the limit could never be.
+        // One proposal is always accepted, or an entry over the limit never could be.
         if uncommittedBytes > 0, uncommittedBytes + weight > settings.maxUncommittedBytes { return .busy }
         return nil
     }
 
-    /// Whether what is proposed can be committed: a majority has space for it.
+    /// Whether a proposal can be committed: a majority has space for it.
     private var hasRoomElsewhere: Bool {
         configuration.result(of: hasSpace) == .won
     }
 
-    /// As far as the leader has heard.
+    /// Whether the member's disk has room, as far as the leader knows.
     func hasSpace(_ member: MemberID) -> Bool {
         member == id ? hasRoom : find(member).map { progress[$0].hasRoom } ?? true
     }

@@ -1,16 +1,16 @@
 import Model
 
 extension Consensus {
-    /// Sends `message` when all that has happened here is on disk.
+    /// Sends `message` once all changes so far are on disk.
     mutating func sendOnceDurable(_ message: RaftMessage) {
         pending.messages.append(message)
     }
 
-    /// Batches on their way to the disk, beyond which acknowledgements alone make no further one: on a disk without space
-    /// there would be ever more.
+    /// The number of outstanding batches beyond which acknowledgements alone start no new batch: on a full disk they
+    /// would pile up without bound.
     static let mostTickets = 64
 
-    /// Issues what gathered as one batch; messages that wait for nothing go at once.
+    /// Issues the pending changes as one batch; messages that wait for nothing are sent at once.
     mutating func store(_ effects: inout [Effect]) {
         if tickets.count >= Self.mostTickets, pending.writesNothing, !isHardStateDirty,
             pending.messages.allSatisfy(\.waitsForEntries)
@@ -29,8 +29,9 @@ extension Consensus {
         let carriesMore = !pending.entries.isEmpty || pending.snapshot != nil
         // A snapshot may be of a later term than any that is stored: they become durable together.
         if isHardStateDirty || pending.snapshot != nil || (carriesMore && commit > storedCommit) {
-            // The commit alone is never worth a sync: it comes along, and no further than the disk has the entries. A
-            // hard state may be stored before entries that were issued earlier, where others still are at these places.
+            // The commit alone is never worth a sync: it rides along, and never passes the durable entries. A hard
+            // state may be stored before entries that were issued earlier, while the disk has other entries at those
+            // indexes.
             storedCommit = max(storedCommit, min(commit, durable))
             pending.hardState = HardState(term: term, vote: vote, commit: storedCommit, doubt: doubt)
             isHardStateDirty = false
@@ -56,7 +57,7 @@ extension Consensus {
         promised(ticket.term, &effects)
     }
 
-    /// The hard state of that term is on disk: a candidate's own vote counts.
+    /// Records that the hard state of term `stored` is on disk: a candidate's own vote now counts.
     mutating func promised(_ stored: Term, _ effects: inout [Effect]) {
         durableTerm = max(durableTerm, stored)
         if role == .candidate, stored == term, !votes.contains(where: { $0.member == id }) {
@@ -69,7 +70,7 @@ extension Consensus {
         precondition(index >= commit, "R4: log cut to \(index), commit is \(commit)")
         log.truncate(after: index)
         led = .zero
-        // A write under way of what is now gone proves nothing about what will take its place.
+        // A pending write of truncated entries proves nothing about the entries that will replace them.
         if index < durable { durablePosition = position }
         for place in tickets.indices where index < tickets[place].last.index { tickets[place].last = position }
         pending.entries.removeAll { $0.index > index }
@@ -84,9 +85,9 @@ extension Consensus {
 
     // MARK: - Apply
 
-    /// Hands out committed entries, within a bound on what is out.
+    /// Hands out committed entries to apply, within a bound on the outstanding bytes.
     mutating func handOut(_ effects: inout [Effect]) {
-        // Named, or the closure below would hold a copy of everything.
+        // Copied to a local, or the closure below would capture a copy of `self`.
         let level = settings.level
         while handed < commit, handedBytes < settings.maxApplyBytes {
             var (entries, bytes) = log.slice(
@@ -128,10 +129,10 @@ extension Consensus {
         if configurations.count == 1, reportedConfiguration != nil { reportedConfiguration = index }
     }
 
-    /// Where the log must begin for members that are catching up, or they would be sent one snapshot after the other.
+    /// The highest index that may be compacted, or members that are catching up would be sent snapshot after snapshot.
     private var needed: Index {
         guard log.weight <= settings.maxKeptBytes else { return Index(.max) }
-        // Empty but at a leader.
+        // `progress` is empty except at a leader.
         return progress.reduce(Index(.max)) { least, member in
             member.id == id || member.silence >= settings.electionTicks ? least : min(least, member.needs)
         }
@@ -154,7 +155,7 @@ extension Consensus {
             acknowledge(mark.index, to: from)
             return
         }
-        // What came before goes to disk before; a snapshot never shares a batch with entries.
+        // Earlier changes go to disk first; a snapshot never shares a batch with entries.
         if !pending.writesNothing || isHardStateDirty { issue(&effects) }
         log.reset(base: mark.index, term: mark.term)
         led = .zero
@@ -173,7 +174,7 @@ extension Consensus {
 
     mutating func snapshotSent(to member: MemberID, index: Index?) {
         guard role == .leader, let place = find(member), progress[place].flow == .snapshot else { return }
-        // Only the follower's own acknowledgement leads to replication; until then one append asks.
+        // Only the follower's own acknowledgement resumes replication; until then it is probed with one append.
         progress[place].probe(from: index.map { min($0, log.last).next } ?? progress[place].match.next)
         progress[place].isPaused = true
     }

@@ -7,18 +7,18 @@ import Model
 ///        ▲                       │                        │                  │
 ///        └───────────────────────┴── higher term, lost ───┴── silent quorum ─┘
 ///
-/// The rules are Raft's with pre-votes, a leader that steps down when its quorum is silent, and followers that
-/// listen to no candidate while they hear a leader, all of them always. Configurations are in force from when
-/// they are appended; a truncation rolls them back. Storage is asynchronous: what must be durable before it is
-/// said travels inside the batch that makes it so.
+/// The rules are Raft's, with three additions that are always on: pre-votes, a leader that steps down when its quorum
+/// is silent, and followers that ignore candidates while they hear a leader. Configurations take effect when they are
+/// appended; a truncation rolls them back. Storage is asynchronous: a message that must wait for a write travels inside
+/// that write's batch.
 ///
 /// The driver delivers events in any number and ends the turn with `endTurn`; effects are carried out in order.
-/// Invariants, by the names of the architecture page: R1 one leader a term · R2 votes durable before said ·
+/// Invariants, by the names of the architecture page: R1 one leader per term · R2 votes durable before sent ·
 /// R3 log matching · R4 applied ≤ commit ≤ last, never back · R5 committed entries in every later leader ·
-/// R6 a leader counts itself only once durable · R7 only its own term by counting · R8 one change at a time ·
+/// R6 a leader counts itself only once durable · R7 it counts only for its own term · R8 one change at a time ·
 /// R9 the log has no gaps and its terms never fall · R10 batches complete in order · R11 the window's bytes are
 /// those in flight · R12 match < next, match ≤ last · R13 the configuration in force is the newest in the log ·
-/// R14 who lost entries stands for no election.
+/// R14 a member that lost entries does not campaign.
 package struct Consensus: Sendable {
     package let id: MemberID
     package let settings: Settings
@@ -29,18 +29,18 @@ package struct Consensus: Sendable {
     package internal(set) var commit: Index
     package internal(set) var applied: Index
     var log: EntryLog
-    /// Those in force from an index on; the first is the snapshot's. Never empty.
+    /// The configurations, each with the index from which it is in force; the first is the snapshot's. Never empty.
     var configurations: [(index: Index, value: Configuration)]
     package internal(set) var isHalted = false
 
     // Recovery.
-    /// How far the log once went, when a part of it is lost; `nil`: nothing is.
+    /// How far the log once went, if part of it is lost; `nil`: nothing is lost.
     package internal(set) var doubt: LogPosition?
-    /// Counts the starts of this member's storage, so that what was said before one is told from what came after.
+    /// Counts the starts of this member's storage, to distinguish messages sent before a start from those sent after.
     package internal(set) var life: UInt64
-    /// How far each member was with what is committed, by ascending member: what it is reminded of.
+    /// Each member's committed position, by ascending member ID; sent to that member in reminders.
     package internal(set) var known: [(member: MemberID, position: LogPosition)]
-    /// Whether the own disk takes entries.
+    /// Whether the local disk has room for entries.
     package internal(set) var hasRoom = true
 
     // Time and chance.
@@ -54,9 +54,9 @@ package struct Consensus: Sendable {
     var shelvedVotes: [(member: MemberID, yes: Bool)] = []
     var isReceivingSnapshot = false
 
-    // A leader's own.
+    // Leader state.
     var progress: [Progress] = []
-    /// Where this reign's first entry is.
+    /// The index of the first entry of this leader's term.
     var opening = Index.zero
     /// The last term that this member led since it started, if its log still has all that it had then.
     var led = Term.zero
@@ -68,11 +68,11 @@ package struct Consensus: Sendable {
     var isHardStateDirty = false
     var storedCommit: Index
     var tickets: [Ticket] = []
-    /// What the entries in them weigh.
+    /// The weight of the entries in `tickets`, in bytes.
     var unstoredBytes = 0
-    /// The end of what was handed to storage.
+    /// The last index that was handed to storage.
     var issued: Index
-    /// How far the log goes that is on disk, as memory has it.
+    /// The last position up to which the log on disk equals the log in memory.
     package internal(set) var durablePosition: LogPosition
     /// The term that is on disk.
     package internal(set) var durableTerm: Term
@@ -92,17 +92,17 @@ package struct Consensus: Sendable {
         let id: UInt64
         let term: Term
         var last: LogPosition
-        /// What its entries weigh.
+        /// The weight of its entries, in bytes.
         let bytes: Int
     }
 
-    /// A member from what its disk holds; a new cluster's first member from an empty log.
+    /// Creates a member from the contents of its disk; a new cluster's first member starts from an empty log.
     ///
     /// - Parameters:
     ///   - snapshot: the place and configuration of the snapshot that the store was loaded from; index 0 if none.
     ///   - entries: the log, without gaps; may begin before the snapshot's end.
     ///   - life: greater than at any earlier start, and durable.
-    ///   - known: what `known` was when it was last stored.
+    ///   - known: the last stored value of `known`.
     package init(
         id: MemberID, settings: Settings = Settings(), hardState: HardState, snapshot: SnapshotMark,
         entries: [Entry] = [], life: UInt64 = 1, known: [MemberID: LogPosition] = [:], seed: UInt64
@@ -127,7 +127,7 @@ package struct Consensus: Sendable {
         reads = Reads(number: random.next() >> 2)
         reported = (.follower, hardState.term, .none)
 
-        // A crash between a snapshot and its mark leaves an older log behind: what contradicts it goes.
+        // A crash between a snapshot and its mark leaves an older log, which is dropped if it contradicts the snapshot.
         let covered = entries.first { $0.index == snapshot.index }
         let joins = entries.first.map { $0.index <= snapshot.index.next } ?? true
         let reaches = entries.last.map { $0.index >= snapshot.index } ?? true
@@ -139,28 +139,29 @@ package struct Consensus: Sendable {
         } else {
             pending.snapshot = snapshot
         }
-        // An empty log may begin at an older place: a snapshot was kept and the power lost before its mark was.
+        // An empty log may begin at an older index: the power failed after a snapshot was stored but before its mark.
         if entries.isEmpty, snapshot.index > .zero { pending.snapshot = snapshot }
         issued = log.last
         durablePosition = position
-        // Entries behind the hard state in a torn batch are gone: what it says of commit was only a lower bound.
+        // A torn batch may have lost the entries after its hard state, so the stored commit may be past the log's end.
         commit = max(snapshot.index, min(hardState.commit, log.last))
         storedCommit = commit
         reconcile()
         drawTimeout()
     }
 
-    /// Brings term and doubt up to what the disk holds and what is known of this member.
+    /// Reconciles term and doubt with the log on disk and with this member's known position.
     private mutating func reconcile() {
         if log.lastTerm > term {
-            // A snapshot of a later term came, and the power went before that term was stored. Its vote is unspent: a
-            // vote is on disk before anyone hears of it (R2), so none was given in a term that the disk does not know.
-            // Only a disk that lost something may have known it; then the vote counts as given, to nobody else.
+            // A snapshot of a later term arrived, and the power failed before that term was stored. The vote is
+            // unspent: a vote is on disk before anyone hears of it (R2), so none was cast in a term that the disk does
+            // not know. Only a disk that lost data may have known the term; then the vote counts as cast for this
+            // member.
             term = log.lastTerm
             vote = doubt == nil ? .none : id
             isHardStateDirty = true
         }
-        // An only voter has nobody to learn from what was lost: its storage has judged that disk already.
+        // An only voter has no peer to recover lost entries from: its storage has already judged that disk.
         if let place = known.firstIndex(where: { $0.member == id }), !configuration.isOnlyVoter(id) {
             let own = known[place].position
             if own > max(position, doubt ?? LogPosition()) {
@@ -171,10 +172,10 @@ package struct Consensus: Sendable {
         endDoubt()
     }
 
-    /// Takes one event and adds to `effects` what follows from it.
+    /// Takes one event and appends its consequences to `effects`.
     package mutating func step(_ event: consuming Event, effects: inout [Effect]) {
         if isHalted { return }
-        // The start's: on its own, before anything joins the batch.
+        // A snapshot mark left pending by `init` is issued alone, before anything joins its batch.
         if pending.snapshot != nil { issue(&effects) }
         switch consume event {
         case .tick: tick(&effects)
@@ -232,15 +233,15 @@ package struct Consensus: Sendable {
         effects.append(.halt(reason))
     }
 
-    // MARK: - What can be seen from outside
+    // MARK: - Observable state
 
-    /// Lent, not copied: every turn looks at it several times.
+    /// The configuration in force. Borrowed, not copied: every turn reads it several times.
     package var configuration: Configuration {
         _read { yield configurations[configurations.count - 1].value }
     }
     package var configurationIndex: Index { configurations[configurations.count - 1].index }
     package var last: Index { log.last }
-    /// Entries up to it are on disk, as memory has them.
+    /// The last index up to which the entries on disk equal those in memory.
     package var durable: Index { durablePosition.index }
     /// The first index still in memory.
     package var first: Index { log.first }
@@ -259,14 +260,14 @@ package struct Consensus: Sendable {
         return configurations.last { $0.index <= index }!.value
     }
 
-    /// A snapshot's place: what a snapshot of the store at `index` is marked with.
+    /// The mark for a snapshot of the store at `index`.
     package func mark(at index: Index) -> SnapshotMark? {
         guard let term = log.term(at: index) else { return nil }
         return SnapshotMark(index: index, term: term, configuration: configuration(at: index))
     }
 }
 
-/// What a leader knows of a member, for operators.
+/// The leader's view of a member, for operators.
 package struct MemberStanding: Equatable, Sendable {
     package let id: MemberID
     package let match: Index
@@ -274,14 +275,14 @@ package struct MemberStanding: Equatable, Sendable {
     package let silence: UInt64
     package let isVoter: Bool
     package let isReplicating: Bool
-    /// Whether its disk has no room for entries.
+    /// Whether the member's disk has no room for entries.
     package let isFull: Bool
-    /// Whether it lacks entries that it once had.
+    /// Whether the member lacks entries that it once had.
     package let isRecovering: Bool
 }
 
 extension Consensus {
-    /// By ascending ID; empty but at a leader. The leader's own `match` is what its disk has.
+    /// The members by ascending ID; empty except at a leader. The leader's own `match` is its last durable index.
     package var members: [MemberStanding] {
         progress.map {
             MemberStanding(

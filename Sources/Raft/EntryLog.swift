@@ -1,8 +1,8 @@
 import Model
 
-/// The end of the log in memory, after a snapshot's place. Contiguous; terms never fall.
+/// The in-memory tail of the log, after a snapshot's index. Contiguous; terms never fall.
 struct EntryLog {
-    /// The place before the first entry held.
+    /// The index before the first entry held.
     private(set) var base = Index.zero
     private(set) var baseTerm = Term.zero
     private var entries: [Entry] = []
@@ -10,7 +10,7 @@ struct EntryLog {
     private var dropped = 0
     private(set) var last = Index.zero
     private(set) var lastTerm = Term.zero
-    /// What the entries held weigh.
+    /// The total weight of the entries held, in bytes.
     private(set) var weight = 0
 
     init(base: Index, term: Term) {
@@ -27,14 +27,14 @@ struct EntryLog {
         return entries[place].kind == .command ? entries[place].weight : 0
     }
 
-    /// What the entries after `index` weigh.
+    /// The total weight of the entries after `index`, in bytes.
     func weight(after index: Index) -> Int {
         guard index > base else { return weight }
         guard index < last else { return 0 }
         return entries[place(of: index.next)...].reduce(0) { $0 + $1.weight }
     }
 
-    /// The term at `index`; `nil` outside of what is held.
+    /// The term at `index`; `nil` outside the range held.
     func term(at index: Index) -> Term? {
         if index == last { return lastTerm }
         if index == base { return baseTerm }

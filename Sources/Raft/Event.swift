@@ -1,7 +1,7 @@
 import Bytes
 import Model
 
-/// What a client wants in the log.
+/// A command that a client wants appended to the log.
 package struct Offer: Equatable, Sendable {
     /// Returned with the answer; means nothing here.
     package var context: UInt64
@@ -19,7 +19,7 @@ package struct Offer: Equatable, Sendable {
 }
 
 extension Consensus {
-    /// What happens to a member. Effects that can wait come with `endTurn`.
+    /// An input to a member. Effects that can wait come with `endTurn`.
     package enum Event: Equatable, Sendable {
         /// A tick has passed.
         case tick
@@ -27,12 +27,12 @@ extension Consensus {
         case received(RaftMessage)
         /// Answered at once by `accepted` or `refused`.
         case propose(Offer)
-        /// A change of the members: simple if at most one voter differs, else joint and left by itself. `note`
-        /// becomes the entry's `sealed`: what apply wants to see with it. Answered by `accepted` or `refused`.
+        /// A membership change: simple if at most one voter differs, else joint and left automatically. `note` becomes
+        /// the entry's `sealed`: data that apply needs with the change. Answered by `accepted` or `refused`.
         case change([MemberChange], note: Bytes, context: UInt64)
         /// Asks when a read is linearizable; answered by `readable` or `refused`.
         case read(context: UInt64)
-        /// Asks the leader to hand over; to the most caught-up voter if none is named. Silent, but for `refused`.
+        /// Asks the leader to hand over; to the most caught-up voter if none is named. Answered only by `refused`.
         case transfer(to: MemberID?, context: UInt64)
         /// Starts an election at once; for a cluster's first member.
         case campaign
@@ -40,7 +40,7 @@ extension Consensus {
         case persisted(UInt64)
         /// All entries through the index are executed; the state has that hash (0: not known).
         case applied(Index, stateHash: UInt64)
-        /// The driver's own snapshot at the index is durable: the log up to it may go from memory.
+        /// The driver's own snapshot at the index is durable: the log up to it may be dropped from memory.
         case compact(Index)
         /// A snapshot from `from`, leader of `term`, is whole and durable beside the old state.
         case snapshotReceived(SnapshotMark, from: MemberID, term: Term)
@@ -51,20 +51,20 @@ extension Consensus {
         case receivingSnapshot(Bool)
         /// The channel to the member was lost, and perhaps messages with it.
         case unreachable(MemberID)
-        /// The hard state of that term, with the vote in it, is durable, though entries that were issued before it wait.
+        /// The hard state of that term, with its vote, is durable, though entries issued before it may still wait.
         /// Every batch is still reported by `persisted`, in order.
         case promised(Term)
-        /// A channel to the member has opened. What follows from it must be the first that the member hears on it.
+        /// A channel to the member has opened. The resulting message must be the first that is sent on it.
         case reached(MemberID)
-        /// The own disk has room for entries, or has none. It has at the start.
+        /// Whether the local disk has room for entries; true at the start.
         case room(Bool)
-        /// The turn of the loop ends: what gathered becomes one write, one append a follower, one apply.
+        /// The loop's turn ends: pending work becomes one write, one append per follower, and one apply.
         case endTurn
     }
 
-    /// What the driver must do, in this order.
+    /// An action that the driver must carry out, in order.
     package enum Effect: Equatable, Sendable {
-        /// Goes out at once; may be lost.
+        /// Sends the message at once; it may be lost.
         case send(RaftMessage)
         /// Writes the batch after all before it, then sends its messages, then reports `persisted`.
         case persist(Batch)
@@ -74,8 +74,8 @@ extension Consensus {
         case install(SnapshotMark)
         /// Sends the newest snapshot to the follower under this term, then reports `snapshotSent`.
         case sendSnapshot(to: MemberID)
-        /// The offer or change is in the leader's log at that place. It is done if, and only if, the entry that is
-        /// applied at the index has the term.
+        /// The offer or change is in the leader's log at that index. It has taken effect if, and only if, the entry
+        /// that is applied at the index has this term.
         case accepted(context: UInt64, index: Index, term: Term)
         case refused(context: UInt64, Refusal)
         /// The store, which has applied `index` or more, may be read for this request.
@@ -90,28 +90,29 @@ extension Consensus {
         case halt(Halt)
     }
 
-    /// A part in a term.
+    /// A member's part in one term.
     package enum Role: Equatable, Sendable {
         case follower, preCandidate, candidate, leader
     }
 
-    /// What becomes durable together, in the order hard state, `snapshot` or `truncateAfter` and `entries`.
+    /// Changes that become durable together, in this order: hard state, then `snapshot` or `truncateAfter` and
+    /// `entries`.
     ///
     /// A batch may have nothing to write: then its messages wait for the batches before it, and no sync is due.
     package struct Batch: Equatable, Sendable {
         /// Ascending by one.
         package var id: UInt64
         package var hardState: HardState?
-        /// The log restarts after this place: everything in it goes. Never together with entries.
+        /// The log restarts after this mark: all its entries are dropped. Never together with entries.
         package var snapshot: SnapshotMark?
-        /// Entries after this index go, before `entries` are appended.
+        /// Entries after this index are dropped before `entries` are appended.
         package var truncateAfter: Index?
         package var entries: [Entry]
-        /// To be sent once all this is durable, not before. Votes, asked for and given, need the hard state alone: those
-        /// of which `waitsForEntries` is false may go as soon as `promised` can be reported.
+        /// Messages to send once the batch is durable, not before. Vote requests and responses need only the hard
+        /// state: a message whose `waitsForEntries` is false may be sent as soon as `promised` can be reported.
         package var messages: [RaftMessage]
 
-        // Inlined, or each look would copy the batch.
+        // Inlined, or each access would copy the batch.
         @inline(__always) package var writesNothing: Bool {
             hardState == nil && snapshot == nil && truncateAfter == nil && entries.isEmpty
         }
@@ -120,20 +121,20 @@ extension Consensus {
     package enum Refusal: Equatable, Sendable {
         /// Another member leads, or none (`MemberID.none`) is known.
         case notLeader(leader: MemberID)
-        /// The leader is handing over; soon.
+        /// The leader is handing over; retry soon.
         case transferring
         case tooLarge(bytes: Int)
         /// Too much is uncommitted or not stored here, or too many reads wait.
         case busy
-        /// The leader's disk has no room, nor has any that could lead in its place; or no majority has.
+        /// Neither the leader nor any possible successor has disk space, or no majority has.
         case full
-        /// A change is uncommitted, the leader has not yet committed an entry of its term, or too few of the rest take
-        /// entries as they come.
+        /// A change is uncommitted, the leader has not yet committed an entry of its term, or too few of the remaining
+        /// voters keep up with the log.
         case changePending
         case impossible(MemberChangeError)
         /// The learner is too far behind, or silent.
         case lagging(MemberID)
-        /// Not enough of the new voters have been heard of.
+        /// Too few of the new voters have been heard from.
         case losesQuorum
         /// The target is not another voter.
         case notVoter
@@ -142,7 +143,7 @@ extension Consensus {
     package enum Halt: Equatable, Sendable {
         /// The entry needs a member of a higher level.
         case level(Index, needs: UInt32)
-        /// A leader contradicts what is committed here: some log is damaged.
+        /// A leader contradicts an entry that is committed here: some log is damaged.
         case conflict(Index)
     }
 }

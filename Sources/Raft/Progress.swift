@@ -1,6 +1,6 @@
 import Model
 
-/// What the leader knows of one member, and what is on its way there.
+/// The leader's view of one member's log, and the appends in flight to that member.
 ///
 ///     probe ──acknowledged──▶ replicate
 ///       ▲  ◀──refused, lost──    │
@@ -15,23 +15,23 @@ struct Progress {
     var match = Index.zero
     /// The next index to send.
     var next: Index
-    /// The member's life that all this was heard in; 0: none yet.
+    /// The member's life to which this progress applies; 0: not yet known.
     var life: UInt64 = 0
-    /// Whether its disk has room for entries, as it last said.
+    /// Whether the member's disk has room for entries, as last reported.
     var hasRoom = true
-    /// Whether it lacks entries that it once had, as it last said.
+    /// Whether the member lacks entries that it once had, as last reported.
     var isRecovering = false
-    /// Where the log began when a snapshot was sent: the member will go on behind that.
+    /// The log's base when a snapshot was sent: the member will continue after that index.
     var snapshotBase = Index.zero
-    /// Ticks since it was last heard from. A new member counts as heard, or adding it could depose the leader.
+    /// Ticks since the member was last heard from. A new member starts at 0, or adding it could depose the leader.
     var silence: UInt64 = 0
     /// Probing: one append is out, nothing more until an answer or a heartbeat's answer.
     var isPaused = false
     /// The next append goes out even if it is empty, and even if the window is full.
     var isDue = false
-    /// The commit that the member was last told of.
+    /// The commit index last sent to the member.
     var toldCommit = Index.zero
-    /// The last heartbeat round it answered.
+    /// The last heartbeat round that the member answered.
     var round: UInt64 = 0
     var window = Window()
 
@@ -51,7 +51,7 @@ struct Progress {
 
     func isFull(_ settings: Consensus.Settings) -> Bool { flow == .replicate && window.isFull(settings) }
 
-    /// An append is on its way: its last index, what its entries weigh if it has any, and the leader's commit.
+    /// Records a sent append: its last index, the weight of its entries if it has any, and the leader's commit.
     mutating func sent(through last: Index, bytes: Int, commit: Index) {
         isDue = false
         toldCommit = max(toldCommit, min(commit, last))
@@ -79,9 +79,9 @@ struct Progress {
         window.reset()
     }
 
-    /// The member started anew, and may have lost what it had acknowledged: its log's end is looked for again.
+    /// Probes for the end of the member's log again: it restarted, and may have lost acknowledged entries.
     ///
-    /// A snapshot that is on its way there stays so until its outcome is told.
+    /// A snapshot transfer in progress stays pending until its outcome is reported.
     mutating func startAnew(next: Index) {
         match = .zero
         self.next = next
@@ -91,7 +91,7 @@ struct Progress {
         }
     }
 
-    /// The first place that it still needs, if it is not sent another snapshot.
+    /// The index after which the member still needs entries, unless it is sent another snapshot.
     var needs: Index { flow == .snapshot ? snapshotBase : match }
 
     mutating func awaitSnapshot(from base: Index) {
@@ -101,7 +101,7 @@ struct Progress {
         window.reset()
     }
 
-    /// Takes an acknowledgement; whether it says anything new.
+    /// Records an acknowledgement; returns whether it advanced `match`.
     mutating func acknowledge(_ index: Index) -> Bool {
         guard index > match else { return false }
         match = index

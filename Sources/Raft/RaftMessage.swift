@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Wire
 
-/// What a message of consensus is. `RaftMessageKind` in `proto/raft.proto`.
+/// The kind of a consensus message. `RaftMessageKind` in `proto/raft.proto`.
 @frozen
 public struct RaftMessageKind: WireEnum {
     public var rawValue: Int32
@@ -31,7 +31,7 @@ public struct RaftMessageKind: WireEnum {
     ]
 }
 
-/// How far a member is with what is committed. `MemberPosition` in `proto/raft.proto`.
+/// The last committed entry that a member is known to have. `MemberPosition` in `proto/raft.proto`.
 @frozen
 public struct MemberPosition: Message {
     public var member = MemberID.none
@@ -58,19 +58,19 @@ public struct MemberPosition: Message {
     }
 }
 
-/// One message between two members. `RaftMessage` in `proto/raft.proto`, with what each kind uses.
+/// One message between two members. `RaftMessage` in `proto/raft.proto`, which lists the fields of each kind.
 ///
 /// One flat message for all kinds: a decoder meets no nesting but the entries, which stay views of the frame.
-/// Whoever receives it has authenticated that the peer is the member `from`.
+/// The receiver has authenticated that the peer is the member `from`.
 @frozen
 public struct RaftMessage: Message {
     public var kind = RaftMessageKind.unspecified
     public var from = MemberID.none
     public var to = MemberID.none
-    /// The sender's term; in a pre-vote, and where one is granted, the term that is asked for.
+    /// The sender's term; in a pre-vote and in its grant, the term that is asked for.
     public var term = Term.zero
-    /// `append`: the index before the entries. Its response: what matches, or what was refused. `vote`, `preVote`:
-    /// the last index. `readIndexResponse`: from when the read may be served.
+    /// `append`: the index before the entries. Its response: the index that matches, or that was refused. `vote`,
+    /// `preVote`: the last index. `readIndexResponse`: the index from which the read may be served.
     public var index = Index.zero
     /// The term of the entry at `index`, in `append`, `vote` and `preVote`; at `commit` in `heartbeat`.
     public var logTerm = Term.zero
@@ -81,16 +81,16 @@ public struct RaftMessage: Message {
     public var hintTerm = Term.zero
     /// `heartbeat`, its response: the round. `readIndex`, its response: the asker's number.
     public var round: UInt64 = 0
-    /// `vote`: asked for by the leader itself, so that its followers listen.
+    /// `vote`: the leader itself asked for this election, so its followers do not ignore the candidate.
     public var transfer = false
     /// `heartbeat`: the hash of the leader's state at this index, to be compared; 0: none.
     public var stateIndex = Index.zero
     public var stateHash: UInt64 = 0
-    /// `append`: what follows `index`, without gaps.
+    /// `append`: the entries after `index`, without gaps.
     public var entries: [Entry] = []
     /// In a response: how often the sender's storage was started. `heartbeat`: the receiver's life that the leader knows.
     public var life: UInt64 = 0
-    /// `heartbeat`: how far each member is with what is committed, at most 64. `reminder`: how far the receiver was.
+    /// `heartbeat`: each member's committed position, at most 64. `reminder`: the receiver's last known position.
     public var positions: [MemberPosition] = []
     /// In a response: the sender's disk has no room for entries.
     public var full = false
@@ -101,7 +101,7 @@ public struct RaftMessage: Message {
 
     /// Whether a message that waits for the disk waits for entries too, not for the hard state alone.
     ///
-    /// Who asks for a vote, or gives one, says nothing of entries that a majority could count.
+    /// A vote request or response says nothing about entries that a majority could count.
     package var waitsForEntries: Bool { kind != .vote && kind != .voteResponse }
 
     init(_ kind: RaftMessageKind, from: MemberID, to: MemberID, term: Term) {

@@ -3,28 +3,28 @@ import Model
 /// Reads that wait, at a leader for a round of heartbeats, at a follower for the leader's answer.
 ///
 /// A round is a number that every heartbeat carries and every answer repeats. A read belongs to the first round
-/// that began after it came: a quorum that answers this round, or a later one, led no one else before the read.
+/// that began after it came: a quorum that answers this round, or a later one, had no other leader before the read.
 struct Reads: Sendable {
     enum Origin: Equatable, Sendable {
         case own(UInt64)
         case member(MemberID, number: UInt64)
     }
 
-    /// The newest round begun; counts on through all terms.
+    /// The newest round begun; it keeps counting across terms.
     var round: UInt64 = 0
-    /// Came before the leader committed an entry of its term, and may not know yet what is committed.
+    /// Reads that came before the leader committed an entry of its term, when it may not yet know the commit index.
     var early: [Origin] = []
-    /// Wait for the next round, with the commit when they came.
+    /// Reads that wait for the next round, each with the commit index at its arrival.
     var gathered: [(origin: Origin, index: Index)] = []
-    /// Wait for their round's answers; by ascending round.
+    /// Reads that wait for their round's answers, by ascending round.
     var confirming: [(origin: Origin, index: Index, round: UInt64)] = []
-    /// Confirmed; wait for apply.
+    /// Confirmed reads that wait for apply.
     var confirmed: [(context: UInt64, index: Index)] = []
 
-    /// A follower's: to be asked for at the end of the turn, and asked for.
+    /// A follower's reads: those to ask the leader about at the end of the turn, and those already asked about.
     var unasked: [UInt64] = []
     var asked: [(number: UInt64, contexts: [UInt64])] = []
-    /// The last number used. Begins by chance, so that no answer to an earlier life fits.
+    /// The last number used. Starts at random, so that no answer meant for an earlier life matches.
     var number: UInt64
     /// Ticks since the oldest question was sent.
     var age: UInt64 = 0
@@ -65,12 +65,12 @@ extension Consensus {
     // MARK: - At the leader
 
     mutating func receiveReadIndex(_ message: RaftMessage, _ effects: inout [Effect]) {
-        // A full queue is silent: the follower asks again.
+        // A full queue drops the request: the follower asks again.
         guard role == .leader, reads.count < Settings.maxReads else { return }
         admit(.member(message.from, number: message.round))
     }
 
-    /// Puts all that gathered into a round that begins now.
+    /// Puts all gathered reads into a round that begins now.
     mutating func gatherReads() {
         if commit >= opening, !reads.early.isEmpty {
             for origin in reads.early { reads.gathered.append((origin, commit)) }
@@ -156,8 +156,8 @@ extension Consensus {
         }
     }
 
-    /// A new term or leader: what is not confirmed has to be asked again, by whoever asked. What a quorum has
-    /// confirmed stays true.
+    /// Refuses unconfirmed reads after a change of term or leader; their callers must ask again. Reads that a quorum
+    /// has confirmed stay valid.
     mutating func refuseReads(_ effects: inout [Effect]) {
         let origins = reads.early + reads.gathered.map(\.origin) + reads.confirming.map(\.origin)
         for case .own(let context) in origins {

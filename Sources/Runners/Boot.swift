@@ -1,4 +1,4 @@
-/// This boot of the host: process numbers of another one mean nothing.
+/// The host's current boot: PIDs from another boot are meaningless.
 enum Boot {
     static var id: String {
         (SmallFile.text("/proc/sys/kernel/random/boot_id") ?? "unknown").split(separator: "\n").joined()

@@ -2,13 +2,13 @@ import Glibc
 
 /// An open folder, through which its entries are reached without following a link.
 ///
-/// All that is done below a task's files goes through one of these: a path that is resolved again could have
-/// become somebody else's in between.
+/// Every access below a task's files goes through a `Folder`: a path that is resolved a second time could have been
+/// redirected in between.
 struct Folder: ~Copyable {
-    /// The folder's descriptor; closed on exec and with this value.
+    /// The folder's descriptor; closed on exec and when this value is destroyed.
     let descriptor: Int32
 
-    /// Opens `path`, whose last component must be a folder itself.
+    /// Opens `path`, whose last component must be a folder, not a link.
     init(_ path: String) throws(RunnerError) {
         let opened = unsafe Glibc.open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
         guard opened >= 0 else { throw .system("open \(path)", errno) }
@@ -23,14 +23,14 @@ struct Folder: ~Copyable {
         close(descriptor)
     }
 
-    /// Opens the folder `name` of this one.
+    /// Opens the subfolder `name`.
     func folder(_ name: String) throws(RunnerError) -> Folder {
         let opened = unsafe openat(descriptor, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
         guard opened >= 0 else { throw .system("open \(name)", errno) }
         return Folder(descriptor: opened)
     }
 
-    /// Makes the folder `name`, whatever the process's mask, unless it is there.
+    /// Creates the folder `name` unless it exists, and sets its mode regardless of the umask.
     func make(_ name: String, mode: mode_t) throws(RunnerError) {
         guard unsafe mkdirat(descriptor, name, 0o700) == 0 || errno == EEXIST else {
             throw .system("make \(name)", errno)
@@ -39,7 +39,7 @@ struct Folder: ~Copyable {
         guard fchmod(made.descriptor, mode) == 0 else { throw .system("chmod \(name)", errno) }
     }
 
-    /// Points the link `name` at `target` in one step, whatever it was before.
+    /// Atomically points the link `name` at `target`, replacing any existing entry.
     func link(_ name: String, to target: String) throws(RunnerError) {
         let temporary = "..new"
         _ = unsafe unlinkat(descriptor, temporary, 0)
@@ -49,7 +49,7 @@ struct Folder: ~Copyable {
         }
     }
 
-    /// What the link `name` points at; `nil`: it is no link.
+    /// The target of the link `name`; `nil`: `name` is not a link.
     func target(of name: String) -> String? {
         let bytes = unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: Int(PATH_MAX)) { buffer in
             let count = unsafe readlinkat(descriptor, name, buffer.baseAddress!, buffer.count)
@@ -58,7 +58,7 @@ struct Folder: ~Copyable {
         return bytes.map { String(decoding: $0, as: UTF8.self) }
     }
 
-    /// Removes the entry `name` that is not a folder.
+    /// Removes the entry `name`, which must not be a folder.
     func unlink(_ name: String) {
         _ = unsafe unlinkat(descriptor, name, 0)
     }
@@ -68,14 +68,14 @@ struct Folder: ~Copyable {
         _ = unsafe unlinkat(descriptor, name, AT_REMOVEDIR)
     }
 
-    /// The kinds of entries that are told apart.
+    /// The kind of an entry.
     enum Kind {
         case file, folder, link, other
     }
 
     /// The entries by name, in ascending order.
     func entries() -> [(name: String, kind: Kind)] {
-        // A stream owns the descriptor that it is given, so it gets one of its own, at the first entry.
+        // A stream owns its descriptor, so it gets a fresh one, positioned at the first entry.
         let copy = unsafe openat(descriptor, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard copy >= 0 else { return [] }
         guard let stream = unsafe fdopendir(copy) else {

@@ -3,14 +3,14 @@ import Synchronization
 
 /// The helper's bytes: a small static program that is the last step of a task's start. `Helper/helper.c`.
 package enum Helper {
-    /// The program as an executable file has it.
+    /// The contents of the executable file.
     package static let bytes: [UInt8] = HelperBytes.hex.withUTF8Buffer { digits in
         stride(from: 0, to: digits.count, by: 2).map { unsafe value(digits[$0]) << 4 | value(digits[$0 + 1]) }
     }
 
     private static let sealed = Mutex<String?>(nil)
 
-    /// The path to spawn it by. The program is in memory: a full disk can't keep it away, and no task can change it.
+    /// The path by which to spawn the helper. It is in memory: a full disk can't block it, and no task can change it.
     ///
     /// - Throws: when the kernel refuses; the next call tries again.
     static func path(on host: any Host) throws(SystemError) -> String {

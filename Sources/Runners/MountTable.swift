@@ -1,6 +1,6 @@
 import Glibc
 
-/// What is mounted, as `/proc/self/mountinfo` tells it.
+/// The mounts listed in `/proc/self/mountinfo`.
 struct MountTable: Equatable {
     struct Mount: Equatable {
         var id: String
@@ -17,11 +17,11 @@ struct MountTable: Equatable {
 
     /// In the order of mounting.
     private(set) var mounts: [Mount] = []
-    /// The places in `mounts` of the topmost mount at each point, and of all mounts of each device.
+    /// Indexes into `mounts`: the topmost mount at each point, and all mounts of each device.
     private var byPoint: [String: Int] = [:]
     private var byDevice: [String: [Int]] = [:]
 
-    /// This process's, or that of `pid`; `nil`: it cannot be read.
+    /// The mount table of this process, or of `pid`; `nil`: it cannot be read.
     static func current(of pid: Int32? = nil) -> MountTable? {
         SmallFile.text("/proc/\(pid?.description ?? "self")/mountinfo").map { MountTable(parsing: $0) }
     }
@@ -34,7 +34,7 @@ struct MountTable: Equatable {
         return "\((number >> 8) & 0xfff):\((number & 0xff) | (number >> 12) & 0xfff00)"
     }
 
-    /// Reads the kernel's lines and passes over those that are not of its shape.
+    /// Parses the kernel's lines and skips malformed ones.
     init(parsing text: String) {
         for line in text.split(separator: "\n") {
             let words = line.split(separator: " ")
@@ -51,7 +51,7 @@ struct MountTable: Equatable {
         }
     }
 
-    /// Where a procfs is mounted. Each leads to the files of other tasks, as `PID/root/run/secrets`.
+    /// The mount points of procfs. Each leads to the files of other tasks, as `PID/root/run/secrets`.
     var processViews: [String] { mounts.filter { $0.type == "proc" }.map(\.point) }
 
     /// The topmost mount exactly at `path`.
@@ -59,7 +59,7 @@ struct MountTable: Equatable {
         byPoint[path].map { mounts[$0] }
     }
 
-    /// The mount that hides `mount`: one on top of it, or over a folder on the way to it. `nil`: it can be seen.
+    /// The mount that hides `mount`: one on top of it, or over one of its parent folders. `nil`: `mount` is visible.
     func cover(of mount: Mount) -> Mount? {
         var (holder, inner) = (mount.id, mount)
         // The way up ends at the root, whose parent is not listed or is the root itself.
@@ -74,7 +74,7 @@ struct MountTable: Equatable {
         return nil
     }
 
-    /// The mount that `path` is in: the topmost one at the nearest folder above it, or at itself.
+    /// The mount that contains `path`: the topmost mount at `path` or at its nearest ancestor.
     private func mount(of path: String) -> Mount? {
         var folder = path[...]
         while true {
@@ -84,8 +84,8 @@ struct MountTable: Equatable {
         }
     }
 
-    /// Every path at which the folder that is seen at `path` can be seen too: through a bind mount, or the same
-    /// file system mounted twice. Sorted, with `path`, without duplicates.
+    /// Every path at which the folder at `path` is visible, through a bind mount or a file system that is mounted
+    /// twice. Sorted, including `path`, without duplicates.
     func aliases(of path: String) -> [String] {
         guard let own = mount(of: path), let rest = Self.rest(of: path, below: own.point) else { return [path] }
         let inside = Self.join(own.root, rest)
@@ -96,7 +96,7 @@ struct MountTable: Equatable {
         return all.sorted()
     }
 
-    /// What remains of `path` below `folder`, "" for itself; `nil`: it is elsewhere.
+    /// `path` relative to `folder`, or "" if they are equal; `nil`: `path` is outside `folder`.
     static func rest(of path: String, below folder: String) -> String? {
         if path == folder { return "" }
         let prefix = folder == "/" ? "/" : folder + "/"

@@ -1,16 +1,16 @@
 import Glibc
 
-/// Why a task, its files or a program in it cannot be had. Names places and numbers, never a value.
+/// A failure to provide a task, its files or a program in it. Contains paths and numbers, never a value.
 package enum RunnerError: Error, Equatable {
     /// This host cannot do what was asked: a missing program, controller or kind of file system.
     case unsupported(String)
-    /// What was asked is not allowed here, or makes no sense.
+    /// The request is not allowed here, or is invalid.
     case refused(String)
-    /// The task's file system in memory has no room for `needed` bytes until older generations may go.
+    /// The task's in-memory file system has no room for `needed` bytes until older generations expire.
     case full(needed: Int, capacity: Int)
     /// There is no such task, or it has ended.
     case gone
-    /// The kernel said no: what was tried, and `errno`.
+    /// A system call failed: the attempted action, and `errno`.
     case system(String, Int32)
 }
 

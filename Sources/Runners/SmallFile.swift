@@ -1,6 +1,6 @@
 import Glibc
 
-/// Files of the kernel's and of ours that are read and written whole; at most `most` bytes. Never a value.
+/// Kernel and daemon files that are read and written whole; at most `most` bytes. Never used for a secret's value.
 enum SmallFile {
     /// A mount table of tens of thousands of lines fits.
     static let most = 8 << 20

@@ -14,7 +14,7 @@ protocol TaskKeeper: AnyObject {
 }
 
 extension TaskKeeper {
-    /// Cleans up a task, and forgets it once that is done; of one that is not known nothing is left.
+    /// Cleans up a task and then forgets it; an unknown task needs no cleanup.
     func release(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         guard let ended = tasks[task] else {
             host.time.atEndOfTurn { done(.success(())) }

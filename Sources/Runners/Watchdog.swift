@@ -2,10 +2,10 @@ import Glibc
 import Model
 import Seams
 
-/// A process that wipes and unmounts the files of a task some time after its end, should no daemon be left to do it. It
-/// holds no value, and ends by itself when the files are unmounted.
+/// A process that wipes and unmounts a task's files some time after the task's end, in case no daemon is left to do it.
+/// It holds no value, and exits by itself once the files are unmounted.
 final class Watchdog {
-    /// As the task's notes name it.
+    /// The watchdog's process, as stored in the task's record.
     var noted: TaskRecord.Process { .init(pid: handle.pid, startTime: handle.startTime) }
     private let handle: any ProcessHandle
     private let folder: String
@@ -15,9 +15,9 @@ final class Watchdog {
         self.folder = folder
     }
 
-    /// Starts one that waits for the end of `process`, which ends all that reads the files.
+    /// Starts a watchdog that waits for `process`, whose end also ends every reader of the files.
     ///
-    /// - Returns: `nil` if there are no files, or it can't be started.
+    /// - Returns: `nil` if there are no files, or the watchdog can't be started.
     static func start(for launch: TaskLaunch, endingWith process: any ProcessHandle, _ host: any Host) -> Watchdog? {
         guard let folder = launch.memoryFolder, MemoryMount.isMounted(at: folder),
             let helper = try? Helper.path(on: host)
@@ -27,12 +27,12 @@ final class Watchdog {
         request.directory = "/"
         request.descriptors = [(child: 3, ours: process.pidfd)]
         guard let handle = try? host.processes.spawn(request) else { return nil }
-        // Reaps it; nothing else follows from its end.
+        // Reaps the watchdog; its exit has no other effect.
         handle.onExit { _ in }
         return Watchdog(handle, folder)
     }
 
-    /// The one that an earlier agent started, if it is still there.
+    /// The watchdog that an earlier agent started, if it is still running.
     static func find(_ noted: TaskRecord.Process?, for launch: TaskLaunch, _ host: any Host) -> Watchdog? {
         guard let noted, let folder = launch.memoryFolder,
             let handle = try? host.processes.adopt(pid: noted.pid, startTime: noted.startTime)
@@ -40,7 +40,7 @@ final class Watchdog {
         return Watchdog(handle, folder)
     }
 
-    /// Ends it where it has nothing to wait for any more.
+    /// Kills the watchdog if the files are already unmounted.
     func end() {
         if !MemoryMount.isMounted(at: folder) { _ = try? handle.signal(SIGKILL) }
     }

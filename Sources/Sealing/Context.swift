@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Wire
 
-/// What a ciphertext is bound to: a domain, then fields of fixed size, numbers big-endian.
+/// The data that a ciphertext is bound to: a domain, then fields of fixed size, numbers big-endian.
 struct Context {
     private var array: [UInt8]
 

@@ -28,7 +28,7 @@ package struct EpochKey: Message {
         guard key?.count == 32 else { throw .invalid(field: 2, "a key has 32 bytes") }
     }
 
-    /// 32 public bytes that only this key yields; what the log keeps of it.
+    /// 32 public bytes that only this key yields; the log stores them instead of the key.
     package var commitment: Digest? {
         key?.lend { BLAKE2b.digest(Bytes(utf8: "conclave/epoch/v1\0"), key: $0, personal: "cncl-epoch") }
     }
@@ -39,15 +39,15 @@ extension [EpochKey] {
     package func key(of epoch: UInt32) -> SecretBox? { first { $0.epoch == epoch }?.key }
 }
 
-/// The keys that every manager holds and no log does. `ClusterKeyring` in `proto/sealing.proto`.
+/// The keys that every manager holds and that are never in a log. `ClusterKeyring` in `proto/sealing.proto`.
 package struct ClusterKeyring: Message {
-    /// Wrap values' keys; by ascending epoch.
+    /// The keys that wrap secret keys, by ascending epoch.
     package var payloadKeys: [EpochKey] = []
-    /// The one for new values.
+    /// The epoch for new values.
     package var payloadEpoch: UInt32 = 0
-    /// Link tickets derive from them; by ascending epoch.
+    /// The keys from which link tickets derive, by ascending epoch.
     package var linkKeys: [EpochKey] = []
-    /// The one for new tickets.
+    /// The epoch for new tickets.
     package var linkEpoch: UInt32 = 0
     /// Ed25519 seed of the root; absent when it is kept elsewhere.
     package var rootSeed: SecretBox?
@@ -73,9 +73,7 @@ package struct ClusterKeyring: Message {
         try coder.unknown(&unknown)
     }
 
-    /// 32 public bytes that only this set of keys yields; what a new manager acknowledges before it votes.
-    ///
-    /// Bug: no keys at all.
+    /// 32 public bytes that only this set of keys yields; a new manager acknowledges them before it votes.
     package var commitment: Digest {
         let encoded = encodedSecret()
         return unsafe encoded.borrow { unsafe BLAKE2b.digest($0, personal: "cncl-keyring") }
@@ -84,7 +82,7 @@ package struct ClusterKeyring: Message {
 
 /// All private keys of one node. `Keyring` in `proto/sealing.proto`.
 ///
-/// Written as a whole, sealed under the unlock key; the file's generation ascends by one with every write.
+/// Written as a whole, sealed under the unlock key; the file's generation increases by one with every write.
 package struct Keyring: Message {
     package var generation: UInt64 = 0
     package var clusterID = ClusterID.none
@@ -96,11 +94,11 @@ package struct Keyring: Message {
     package var ticket = Handle.none
     /// 32 bytes.
     package var ticketKey: SecretBox?
-    /// Seal the log and the snapshots; by ascending epoch; managers.
+    /// The keys that seal the log and the snapshots, by ascending epoch; managers only.
     package var logKeys: [EpochKey] = []
-    /// The one for new files.
+    /// The epoch for new files.
     package var logEpoch: UInt32 = 0
-    /// Managers.
+    /// The cluster's keys; managers only.
     package var cluster: ClusterKeyring?
     package var unknown = UnknownFields()
 
@@ -158,7 +156,7 @@ package struct SealedKeyring: Message {
         return context.bytes
     }
 
-    /// `keyring` under `unlockKey`, 32 bytes.
+    /// Seals `keyring` under `unlockKey`, which has 32 bytes.
     package init(
         sealing keyring: Keyring, unlockKey: borrowing SecretBytes, random generator: inout some RandomNumberGenerator
     ) {
@@ -172,7 +170,7 @@ package struct SealedKeyring: Message {
         sealed = XChaCha.seal(keyring.encodedSecret(), associated: context, key: key.key, random: &generator)
     }
 
-    /// - Throws: `refused` for another unlock key or a changed file.
+    /// - Throws: `refused` for a wrong unlock key or a changed file.
     package func open(unlockKey: borrowing SecretBytes) throws(SealingError) -> Keyring {
         guard suite == Self.suite1 else { throw .unknownSuite(suite) }
         guard unlockKey.count == 32 else { throw .refused }

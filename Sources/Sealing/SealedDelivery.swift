@@ -4,7 +4,7 @@ import Noise
 import Primitives
 import Wire
 
-/// Where one value goes: this version, to this task, on this node, and nowhere else.
+/// The destination of one value: this version, to this task, on this node, and nowhere else.
 package struct Destination: Equatable, Sendable {
     package let clusterID: ClusterID
     package let secretID: SecretID
@@ -73,7 +73,7 @@ package struct SealedDelivery: Message {
         ciphertext = XChaCha.seal(Padding.pad(value), associated: context, key: key.key, random: &generator)
     }
 
-    /// The value, and who sealed it: the caller checks that it is a manager that it knows.
+    /// Returns the value and the sender's key; the caller must check that the sender is a known manager.
     package func open(
         by recipient: AgreementKey, destination: Destination
     ) throws(SealingError) -> (value: SecretBox, sender: PublicKey) {
@@ -104,7 +104,7 @@ extension ClusterKeyring {
 
     /// These keys sealed to the node key of a new manager: `ClusterKeys.sealed`.
     ///
-    /// - Throws: `refused` when its key is of small order.
+    /// - Throws: `refused` when the recipient's key is of small order.
     package func sealed(
         to recipient: PublicKey, nodeID: NodeID, clusterID: ClusterID, from sender: AgreementKey,
         random generator: inout some RandomNumberGenerator

@@ -1,9 +1,9 @@
-/// Why something sealed can't be opened. Which byte or check it was is for nobody to learn.
+/// The reason why sealed data can't be opened. It never reveals which byte or check failed.
 package enum SealingError: Error, Equatable {
-    /// Not the right key, or changed, or for another place.
+    /// The key is wrong, or the data was changed or sealed for another context.
     case refused
     /// The keyring has no key of this epoch.
     case missingKey(epoch: UInt32)
-    /// A newer version sealed it.
+    /// A newer version sealed the data.
     case unknownSuite(UInt32)
 }

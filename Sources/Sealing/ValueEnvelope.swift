@@ -7,9 +7,9 @@ import Wire
 /// `ValueEnvelope` in `proto/sealing.proto`.
 package struct ValueEnvelope: Message {
     package var suite: UInt32 = 0
-    /// Of the payload key.
+    /// The epoch of the payload key.
     package var epoch: UInt32 = 0
-    /// Of the wrapping key; 32 bytes.
+    /// The commitment to the wrapping key; 32 bytes.
     package var commitment = Bytes()
     package var valueID = ValueID.none
     /// The value's key, sealed; 72 bytes.
@@ -42,8 +42,8 @@ package struct ValueEnvelope: Message {
         return context.bytes
     }
 
-    /// Seals `value` for its place under the payload key of `epoch`, 32 bytes. Nothing of the value but one of few
-    /// lengths shows.
+    /// Seals `value`, bound to its secret and cluster, under the payload key of `epoch` (32 bytes). The envelope
+    /// reveals only the padded length.
     package init(
         sealing value: borrowing SecretBytes, secretID: SecretID, clusterID: ClusterID, epoch: UInt32,
         payloadKey: borrowing SecretBytes, random generator: inout some RandomNumberGenerator
@@ -59,7 +59,7 @@ package struct ValueEnvelope: Message {
         ciphertext = XChaCha.seal(Padding.pad(value), associated: context, key: secretKey, random: &generator)
     }
 
-    /// The value.
+    /// Opens the envelope and returns the value.
     ///
     /// - Throws: `SealingError`: `refused` also for another secret's or cluster's envelope.
     package func open(

@@ -1,12 +1,12 @@
 import Model
 
-/// What a task may use; `nil`: no limit.
+/// A task's resource limits; `nil`: no limit.
 package struct TaskLimits: Hashable, Sendable {
     package var memoryBytes: UInt64?
     package var processes: UInt64?
     /// Billionths of a processor.
     package var nanoCPUs: UInt64?
-    /// Memory may not be swapped out.
+    /// Whether the task's memory must not be swapped out.
     package var forbidsSwap = true
     package init(memoryBytes: UInt64? = nil, processes: UInt64? = nil, nanoCPUs: UInt64? = nil) {
         self.memoryBytes = memoryBytes
@@ -18,27 +18,27 @@ package struct TaskLimits: Hashable, Sendable {
 
 /// Control groups, whichever version the host has. Synchronous and short.
 package protocol Cgroups: AnyObject {
-    /// What was found: "v2", "v1", "hybrid" or "none".
+    /// The host's layout: "v2", "v1", "hybrid" or "none".
     var layout: String { get }
     /// Makes the group `name` (a path component or two), below the daemon's own, with its limits.
     ///
     /// - Throws: naming the limit that this host can't enforce; nothing is left behind then.
     func make(_ name: String, _ limits: TaskLimits) throws(SystemError) -> any Cgroup
-    /// The group that an earlier daemon made; `nil`: none.
+    /// The group that an earlier daemon made; `nil`: there is none.
     func find(_ name: String) -> (any Cgroup)?
 }
 
 package protocol Cgroup: AnyObject {
-    /// The directories to join; in several hierarchies, or none.
+    /// The directories that a process joins: one per hierarchy; may be empty.
     var directories: [String] { get }
-    /// Whether any process is in it.
+    /// Whether the group has any process.
     func isPopulated() -> Bool
-    /// Kills all members; again where the kernel can't do it as one.
+    /// Kills all members; in repeated rounds where the kernel can't do it atomically.
     func kill() throws(SystemError)
-    /// How often the kernel killed for memory.
+    /// How often the kernel killed a member for lack of memory.
     func memoryKills() -> UInt64
-    /// What its members use now, but for the clock; `nil` in it is what this host does not count.
+    /// The members' current usage, without a timestamp; a field is `nil` if this host does not count it.
     func usage() -> TaskUsage
-    /// Removes the group, which must be empty; `EBUSY` otherwise. Already gone is success.
+    /// Removes the group, which must be empty; `EBUSY` otherwise. Succeeds if the group is already gone.
     func destroy() throws(SystemError)
 }

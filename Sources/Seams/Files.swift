@@ -1,6 +1,6 @@
 import Bytes
 
-/// What a path names.
+/// The kind, mode, owner and size of the file at a path.
 package struct FileStatus: Hashable, Sendable {
     package enum Kind: Hashable, Sendable { case file, directory, link, socket, other }
     package var kind: Kind
@@ -18,25 +18,26 @@ package struct FileStatus: Hashable, Sendable {
     }
 }
 
-/// Files by path, synchronously, from any thread. Links are never followed at the last step but by `read`.
+/// Files by path, synchronously, from any thread. Only `read` follows a link in the last component of a path.
 package protocol Files: AnyObject, Sendable {
     /// - Throws: `EFBIG` when the file is longer than `limit` bytes.
     func read(_ path: String, limit: Int) throws(SystemError) -> Bytes
     /// Replaces `path` as a whole: temporary file, sync, rename, sync of the directory. A crash leaves old or new.
     func replace(_ path: String, with content: Bytes, mode: UInt32) throws(SystemError)
-    /// Makes `path`, which must not exist, owned by `owner`, with a secret in it. Not synchronised: for memory.
+    /// Creates `path`, which must not exist, owned by `uid` and `gid`, with a secret in it. Not synced: meant for
+    /// tmpfs.
     func createSecret(_ path: String, _ content: SecretBox, mode: UInt32, uid: UInt32, gid: UInt32)
         throws(SystemError)
     /// Overwrites the content with zeros in place, then removes it.
     func wipe(_ path: String) throws(SystemError)
-    /// Makes a directory whose parent exists, with exactly `mode`; `EEXIST` when there is something.
+    /// Makes a directory whose parent exists, with exactly `mode`; `EEXIST` when the path is taken.
     func makeDirectory(_ path: String, mode: UInt32) throws(SystemError)
-    /// Names in a directory but `.` and `..`, sorted.
+    /// The names in a directory, except `.` and `..`, sorted.
     func list(_ path: String) throws(SystemError) -> [String]
-    /// `nil`: nothing there.
+    /// The status of `path`; `nil`: it does not exist.
     func status(_ path: String) throws(SystemError) -> FileStatus?
-    /// The bytes that `path` takes of its disk, holes not counted, and those that are free there for any user.
-    /// `nil`: nothing is there, or the disk does not tell.
+    /// The bytes that `path` occupies on its disk, without holes, and the bytes that are free there for any user.
+    /// `nil`: the path does not exist, or the file system does not report them.
     func space(of path: String) -> (taken: UInt64, free: UInt64)?
     /// Removes a file, link, socket or empty directory; `false`: nothing was there.
     @discardableResult func remove(_ path: String) throws(SystemError) -> Bool
@@ -46,11 +47,11 @@ package protocol Files: AnyObject, Sendable {
     func syncDirectory(_ path: String) throws(SystemError)
     /// Opens for reading and writing. `create`: makes it, 0600, when it is absent.
     func open(_ path: String, create: Bool) throws(SystemError) -> any OpenFile
-    /// Takes the lock file and the folder that it is in for the life of the result, and writes this process's number into
-    /// the file, if there is space.
+    /// Locks the lock file and its folder for as long as the result lives, and writes this process's ID into the file
+    /// if there is space.
     ///
-    /// - Throws: `EWOULDBLOCK` with the owner's number in the detail when another process has it; any other code says
-    ///   why the file can't be used.
+    /// - Throws: `EWOULDBLOCK`, with the owner's process ID in the detail, when another process holds the lock; any
+    ///   other code says why the file can't be used.
     func lock(_ path: String) throws(SystemError) -> any FileLock
 }
 
@@ -67,5 +68,5 @@ package protocol OpenFile: AnyObject, Sendable {
     func close()
 }
 
-/// Held for as long as the object lives.
+/// A lock that is held for as long as the object lives.
 package protocol FileLock: AnyObject, Sendable {}

@@ -2,7 +2,7 @@ import Bytes
 
 /// Where a socket listens or dials.
 package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
-    /// A name, an IPv4 or an IPv6 address without brackets; port 0 when listening: any that is free.
+    /// A name, or an IPv4 or IPv6 address without brackets; listening on port 0 picks any free port.
     case tcp(host: String, port: UInt16)
     /// A socket file; at most 107 bytes.
     case unix(path: String)
@@ -32,7 +32,7 @@ package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
             return
         }
         let host = text[..<colon]
-        // Two colons without brackets are an IPv6 address alone.
+        // Two colons without brackets mean an IPv6 address without a port.
         if host.contains(":") {
             guard let defaultPort else { return nil }
             self = .tcp(host: text, port: defaultPort)
@@ -49,20 +49,20 @@ package enum SocketAddress: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// The name or number of a TCP address, without the port; an IPv4 peer of an IPv6 socket by its IPv4 address.
+    /// The host of a TCP address, without the port; an IPv4 peer of an IPv6 socket is given by its IPv4 address.
     package var host: String? {
         guard case .tcp(let host, _) = self else { return nil }
         return host.hasPrefix("::ffff:") && host.contains(".") ? String(host.dropFirst(7)) : host
     }
 
-    /// Whether this TCP address leads every host to itself. Names other than `localhost` are not resolved.
+    /// Whether this is a TCP loopback address. Names other than `localhost` are not resolved.
     package var isLoopback: Bool {
         guard let host = host?.lowercased() else { return false }
         return host == "localhost" || host == "::1"
             || host.hasPrefix("127.") && host.allSatisfy { $0.isNumber || $0 == "." }
     }
 
-    /// Whether `host` stands for every address of a host: good to listen on, but nobody can dial it.
+    /// Whether `host` stands for every address of a host: it can be listened on, but not dialled.
     package static func isWildcard(_ host: String) -> Bool { host == "0.0.0.0" || host == "::" }
 }
 
@@ -83,7 +83,7 @@ package struct HostAddress: Equatable, Sendable {
 package protocol Network: AnyObject {
     /// Listens; each accepted connection is paused until `start`.
     ///
-    /// A socket file that nobody listens on is replaced; one in use is refused with `EADDRINUSE`.
+    /// A stale socket file is replaced; one that is in use is refused with `EADDRINUSE`.
     func listen(
         _ address: SocketAddress, _ options: ListenOptions, accepted: @escaping (any Connection) -> Void
     ) throws(SystemError) -> any Listener
@@ -92,14 +92,14 @@ package protocol Network: AnyObject {
     func connect(
         _ address: SocketAddress, timeout: Duration, done: @escaping (Result<any Connection, SystemError>) -> Void
     ) -> any Dialing
-    /// The host's own addresses that are up, numeric, without loopback, link-local ones and those of container engines' bridges,
-    /// sorted.
+    /// The host's own addresses that are up, numeric and sorted; excludes loopback, link-local addresses and container
+    /// engines' bridges.
     func addresses() -> [HostAddress]
     /// The address from which this host would dial the numeric `address`; `nil`: it has no route there. Sends nothing.
     func source(toward address: String) -> String?
 }
 
-/// How a unix socket file is made; without meaning for TCP.
+/// How a unix socket file is made; ignored for TCP.
 package struct ListenOptions: Sendable {
     /// Permission bits of the socket file.
     package var mode: UInt32 = 0o600
@@ -112,7 +112,7 @@ package struct ListenOptions: Sendable {
 }
 
 package protocol Listener: AnyObject {
-    /// Where it listens, with the port that was given.
+    /// The listening address, with the port that was actually assigned.
     var address: SocketAddress { get }
     /// Stops; removes the socket file.
     func close()
@@ -123,16 +123,16 @@ package protocol Dialing: AnyObject {
     func cancel()
 }
 
-/// Why a connection is no more.
+/// Why a connection closed.
 package enum CloseReason: Hashable, Sendable {
     /// `close` or `abort` was called at this end.
     case closed
-    /// The peer ended it in good order.
+    /// The peer closed it cleanly.
     case ended
     case failed(SystemError)
 }
 
-/// Who is at the other end of a unix socket.
+/// The process at the other end of a unix socket.
 package struct Credentials: Hashable, Sendable {
     package var uid: UInt32
     package var gid: UInt32
@@ -144,14 +144,14 @@ package struct Credentials: Hashable, Sendable {
     }
 }
 
-/// What a connection tells its owner; always on the loop, never inside a call to the connection.
+/// The events that a connection delivers to its owner; always on the loop, never inside a call to the connection.
 ///
 /// Held strongly until `closed` has run, which is always the last event and comes exactly once.
 package protocol ConnectionEvents: AnyObject {
     func received(_ bytes: Bytes)
     /// The peer will send no more; writing is still possible. Followed by `closed` only once this end closes too.
     func receivedEnd()
-    /// Everything written has left for the kernel, after `pendingBytes` had been above zero.
+    /// The kernel has taken everything written, after `pendingBytes` had been above zero.
     func drained()
     func closed(_ reason: CloseReason)
 }
@@ -161,20 +161,21 @@ package protocol Connection: AnyObject {
     var peer: SocketAddress { get }
     /// `nil` for TCP.
     var credentials: Credentials? { get }
-    /// Written and not yet taken by the kernel; a writer with respect stops near 1 MiB; above 64 MiB the connection fails.
+    /// The bytes written but not yet taken by the kernel. Writers should stop near 1 MiB; above 64 MiB the connection
+    /// fails.
     var pendingBytes: Int { get }
-    /// Begins to deliver events; once.
+    /// Starts delivering events; called only once.
     func start(_ events: any ConnectionEvents)
-    /// Queues `pieces`, sent in one call at the end of the turn. Nothing after `close`, `end` or a failure: dropped.
+    /// Queues `pieces`, to be sent in one call at the end of the turn. Dropped after `close`, `end` or a failure.
     func write(_ pieces: [Bytes])
-    /// The same for pieces with a secret in the clear, which are the connection's own from now on: they are wiped once
-    /// the kernel took them, or nobody will.
+    /// Like `write`, for pieces with a secret in the clear. The connection takes them over, and wipes them once the
+    /// kernel has taken them or they are dropped.
     func write(wiping pieces: [Bytes])
     func pause()
     func resume()
-    /// Sends what is queued, then tells the peer that no more comes; reading goes on.
+    /// Sends the queued bytes, then tells the peer that no more will come; reading continues.
     func end()
-    /// Sends what is queued, then closes.
+    /// Sends the queued bytes, then closes.
     func close()
     /// Closes at once; TCP sends a reset.
     func abort()

@@ -1,7 +1,7 @@
 import Bytes
 import Model
 
-/// A descriptor number; who owns it is said where it is passed.
+/// A file descriptor; each function that passes one says who owns it.
 package typealias Descriptor = Int32
 
 /// Rows and columns of a terminal.
@@ -14,10 +14,10 @@ package struct WindowSize: Hashable, Sendable {
     }
 }
 
-/// A program to start, and the world it wakes up in.
+/// A program to start, and the environment that it starts in.
 ///
-/// All signals are unblocked and at their defaults; no descriptor but those of `descriptors` is open; the session is its
-/// own, so that no terminal of ours reaches it.
+/// All signals are unblocked and at their defaults; only the descriptors in `descriptors` are inherited; the program
+/// gets a session of its own, so that no terminal of ours reaches it.
 package struct SpawnRequest {
     /// An absolute path; nothing is searched.
     package var program: String
@@ -26,9 +26,9 @@ package struct SpawnRequest {
     /// `NAME=value`; the whole environment.
     package var environment: [String]
     package var directory: String?
-    /// The child's number and what of ours it becomes; at most 16. Ours stay open and ours.
+    /// Pairs of a descriptor in the child and the one of ours that it copies; at most 16. Ours stay open and ours.
     package var descriptors: [(child: Descriptor, ours: Descriptor)] = []
-    /// Kill it when the daemon dies.
+    /// Whether the program is killed when the daemon dies.
     package var diesWithParent = false
 
     package init(program: String, arguments: [String], environment: [String]) {
@@ -42,10 +42,10 @@ package struct SpawnRequest {
 package enum ExitStatus: Hashable, Sendable {
     case exited(Int32)
     case signalled(Int32)
-    /// It was not our child, so the kernel tells only that it is gone.
+    /// The process was not our child, so the kernel reports only that it is gone.
     case unknown
 
-    /// As a shell says it: the code, or 128 + the signal; `nil` when unknown.
+    /// The exit code as a shell reports it: the code, or 128 + the signal; `nil` when unknown.
     package var code: Int32? {
         switch self {
         case .exited(let code): code
@@ -61,35 +61,35 @@ package protocol Processes: AnyObject {
     ///
     /// - Throws: the errno of the step that failed in the child, "execute" among them.
     func spawn(_ request: SpawnRequest) throws(SystemError) -> any ProcessHandle
-    /// Keeps an executable in memory, where nobody can change it, until this process ends.
+    /// Keeps an executable in memory, where it can't be changed, until this process ends.
     ///
     /// - Returns: its path for `spawn` and `openFile`, which means nothing to another process.
     func sealProgram(_ bytes: [UInt8], name: String) throws(SystemError) -> String
-    /// A handle for a process that someone else started.
+    /// A handle for a process that this process did not start.
     ///
-    /// - Parameter startTime: as `ProcessHandle.startTime` said; another one means the number was used again.
-    /// - Throws: `ESRCH` when it is gone or another.
+    /// - Parameter startTime: an earlier `ProcessHandle.startTime`; a different one means that the ID was reused.
+    /// - Throws: `ESRCH` when the process is gone or its ID was reused.
     func adopt(pid: Int32, startTime: UInt64?) throws(SystemError) -> any ProcessHandle
     /// Children of `pid`, from its first thread, in the order they were made; empty when it is gone.
     func children(of pid: Int32) -> [Int32]
-    /// A pipe, both ends close-on-exec; both are the caller's.
+    /// Opens a pipe, both ends close-on-exec; the caller owns both.
     func openPipe() throws(SystemError) -> (read: Descriptor, write: Descriptor)
-    /// Opens a file for a child's descriptor; the caller's. `append`: write-only, made 0600 when absent.
+    /// Opens a file for a child's descriptor; the caller owns it. `append`: write-only, created 0600 when absent.
     func openFile(_ path: String, append: Bool) throws(SystemError) -> Descriptor
     func closeDescriptor(_ descriptor: Descriptor)
-    /// A stream over a pipe, which it owns from now on. Back-pressure as a connection's.
+    /// A stream over a pipe, which it owns from now on. Back-pressure works as for a connection.
     func stream(_ descriptor: Descriptor) throws(SystemError) -> any Connection
 }
 
-/// A process that can't be mistaken for a later one with the same number: a pidfd. Closed when released.
+/// A process that can't be mistaken for a later one with the same ID: a pidfd. Closed when released.
 package protocol ProcessHandle: AnyObject {
     var pid: Int32 { get }
     /// Clock ticks after boot; with `pid` it names a process until the next boot.
     var startTime: UInt64 { get }
     /// The descriptor, to be passed on.
     var pidfd: Descriptor { get }
-    /// Calls `handler` once when it has ended, also when that was before. The handle lives until then.
+    /// Calls `handler` once when the process has ended, even if it already has. The handle lives until then.
     func onExit(_ handler: @escaping (ExitStatus) -> Void)
-    /// - Returns: `false` when it has ended.
+    /// - Returns: `false` when the process has already ended.
     @discardableResult func signal(_ number: Int32) throws(SystemError) -> Bool
 }

@@ -6,41 +6,41 @@ package struct TaskLaunch: Equatable, Sendable {
     package var task = TaskID.none
     /// `web.1`, for names that people see.
     package var name = ""
-    /// As the user wants it; what of it follows below is already resolved for this node.
+    /// The spec as the user wrote it; the fields below are already resolved for this node.
     package var spec = TaskSpec()
-    /// Of a program of the host: the program first, then its arguments.
+    /// For a program on the host: the program first, then its arguments.
     package var arguments: [String] = []
     /// `NAME=value`.
     package var environment: [String] = []
-    /// Who a program of the host runs as; already resolved and allowed.
+    /// The user that a program on the host runs as; already resolved and allowed.
     package var uid: UInt32 = 0
     package var gid: UInt32 = 0
     package var groups: [UInt32] = []
     package var directory: String?
     package var hostname = ""
     package var limits = TaskLimits()
-    /// The number sent to stop it in good order.
+    /// The signal that asks the task to stop.
     package var stopSignal: Int32 = 15
     /// The task's own file system in memory on the host; its directory is seen at `/run/secrets`.
     package var secretsDirectory: String?
     package var configsDirectory: String?
     /// Standard output and error are appended here; `nil`: thrown away.
     package var logPath: String?
-    /// The runner's own notes about the task, 0700, kept over restarts of the agent; made by the agent.
+    /// The runner's own records of the task, 0700, kept across restarts of the agent; created by the agent.
     package var stateDirectory = ""
-    /// Directories of every daemon of this host, that the task must not see.
+    /// The directories of all daemons on this host, which the task must not see.
     package var maskedPaths: [String] = []
     package init() {}
 }
 
-/// What becomes of a task; each kind at most once, `ended` or `failed` last.
+/// An event in a task's life; each kind comes at most once, `ended` or `failed` last.
 package enum TaskEvent: Hashable, Sendable {
-    /// It runs; the program's own process.
+    /// The task runs; `pid` is the program's own process.
     case started(pid: Int32)
-    /// It ran and ended. `code` as a shell says it; -1 when nobody could tell. `reason`: empty, or why
+    /// The task ran and ended. `code` is as a shell reports it, or -1 when unknown. `reason` is empty, or the cause
     /// ("killed for memory").
     case ended(code: Int32, reason: String)
-    /// It never ran.
+    /// The task never ran.
     case failed(reason: String)
 }
 
@@ -48,10 +48,10 @@ package enum TaskEvent: Hashable, Sendable {
 package struct ExecLaunch: Hashable, Sendable {
     package var arguments: [String] = []
     package var environment: [String] = []
-    /// `nil`: as the task.
+    /// `nil`: the same as the task's.
     package var uid: UInt32?
     package var gid: UInt32?
-    /// Of a container alone, in whose tables it is looked up; empty: as the task.
+    /// For containers only: a user that is looked up in the container's own tables; empty: the same as the task's.
     package var user = ""
     package var directory: String?
     /// A terminal of this size; `nil`: three pipes.
@@ -60,24 +60,25 @@ package struct ExecLaunch: Hashable, Sendable {
     package init() {}
 }
 
-/// What a program run inside a task says; `ended`, `failed` or `unreachable` last, after all output.
+/// An event of a program run inside a task; `ended`, `failed` or `unreachable` comes last, after all output.
 package enum ExecEvent: Hashable, Sendable {
     case started
-    /// Belongs to whoever is told, who wipes it after use: a program may print a secret.
+    /// Standard output. The receiver owns the bytes and wipes them after use: a program may print a secret.
     case output(Bytes)
-    /// The same; never with a terminal.
+    /// Error output, owned and wiped likewise; never sent with a terminal.
     case errorOutput(Bytes)
     /// All input so far was taken.
     case inputDrained
     case ended(code: Int32)
-    /// It never ran: 125 our own failure, 126 not executable, 127 not found.
+    /// The program never ran: 125 our own failure, 126 not executable, 127 not found.
     case failed(code: Int32, reason: String)
-    /// Nobody got at the task, which says nothing of it: its engine does not answer, it is paused, the node lacks memory.
+    /// The task could not be reached, which says nothing about its health: its engine does not answer, it is paused, or
+    /// the node lacks memory.
     case unreachable(reason: String)
 }
 
 extension ExecEvent {
-    /// For output that nobody will get.
+    /// Wipes output that will not be delivered.
     package func wipe() {
         switch self {
         case .output(let bytes), .errorOutput(let bytes): bytes.wipe()
@@ -94,31 +95,31 @@ package protocol Execution: AnyObject {
     func endInput()
     func resize(_ size: WindowSize)
     func signal(_ number: Int32)
-    /// Stops or goes on delivering output: back-pressure.
+    /// Pauses or resumes the delivery of output: back-pressure.
     func pauseOutput()
     func resumeOutput()
-    /// Kills it when its asker is gone.
+    /// Kills the program, for when its client is gone.
     func kill()
 }
 
-/// Which of a task's output is wanted.
+/// The part of a task's output that a reader wants.
 package struct LogQuery: Hashable, Sendable {
-    /// Goes on until the task has ended.
+    /// Whether to keep reading until the task has ended.
     package var follow = false
-    /// The last lines; `nil`: all that are kept.
+    /// The number of lines from the end; `nil`: all that are kept.
     package var tail: UInt64?
-    /// Only what was written from then on.
+    /// Only output written from this time on.
     package var since = Timestamp.zero
-    /// Goes on from there, which an earlier reader was told; `tail` and `since` say nothing then, or only where that was
-    /// told by another keeper of the task's output.
+    /// Resumes at a position that an earlier reader was given. `tail` and `since` are then ignored, unless the position
+    /// came from another keeper of the task's output.
     package var position: UInt64?
     package init() {}
 }
 
-/// What a task wrote; `ended` or `failed` last.
+/// A piece of a task's output; `ended` or `failed` comes last.
 package enum LogEvent: Sendable {
-    /// At most 32 KiB when encoded, what was cut off before them, and the position after them; `nil`: the runner
-    /// goes by time.
+    /// Lines of at most 32 KiB when encoded, how much was cut off before them, and the position after them; `nil`: the
+    /// runner resumes by time.
     case lines([LogLine], missed: UInt64, next: UInt64? = nil)
     case ended
     case failed(reason: String)
@@ -126,10 +127,10 @@ package enum LogEvent: Sendable {
 
 /// A reader of a task's output, which never slows the task. After its last event all calls are without effect.
 package protocol LogReading: AnyObject {
-    /// Stops or goes on delivering: back-pressure. One event may still come.
+    /// Pauses or resumes delivery: back-pressure. One more event may still arrive.
     func pause()
     func resume()
-    /// Nothing more is wanted.
+    /// Stops reading for good.
     func stop()
 }
 
@@ -139,19 +140,19 @@ package protocol Runner: AnyObject {
     var name: String { get }
     /// Why tasks can't be run here; `nil`: they can.
     var unavailable: String? { get }
-    /// What this host gives or lacks, for the node's attributes, sorted: ("cgroup", "v1").
+    /// The features that this host has or lacks, for the node's attributes, sorted: ("cgroup", "v1").
     var attributes: [(name: String, value: String)] { get }
-    /// Begins, before anything else is asked: what an earlier agent left of any task but `tasks` is removed, and
-    /// `changed` is called whenever `unavailable` changes.
+    /// Starts the runner, before any other call: removes an earlier agent's leftovers of all tasks except `tasks`, and
+    /// calls `changed` whenever `unavailable` changes.
     func begin(keeping tasks: [TaskID], changed: @escaping () -> Void)
-    /// Makes the task ready to start: image, control group, checks. A reason in words when it can't be.
+    /// Makes the task ready to start: image, control group, checks. Fails with a readable reason.
     ///
-    /// - Parameter credentials: for the image's registry, as the engine wants them; not kept.
+    /// - Parameter credentials: for the image's registry, in the engine's format; not kept.
     func prepare(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
-    /// Starts a prepared task. `events` gets all that follows.
+    /// Starts a prepared task. `events` receives all its later events.
     func start(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
-    /// Finds a task that an earlier agent started; says `started`, or `ended` when it ended meanwhile, or `failed`
+    /// Finds a task that an earlier agent started; reports `started`, or `ended` when it ended meanwhile, or `failed`
     /// when there is no trace of it.
     func adopt(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
     /// The task's folders have a new generation: replaces the files that are mounted into it one by one.
@@ -163,12 +164,12 @@ package protocol Runner: AnyObject {
     /// Kills the task with all its processes.
     func kill(_ task: TaskID)
     func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution
-    /// Reads the output of a task, also of one that has ended and was cleaned up, of which `launch` may hold only ID and
-    /// log path. `nil`: this runner keeps none.
+    /// Reads the output of a task, even one that has ended and was cleaned up, for which `launch` may hold only the ID
+    /// and the log path. `nil`: this runner keeps no output.
     func logs(_ launch: TaskLaunch, _ query: LogQuery, events: @escaping (LogEvent) -> Void) -> (any LogReading)?
-    /// What a running task uses now, but for the clock; `nil` in it is what this host can't tell.
+    /// A running task's current usage, without a timestamp; a field is `nil` if this host can't measure it.
     func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void)
-    /// Removes all that is left of an ended task: control groups, notes. `done` when nothing of it runs.
+    /// Removes an ended task's leftovers: control groups, records. Calls `done` when none of its processes runs.
     func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void)
 }
 

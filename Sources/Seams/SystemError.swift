@@ -1,10 +1,10 @@
-/// What the world refused: an operation, what it was about, and the kernel's number for why.
+/// A failed system operation: the operation, its subject, and the kernel's error number.
 ///
-/// Weather, not a bug: whoever asked decides. Never holds the content of a file or of a message.
+/// An operational failure, not a bug: the caller decides what to do. Never holds the content of a file or a message.
 package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// What was tried, as a verb phrase: "open", "listen on".
+    /// The operation that was tried, as a verb phrase: "open", "listen on".
     package var operation: String
-    /// What it was tried on: a path, an address, a program; may be empty.
+    /// The object of the operation: a path, an address, a program; may be empty.
     package var subject: String
     /// `errno`; 0 when the reason is `detail` alone.
     package var code: Int32

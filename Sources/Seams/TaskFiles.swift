@@ -3,17 +3,17 @@ import Model
 
 /// One file that a task is given in memory: a secret's version or a config, at a path of its folder.
 package struct TaskFile: Sendable {
-    /// What the file holds. A secret's value stays in locked memory until the kernel copies it into the file.
+    /// The file's content. A secret's value stays in locked memory until the kernel copies it into the file.
     package enum Content: Sendable {
         case secret(SecretBox)
         case config(Bytes)
     }
 
-    /// As a `FilePlace` has them: `NAME` or `sub/dir/NAME`, normalised, below the folder of `tree`.
+    /// The path as in a `FilePlace`: `NAME` or `sub/dir/NAME`, normalised, below the folder of `tree`.
     package var path: String
     package var tree: FileTree
     package var content: Content
-    /// The owner, by number, as inside the task.
+    /// The owner's numeric ID, as seen inside the task.
     package var uid: UInt32
     package var gid: UInt32
     /// Permission bits, such as 0o400; at most 0o777.
@@ -28,7 +28,7 @@ package struct TaskFile: Sendable {
         self.mode = mode
     }
 
-    /// In bytes.
+    /// The size in bytes.
     package var count: Int {
         switch content {
         case .secret(let box): box.count
@@ -48,27 +48,27 @@ package struct TaskFolders: Equatable, Sendable {
     }
 }
 
-/// The files of this node's tasks, each task's in a file system in memory of its own.
+/// The files of this node's tasks; each task has its own in-memory file system.
 ///
 /// Synchronous, on the loop's thread: each call is a few system calls on memory.
 package protocol TaskFiles: AnyObject {
-    /// The best that this host can do; found out once, at the start. Unspecified: nothing can be mounted.
+    /// The best protection that this host offers; determined once, at the start. Unspecified: nothing can be mounted.
     var protection: Protection { get }
-    /// Mounts the task's file system and writes `files` as its first generation. Whatever a failure leaves,
-    /// `wipe` takes away.
+    /// Mounts the task's file system and writes `files` as its first generation. After a failure, `wipe` removes any
+    /// leftovers.
     ///
     /// - Parameter required: whether memory that may be swapped out is refused.
     func prepare(_ task: TaskID, _ files: [TaskFile], required: Bool) throws(SystemError) -> TaskFolders
-    /// Takes over what an earlier process of this node mounted; `nil`: there is nothing.
+    /// Takes over the file system that an earlier process of this node mounted; `nil`: there is none.
     func adopt(_ task: TaskID) -> TaskFolders?
-    /// Shows all of `files` in place of what the task saw; its secrets change as one.
+    /// Replaces the task's files with `files`; its secrets change atomically.
     ///
-    /// - Throws: `ENOSPC` when there is no room beside older generations: again some seconds later.
+    /// - Throws: `ENOSPC` when there is no room beside older generations: try again a few seconds later.
     func publish(_ task: TaskID, _ files: [TaskFile]) throws(SystemError)
-    /// Of the memory that the task's files are in; unspecified: it has none.
+    /// The protection of the memory that holds the task's files; unspecified: the task has none.
     func protection(of task: TaskID) -> Protection
-    /// Overwrites and unmounts; nothing of the task may be alive. Without effect when there is nothing.
+    /// Overwrites and unmounts the task's files, if any; none of its processes may be alive.
     func wipe(_ task: TaskID)
-    /// Wipes what is mounted for any other task than these.
+    /// Wipes the file systems of all tasks except these.
     func sweep(keeping tasks: [TaskID])
 }

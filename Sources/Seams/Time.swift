@@ -1,19 +1,21 @@
 import Model
 
-/// Clocks, timers, the end of a turn, and chance.
+/// Clocks, timers, the end of a turn, and randomness.
 ///
 /// A *turn* is one batch of callbacks: everything that the loop found ready at once.
 package protocol Time: AnyObject {
     /// The moment at which this turn began; the same during the whole turn. Never goes back; runs during suspend.
     var now: Moment { get }
-    /// What people and certificates are shown; may jump.
+    /// The time of day, for people and certificates; may jump.
     var wallClock: Timestamp { get }
-    /// Calls `handler` once, `delay` from now or a little later; equal moments in the order they were asked for.
+    /// Calls `handler` once, `delay` from now or a little later; timers for the same moment fire in the order they were
+    /// set.
     @discardableResult
     func after(_ delay: Duration, _ handler: @escaping () -> Void) -> any Timer
-    /// Calls `handler` once when the callbacks of this turn have run, in order of asking.
+    /// Calls `handler` once when the callbacks of this turn have run, in the order of registration.
     ///
-    /// What a handler asks for runs in the same end of turn. Thus all proposals of a turn are one batch.
+    /// A handler that another handler registers runs in the same end of turn. Thus all proposals of a turn are one
+    /// batch.
     func atEndOfTurn(_ handler: @escaping () -> Void)
     /// 64 random bits; from the kernel, or from the simulator's seed.
     func random() -> UInt64
@@ -21,6 +23,6 @@ package protocol Time: AnyObject {
 
 /// A handler that has yet to run. Dropping the timer does not stop it.
 package protocol Timer: AnyObject {
-    /// The handler will not run. Without effect when it already has.
+    /// Prevents the handler from running. Has no effect if it has already run.
     func cancel()
 }

@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Primitives
 
-/// Above which no term and no ordinal was ever used, and how often the log was opened: the pages `meta-A` and `meta-B`.
+/// Upper bounds on every term and ordinal ever used, and how often the log was opened: the pages `meta-A` and `meta-B`.
 /// `proto/README.md`, "Bounds".
 struct Bounds: Equatable {
     static let magic: StaticString = "CNCLMET1"
@@ -13,7 +13,7 @@ struct Bounds: Equatable {
     var ordinal: UInt64 = 0
     /// Counts the openings of the log.
     var life: UInt64 = 0
-    /// Counts the writings; an odd one is in `meta-A`.
+    /// Counts the writes of these pages; an odd generation is in `meta-A`.
     var generation: UInt64 = 0
 
     var name: String { Self.names[generation % 2 == 1 ? 0 : 1] }

@@ -3,7 +3,7 @@ import Model
 import Primitives
 import Wire
 
-// Numbers at fixed places of a page, little-endian.
+// Numbers at fixed offsets of a page, little-endian.
 
 extension [UInt8] {
     mutating func put<T: FixedWidthInteger>(_ value: T, at offset: Int) {
@@ -24,7 +24,7 @@ extension [UInt8] {
         replaceSubrange(offset..<offset + value.count, with: value)
     }
 
-    /// Closes a page: its sum over all that is before.
+    /// Finishes a page with the checksum of all preceding bytes.
     mutating func putSum() {
         precondition(count == LogLimits.pageBytes, "a page of \(count) bytes")
         let sum = unsafe withUnsafeBytes { unsafe CRC32C.of(UnsafeRawBufferPointer(rebasing: $0[..<4092])) }
@@ -46,7 +46,7 @@ extension Bytes {
         unsafe slice(offset..<offset + 32).withUnsafeBytes { unsafe Digest(bytes: $0) }
     }
 
-    /// Whether a page's last four bytes are the sum of the others.
+    /// Whether a page's last four bytes are the checksum of the others.
     var hasGoodSum: Bool {
         count == LogLimits.pageBytes && CRC32C.of(slice(0..<4092)) == number(at: 4092, as: UInt32.self)
     }
@@ -66,7 +66,7 @@ extension StaticString {
 }
 
 extension [UInt8] {
-    /// A page that begins with `magic`, version 1, the key's number, whose it is, and the file's ID: as all do.
+    /// A page with the common head: `magic`, version 1, the key's number, the owner's identity, and the file's ID.
     init(page magic: StaticString, keyID: UInt32, identity: LogIdentity, fileID: FileID) {
         self.init(repeating: 0, count: LogLimits.pageBytes)
         put(Bytes(magic.bytes), at: 0)
@@ -79,7 +79,7 @@ extension [UInt8] {
     }
 }
 
-/// The beginning that all pages share, after the checks that all need.
+/// The head that all pages share, after the common checks.
 struct PageHead {
     let keyID: UInt32
     let fileID: FileID
@@ -89,7 +89,7 @@ struct PageHead {
         try self.init(unsummed: page, identity: identity, file: file)
     }
 
-    /// Of a page that has another check than a sum; at least 72 bytes.
+    /// Reads the head of a page that is verified by other means than a checksum; at least 72 bytes.
     init(unsummed page: Bytes, identity: LogIdentity, file: String) throws(LogError) {
         let version: UInt32 = page.number(at: 8)
         guard version <= 1 else { throw .newer(file: file, version: version) }

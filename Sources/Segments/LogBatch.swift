@@ -1,16 +1,16 @@
 import Model
 
-/// What one synchronisation makes durable, in this order: snapshot mark, truncation, entries, hard state.
+/// The changes that one sync makes durable, in this order: snapshot mark, truncation, entries, hard state.
 package struct LogBatch: Equatable, Sendable {
-    /// `nil`: unchanged. Never of a lower term than before; entries are never of a greater term than it.
+    /// `nil`: unchanged. Its term never falls, and no entry has a greater term.
     package var hardState: HardState?
-    /// Entries above are void. An entry at or below the last index implies it.
+    /// Entries above this index are void. An entry at or below the last index implies a truncation.
     package var truncateAfter: Index?
-    /// Indexes without a gap, from at most the last index + 1.
+    /// Consecutive entries, starting at most at the last index + 1.
     package var entries: [Entry]
-    /// In force before the first entry of a new log.
+    /// The configuration in force before the first entry of a new log.
     package var configuration: Configuration?
-    /// A snapshot that is durable already; what it covers leaves the log.
+    /// A snapshot that is already durable; the entries that it covers leave the log.
     package var snapshot: LogMark?
 
     package init(

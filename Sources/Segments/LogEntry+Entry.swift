@@ -4,7 +4,7 @@ import Model
 import Wire
 
 extension LogEntry {
-    /// `entry` as it rests: its body compressed alone where that saves, `sealed` as it is.
+    /// The stored form of `entry`: its body is compressed on its own if that saves space; `sealed` is unchanged.
     init(_ entry: Entry) {
         term = entry.term
         index = entry.index
@@ -12,7 +12,7 @@ extension LogEntry {
         minLevel = entry.minLevel
         sealed = entry.sealed
         entryUnknown = Bytes(entry.unknown.raw)
-        // What fits beside an entry's other fields in one sector gains nothing.
+        // A body that fits in one sector beside the entry's other fields gains nothing from compression.
         if entry.body.count > 64, let block = LZ4.compress(entry.body) {
             codec = .lz4
             rawLength = UInt32(entry.body.count)
@@ -22,7 +22,7 @@ extension LogEntry {
         }
     }
 
-    /// The entry again, or `nil` when no writer of ours can have written this.
+    /// The original entry, or `nil` if no Conclave writer can have written this one.
     package var entry: Entry? {
         guard index > .zero else { return nil }
         let text: Bytes

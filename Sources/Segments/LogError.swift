@@ -1,17 +1,17 @@
 import Model
 
-/// Why a log, a snapshot or their folder can't be used. Names files and places, never content.
+/// The reason why a log, a snapshot or their folder can't be used. Names files and offsets, never content.
 package enum LogError: Error, Equatable {
-    /// No space for entries. Weather: nothing of the batch was written, hard states still can be, try again later.
+    /// No space for entries. Transient: nothing of the batch was written, hard states still can be; retry later.
     case full
-    /// The system failed at the file. Fatal: what was written may be lost without a further sign, so the process
-    /// ends and recovers; nothing is tried again.
+    /// A system call failed on the file. Fatal: written data may be lost without further notice, so the process exits
+    /// and recovers; nothing is retried.
     case failed(file: String, code: Int32)
-    /// Bytes that were once synchronised are bad.
+    /// Bytes that were once synchronised are damaged.
     case corrupt(file: String, offset: Int)
-    /// Bytes that were once synchronised are bad, and no other voter has them.
+    /// Bytes that were once synchronised are damaged, and no other voter has them.
     case lost(file: String, offset: Int)
-    /// Bytes are whole but were not sealed here, or not for this place.
+    /// Bytes are intact but were not sealed for this log, or not for this position.
     case forged(file: String, offset: Int)
     /// The key of that number is not the one the file was sealed under.
     case wrongKey(file: String, keyID: UInt32)
@@ -21,9 +21,9 @@ package enum LogError: Error, Equatable {
     case newer(file: String, version: UInt32)
     /// The file belongs to another cluster, member or incarnation.
     case foreign(file: String)
-    /// A file that the others speak of is gone.
+    /// A file that other files refer to is missing.
     case missing(file: String)
-    /// The state that a snapshot was to hold could not be loaded from it. No file is at fault.
+    /// The state written to a snapshot could not be loaded back from it. No file is at fault.
     case unsavable(Failure)
 
     package init(_ error: FileError, _ file: String) {
@@ -36,7 +36,7 @@ package enum LogError: Error, Equatable {
     }
 }
 
-/// Runs `body`, which works on `file`, with its failure in this module's words.
+/// Runs `body`, which works on `file`, and converts its `FileError` to a `LogError`.
 func at<R>(_ file: String, _ body: () throws(FileError) -> R) throws(LogError) -> R {
     do throws(FileError) { return try body() } catch { throw LogError(error, file) }
 }

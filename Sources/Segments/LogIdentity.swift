@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Primitives
 
-/// Whose files these are; bound into every one of them.
+/// The owner of a log's files; bound into every one of them.
 package struct LogIdentity: Equatable, Sendable {
     package var cluster: ClusterID
     package var member: MemberID
@@ -15,7 +15,7 @@ package struct LogIdentity: Equatable, Sendable {
     }
 }
 
-/// A log key and its number, from 1, never used again.
+/// A log key and its number, which counts from 1 and is never reused.
 package struct LogKey: Sendable {
     package let id: UInt32
     /// 32 bytes.
@@ -30,10 +30,10 @@ package struct LogKey: Sendable {
 }
 
 enum FileKindID {}
-/// Names one file, or one writing of a page; 16 random bytes.
+/// Identifies one file, or one write of a page; 16 random bytes.
 typealias FileID = ID<FileKindID>
 
-/// A member's log keys, ascending by number; the last one seals what is new.
+/// A member's log keys, ascending by number; the last one seals new data.
 package struct LogKeys: Sendable {
     package let keys: [LogKey]
 

@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Wire
 
-/// How an entry's body rests. `Codec` in `proto/storage.proto`.
+/// The encoding of an entry's stored body. `Codec` in `proto/storage.proto`.
 struct Codec: WireEnum {
     var rawValue: Int32
     static let none = Codec(rawValue: 0)
@@ -10,7 +10,7 @@ struct Codec: WireEnum {
     static let names: [(Int32, String)] = [(0, "CODEC_UNSPECIFIED"), (1, "CODEC_LZ4")]
 }
 
-/// An entry as it rests in a record. `LogEntry` in `proto/storage.proto`.
+/// An entry as it is stored in a record. `LogEntry` in `proto/storage.proto`.
 package struct LogEntry: Message {
     package var term = Term.zero
     package var index = Index.zero
@@ -42,19 +42,19 @@ package struct LogEntry: Message {
         try coder.unknown(&unknown)
     }
 
-    /// At least what the entry takes in a record.
+    /// An upper bound on the entry's size in a record.
     var weight: Int { body.count + sealed.count + entryUnknown.count + 64 }
 }
 
-/// A snapshot that the log begins behind. `LogMark` in `proto/storage.proto`.
+/// A snapshot after which the log begins. `LogMark` in `proto/storage.proto`.
 package struct LogMark: Message {
     package var index = Index.zero
     package var term = Term.zero
     /// The snapshot's file ID; 16 bytes.
     package var file = Bytes()
-    /// Whether what the log held before is void: the snapshot came from the leader.
+    /// Whether the log's earlier content is void: the snapshot came from the leader.
     package var reset = false
-    /// In force at `index`.
+    /// The configuration in force at `index`.
     package var configuration: Configuration?
     package var unknown = UnknownFields()
 

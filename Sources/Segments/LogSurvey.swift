@@ -2,18 +2,18 @@ import Bytes
 import Model
 import Wire
 
-/// Reads a log's folder without changing it, for tools: with its keys what the records hold, without them whether all of
-/// it is whole and in order. Where something is damaged it goes on with what follows.
+/// Reads a log's folder without changing it, for tools. With keys it reports the records' content; without them, only
+/// whether the log is intact and in order. It continues past any damage.
 package struct LogSurvey {
-    /// Something that lies in the folder, in the order of the log.
+    /// One finding in the folder; findings come in the order of the log.
     package enum Item {
         case segment(Segment)
         case record(Record)
-        /// Bytes that were once stored are bad, or not the log's own.
+        /// Bytes that were once stored are damaged, or do not belong to this log.
         case damage(file: String, offset: Int)
         /// A write that was never finished: the next start leaves it out.
         case torn(file: String, offset: Int)
-        /// How far the log once went, as its tail says.
+        /// How far the log once went, according to its tail.
         case reached(LogPosition)
     }
 
@@ -36,16 +36,16 @@ package struct LogSurvey {
     private let files: any SegmentFiles
     private let keys: LogKeys?
     private let take: (Item) -> Void
-    /// What the tail says was durable; without a key nobody vouches for it.
+    /// The tail's account of what was durable; unauthenticated without a key.
     private var witness = Tail()
     /// The last record that was read: its ordinal, tag and file.
     private var ordinal: UInt64 = 0
     private var tag = Bytes()
     private var file = FileID.zero
 
-    /// Tells `take` of everything in `files`.
+    /// Calls `take` for every item in `files`.
     ///
-    /// - Throws: for files that can't be read at all, and for keys that are not theirs.
+    /// - Throws: if a file can't be read at all, or the keys do not belong to the files.
     package static func walk(
         _ files: any SegmentFiles, keys: LogKeys?, _ take: @escaping (Item) -> Void
     ) throws(LogError) {
@@ -92,7 +92,7 @@ package struct LogSurvey {
         if !segments.isEmpty { try checkBounds(names, identity) }
     }
 
-    /// One of the two pages may be torn; what is in the log is within the other.
+    /// Checks the bounds pages: one of the two may be torn, but the other must cover the log.
     private func checkBounds(_ names: [String], _ identity: LogIdentity) throws(LogError) {
         var isGood = false
         for name in Bounds.names where names.contains(name) {
@@ -149,7 +149,7 @@ package struct LogSurvey {
                 } else if isLast, later.isAny || header.seemsOurs(bytes, at: offset) {
                     take(.torn(file: name, offset: offset))
                 }
-                // What follows is shown, but its order is no longer known.
+                // Later records are shown, but their order is no longer known.
                 guard isStored, let found = header.next(bytes, from: offset + 8), found.head.ordinal <= end ?? .max
                 else { break }
                 (offset, next) = (found.offset, found.head.ordinal)
@@ -161,7 +161,7 @@ package struct LogSurvey {
                 tags.lazy.compactMap { seal.open(bytes, at: offset, head, after: $0) }.first
             }
             let content = opened.flatMap { try? LogRecord.decode($0.plaintext) }
-            // Behind a damaged record, whose tag may be part of the damage, nobody can tell.
+            // After a damaged record, whose tag may be damaged too, a failure to open proves nothing.
             if seal != nil, content == nil, !tag.isEmpty { take(.damage(file: name, offset: offset)) }
             take(
                 .record(
@@ -176,7 +176,7 @@ package struct LogSurvey {
         }
     }
 
-    /// Whose log it is, as the first sound page says.
+    /// The log's owner, according to the first intact page.
     private static func identity(_ files: any SegmentFiles, _ names: [String]) throws(LogError) -> LogIdentity? {
         for name in names where Bounds.names.contains(name) || SegmentHeader.parse(name) != nil {
             if let page = try page(files, name), let identity = LogIdentity(page) { return identity }
@@ -196,7 +196,7 @@ package struct LogSurvey {
 }
 
 extension LogIdentity {
-    /// What a page says whose it is; `nil`: it is damaged.
+    /// The owner that a page names; `nil`: the page is damaged.
     package init?(_ page: Bytes) {
         guard page.hasGoodSum else { return nil }
         self.init(cluster: page.fixed(at: 16), member: MemberID(page.number(at: 32)), incarnation: page.fixed(at: 40))

@@ -3,17 +3,17 @@ import Model
 import Primitives
 
 extension LogWriter {
-    /// Reads the log in `files`, makes an empty one where there is none, and returns what it holds with the writer
-    /// that goes on with it. `proto/README.md`, "Recovery".
+    /// Reads the log in `files`, or creates an empty one if there is none, and returns its content with a writer that
+    /// continues it. `proto/README.md`, "Recovery".
     ///
-    /// Where something is damaged, what is before it stays, and the rest comes from the other voters.
+    /// If the log is damaged, the part before the damage is kept, and the rest comes from the other voters.
     ///
     /// - Parameters:
-    ///   - founding: the configuration that a founder's log begins with, in case that it can't be read any more.
-    ///   - distrusting: a snapshot that an earlier opening told of, and that turned out to be damaged when it was loaded.
-    ///   - hasBegun: a record was stored here once, so that a log without any is a loss.
-    /// - Throws: `lost` for a damage of a member without other voters, `missing` when nothing at all is left; never `full`
-    ///   for an existing log that has a spare segment.
+    ///   - founding: the configuration that a founder's log begins with, in case it can no longer be read.
+    ///   - distrusting: a snapshot that an earlier `open` returned, and that proved to be damaged when it was loaded.
+    ///   - hasBegun: a record was stored here once, so a log without records is a loss.
+    /// - Throws: `lost` for damage at a member without other voters, `missing` when nothing at all is left; never
+    ///   `full` for an existing log that has a spare segment.
     package static func open(
         _ files: any SegmentFiles, snapshots: any SegmentFiles, identity: LogIdentity, keys: LogKeys,
         segmentBytes: Int = LogLimits.segmentBytes, random: any RandomNumberGenerator = SecureGenerator(),
@@ -36,14 +36,14 @@ extension LogWriter {
         try scan.read(current(all))
         if !isSure { writer.raiseBounds(to: scan.term) }
         var log = try scan.finish(snapshots, founding: founding, distrusting: distrusting)
-        // What was read may have been in the page cache alone, all of it after a copy was put in place; nobody hears of
-        // it before it is stored. After a synchronisation that failed the cache may take the last batch for stored though
-        // it never was: only what is written again is.
+        // The data just read may be only in the page cache (all of it, if the folder was just copied), and must be
+        // durable before anyone hears of it. After a failed sync the cache may treat the last batch as stored although
+        // it never was: only writing it again makes it durable.
         if let (name, offset, batch) = scan.newest {
             do throws(LogError) {
                 try at(name) { () throws(FileError) in try batch.array.write(to: files, name, at: offset) }
             } catch {
-                // Where also that needs space, the disk is none that loses what it has taken.
+                // A file system that needs space to overwrite is not one that loses accepted writes this way.
                 guard error == .full else { throw error }
             }
         }
@@ -53,9 +53,9 @@ extension LogWriter {
         if log.damage != nil {
             try writer.goOn()
         } else if log.termBound > log.hardState.term {
-            // Its term may be known from a page that never got beyond the cache.
+            // The term bound may come from a page that never left the page cache.
             try writer.writeBounds(writer.bounds)
-            // A vote that was spent on this member is in the log before entries of its term are.
+            // The vote spent on this member is in the log before any entries of its term.
             try writer.append(LogBatch(hardState: log.hardState(of: identity.member)))
         }
         try writer.discard(all.map(\.name))
@@ -85,7 +85,7 @@ extension LogWriter {
         return segments
     }
 
-    /// Without those that a later one made void, and that still have their names.
+    /// The segments of `all`, without those that a later segment made void and that are not yet renamed.
     static func current(_ all: [Scan.Segment]) -> [Scan.Segment] {
         var current: [Scan.Segment] = []
         var end = UInt64.max
@@ -96,9 +96,9 @@ extension LogWriter {
         return current.reversed()
     }
 
-    // MARK: - Behind a damage
+    // MARK: - After damage
 
-    /// Nothing that was read counts.
+    /// Discards everything that was read.
     func forget() {
         segments = []
         ordinal = 0
@@ -106,7 +106,7 @@ extension LogWriter {
         file = .zero
     }
 
-    /// Begins the segment behind a damage. Until it has its name the next start finds all as it was, and does the same.
+    /// Begins the segment that follows damage. Until it is renamed, a restart finds the log unchanged and repeats this.
     func goOn() throws(LogError) {
         let voidFrom = (segments.last?.seq ?? 0) + 1
         try reserve(hardState.term, ordinals: 1)
@@ -114,7 +114,7 @@ extension LogWriter {
         try begin([LogRecord()], voidFrom: voidFrom < nextSeq ? voidFrom : 0)
     }
 
-    /// Takes their names from those of `names` that don't count any more.
+    /// Renames the segments in `names` that no longer count to their void names.
     private func discard(_ names: [String]) throws(LogError) {
         var isChanged = false
         for name in names where !segments.contains(where: { $0.name == name }) {
@@ -126,7 +126,7 @@ extension LogWriter {
         if isChanged { try at("log") { () throws(FileError) in try files.syncFolder() } }
     }
 
-    /// Counts this opening, and stores where the log ends, before anybody hears of either.
+    /// Counts this opening and stores where the log ends, before anyone hears of either.
     private func beginLife(isSure: Bool) throws(LogError) -> UInt64 {
         var next = bounds
         next.life += isSure ? 1 : 2
@@ -136,7 +136,7 @@ extension LogWriter {
         return next.life
     }
 
-    /// One of the two pages is damaged, perhaps the newer one: what it can have said is in the log, or less than this.
+    /// Raises the bounds past anything that a damaged bounds page, perhaps the newer of the two, can have said.
     private func raiseBounds(to term: Term) {
         bounds.term = max(bounds.term, term)
         bounds.ordinal += 2 * LogLimits.reservedOrdinals
@@ -144,7 +144,7 @@ extension LogWriter {
 
     // MARK: - Pages
 
-    /// The greater of the pages that open, and whether both do; `nil`: a log that has not begun.
+    /// The newer of the bounds pages that open, and whether both do; `nil`: the log has not begun.
     private static func readBounds(
         _ files: any SegmentFiles, _ names: [String], _ keys: LogKeys, _ identity: LogIdentity, isNew: Bool
     ) throws(LogError) -> (Bounds?, isSure: Bool) {
@@ -160,7 +160,7 @@ extension LogWriter {
                 whole += 1
                 if bounds.generation > best?.generation ?? 0 { best = bounds }
             } catch {
-                // One page may be torn, or a copy of the other; that was whole before this one was touched.
+                // One page may be torn, or a copy of the other; the other was intact before this one was touched.
                 switch error {
                 case .corrupt, .forged: break
                 case .failed(_, FileError.unreadableCode): unreadable = error
@@ -177,9 +177,9 @@ extension LogWriter {
         let number = UInt64(name.dropFirst(6).prefix(16), radix: 16) ?? 0
         nextSpare = max(nextSpare, number &+ 1)
         let size = try at(name) { () throws(FileError) in try files.size(name) }
-        // One that was cut short while it was made has not all its space.
+        // A spare whose creation was interrupted is too short.
         if size == segmentBytes, spares.count < LogLimits.spares {
-            // It may have been made by a process that ended before its zeros were stored.
+            // The process that made the spare may have ended before its zeros were stored.
             try at(name) { () throws(FileError) in try files.sync(name) }
             spares.append(name)
         } else {
@@ -187,8 +187,8 @@ extension LogWriter {
         }
     }
 
-    /// Makes the page that is gone while the other one is whole, empty: the next writing finds its place. The tail is
-    /// stored as it was found, since one of its pages is written next.
+    /// Recreates a missing bounds page, empty, so that the next write finds its file. The tail is synced as it was
+    /// found, since one of its pages is written next.
     private func completePages(_ names: [String]) throws(LogError) {
         if names.contains(TailFile.name) {
             try at(TailFile.name) { () throws(FileError) in try files.sync(TailFile.name) }
@@ -222,7 +222,7 @@ extension LogWriter {
             if names.contains(name) { try at(name) { () throws(FileError) in try files.remove(name) } }
             try at(name) { () throws(FileError) in try files.create(name, bytes: LogLimits.pageBytes) }
         }
-        // Both names are stored before either page says anything.
+        // Both names are durable before either page is written.
         try at("log") { () throws(FileError) in try files.syncFolder() }
         try writeBounds(bounds)
         try writeBounds(bounds)

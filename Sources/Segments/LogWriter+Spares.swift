@@ -1,4 +1,4 @@
-// Spare segments are made ahead and of written zeros, so that a roll is a rename and later writes change no metadata.
+// Spare segments are zero-filled in advance, so that a roll is a rename and later writes change no metadata.
 
 import Model
 
@@ -6,11 +6,11 @@ extension LogWriter {
     /// Whether there are too few spare segments: `growSpare` is due.
     package var wantsSpare: Bool { spares.count < LogLimits.spares && !isSpareRefused }
 
-    /// Makes a piece of a spare segment that is missing, so that no roll waits for a whole one; to be called between
-    /// two batches, when the first is acknowledged.
+    /// Writes one piece of a missing spare segment, so that no roll waits for a whole one. Call it between two batches,
+    /// after the first is acknowledged.
     ///
-    /// One that is not finished is shorter than a segment, and removed when the log is opened again. A full disk is
-    /// no error here.
+    /// An unfinished spare is shorter than a segment, and is removed when the log is next opened. A full disk is not an
+    /// error here.
     package func growSpare() throws(LogError) {
         guard wantsSpare else { return }
         try guarded { () throws(LogError) in try addPiece() }
@@ -24,7 +24,7 @@ extension LogWriter {
         }
     }
 
-    /// Makes all missing spare segments at once, before the log is in use. A full disk is no error here.
+    /// Makes all missing spare segments at once, before the log is in use. A full disk is not an error here.
     func fillSpares() throws(LogError) {
         do throws(LogError) {
             while spares.count < LogLimits.spares { try addSpare() }
@@ -33,8 +33,8 @@ extension LogWriter {
         }
     }
 
-    /// Sees to it that there are spares for `rolls` new segments, and that what `batch` must leave to others stays:
-    /// a spare segment behind commands, room for votes behind other entries. `room`: bytes behind the batch.
+    /// Ensures that there are spares for `rolls` new segments, and that `batch` leaves the reserve: a spare segment
+    /// after commands, room for votes after other entries. `room`: the bytes left after the batch.
     func prepare(_ rolls: Int, for batch: LogBatch, leaving room: Int) throws(LogError) {
         var wanted = rolls
         if let last = batch.entries.last {
@@ -44,7 +44,7 @@ extension LogWriter {
         while spares.count < wanted { try addSpare() }
     }
 
-    /// Gives back what an unfinished spare segment takes; for when something else found the disk full.
+    /// Frees the space of an unfinished spare segment; called when another write found the disk full.
     package func makeRoom() throws(LogError) {
         guard let (name, _) = growing else { return }
         growing = nil
@@ -52,7 +52,7 @@ extension LogWriter {
         try guarded { () throws(LogError) in try at(name) { () throws(FileError) in try files.remove(name) } }
     }
 
-    /// Removes the segments that a damage made void.
+    /// Removes the segments that damage made void.
     func removeVoids() throws(LogError) {
         while let name = voids.last {
             try at(name) { () throws(FileError) in try files.remove(name) }

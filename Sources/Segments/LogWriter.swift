@@ -3,10 +3,10 @@ import Model
 import Primitives
 import Wire
 
-/// Appends to the log: one write and one synchronisation a batch.
+/// Appends to the log: one write and one sync per batch.
 ///
-/// Owned by the log's writer thread and used by no other: that is why it may be handed over once and is not locked.
-/// After an error other than `LogError.full` it is broken: every further call throws the same, the process ends.
+/// Only the log's writer thread uses it, so it may be handed over once and needs no lock. After an error other than
+/// `LogError.full` it is broken: every further call throws the same error, and the process exits.
 ///
 ///     append(batch) ──▶ reserve term and ordinals ──▶ roll if needed ──▶ write ──▶ sync ──▶ acknowledge
 package final class LogWriter: @unchecked Sendable {
@@ -25,35 +25,35 @@ package final class LogWriter: @unchecked Sendable {
     var bounds: Bounds
     /// Ascending; the last one is `current`, unless that is `nil`.
     var segments: [Kept] = []
-    /// Files that may be written over, and the number in the name of the next one.
+    /// Files that may be overwritten, and the number in the next one's name.
     var spares: [String] = []
     var nextSpare: UInt64 = 1
     /// The segment that takes the next record; `nil`: a new one begins with it.
     var current: SegmentSeal?
     var offset = 0
-    /// The last record that counts: ordinal, tag, file. All up to it are synchronised.
+    /// The last record that counts: ordinal, tag, file. All records up to it are synchronised.
     var ordinal: UInt64 = 0
     var tag = Bytes([UInt8](repeating: 0, count: 16))
     var file = FileID.zero
-    /// What the next record's ordinal is at least: above `ordinal + 1` after a cut.
+    /// The lowest ordinal for the next record: above `ordinal + 1` after a cut.
     var nextOrdinal: UInt64 = 1
     var nextSeq: UInt64 = 1
-    /// What every new segment repeats.
+    /// The state that every new segment repeats.
     var hardState = HardState()
     var configuration: Configuration?
     var mark: LogMark?
     package var lastIndex = Index.zero
-    /// Of the last entry, or of the snapshot that took its place.
+    /// The position of the last entry, or of the snapshot that replaced it.
     package var position = LogPosition()
-    /// What tells how far the log was durable when its last record does not.
+    /// The file that shows how far the log was durable when the last record can't.
     let tail: TailFile
-    /// Segments behind a damage, kept under another name until what they held is here again.
+    /// Segments after damage, kept under another name until their entries have been recovered.
     var voids: [String] = []
     var buffer: [UInt8] = []
     private var failure: LogError?
     /// A spare segment that is being made, and how much of it is stored.
     var growing: (name: String, bytes: Int)?
-    /// There was no space for one; not asked again before the next roll.
+    /// Whether the disk had no space for a spare; not tried again before the next roll.
     var isSpareRefused = false
 
     init(
@@ -72,10 +72,10 @@ package final class LogWriter: @unchecked Sendable {
 
     /// Makes `batch` durable; when it returns, the batch may be acknowledged.
     ///
-    /// A batch that no segment can hold is several, made durable in order.
+    /// A batch too large for a segment is split into several, made durable in order.
     ///
-    /// On a full disk the last spare segment is kept for what the cluster can't do without: a batch whose last entry is
-    /// no command may use it but for its last 64 KiB, one without entries all of it.
+    /// On a full disk the last spare segment is reserved for essential writes: a batch whose last entry is not a
+    /// command may use all but its last 64 KiB, and a batch without entries may use all of it.
     ///
     /// - Throws: `full` with nothing written; else a fatal error.
     package func append(_ batch: LogBatch) throws(LogError) {
@@ -99,9 +99,9 @@ package final class LogWriter: @unchecked Sendable {
         }
     }
 
-    /// Makes durable how far the log and, as the leader told, the other members are: when the log has been idle, at
-    /// least once a second while it is not, and before a planned stop. What was appended since the last time is known
-    /// after a kill, but not after a power cut.
+    /// Durably records the log's position, and the other members' positions as the leader reported them. Called when
+    /// the log has gone idle, at least once a second while it is busy, and before a planned stop. Appends since the
+    /// last call are witnessed after a kill, but not after a power cut.
     package func witness(_ known: [MemberID: LogPosition]) throws(LogError) {
         try guarded { () throws(LogError) in
             var content = tail.content
@@ -111,7 +111,7 @@ package final class LogWriter: @unchecked Sendable {
         }
     }
 
-    /// Turns segments that the last snapshot mark covers whole into spares, oldest first.
+    /// Turns segments that the last snapshot mark fully covers into spares, oldest first.
     package func recycle() throws(LogError) {
         try guarded { () throws(LogError) in
             guard let mark else { return }
@@ -132,7 +132,7 @@ package final class LogWriter: @unchecked Sendable {
     /// How far this member's log went, even if a part of it is lost.
     var reached: LogPosition { max(position, hardState.doubt ?? position) }
 
-    /// Segments in the folder, the spare ones aside.
+    /// The number of segments in the folder, not counting spares.
     package var segmentCount: Int { segments.count }
 
     // MARK: - Records
@@ -145,7 +145,7 @@ package final class LogWriter: @unchecked Sendable {
         return pack(batch.entries, behind: last, of: batch.hardState?.term ?? hardState.term, into: first)
     }
 
-    /// What a batch says beside its entries, and the index behind which these come.
+    /// A record with everything in `batch` but its entries, and the index that the entries follow.
     private func opening(of batch: LogBatch) -> (record: LogRecord, last: Index) {
         var record = LogRecord()
         record.hardState = batch.hardState
@@ -169,9 +169,9 @@ package final class LogWriter: @unchecked Sendable {
     private func pack(
         _ entries: [Entry], behind index: Index, of term: Term, into first: LogRecord
     ) -> [LogRecord] {
-        // A segment smaller than a record can be is one for tests.
+        // Only tests use segments smaller than the largest record.
         let limit = min(LogLimits.recordBytes, segmentBytes - LogLimits.pageBytes) - 8192
-        // It holds several records, as the large ones do.
+        // A small segment still holds several records, as a full-size one does.
         let wanted = min(limit, segmentBytes / 8)
         var records: [LogRecord] = []
         var record = first
@@ -213,7 +213,7 @@ package final class LogWriter: @unchecked Sendable {
         return groups
     }
 
-    /// At least what `group` takes, with what a segment's first record repeats.
+    /// An upper bound on the size of `group`, including the state that a segment's first record repeats.
     private func upperBytes(_ group: [LogRecord]) -> Int {
         let repeated = 256 + 2 * ((mark?.encodedSize ?? 0) + (configuration?.encodedSize ?? 0))
         return group.reduce(repeated) { $0 + RecordHead.recordBytes($1.encodedSize + 8) }
@@ -235,14 +235,14 @@ package final class LogWriter: @unchecked Sendable {
         try count(group, tag, in: current)
     }
 
-    /// Writes with what ends at `end` the rest of its page. For a part of a page that was not read yet the system would have
-    /// to read it first, and a disk may not be able to.
+    /// Pads the buffer with zeros from `end` to the end of its page. To write part of an uncached page the system would
+    /// have to read the page first, and a disk may not be able to.
     private func fillPage(from end: Int) {
         let rest = (LogLimits.pageBytes - end % LogLimits.pageBytes) % LogLimits.pageBytes
         buffer.appendZeros(min(rest, segmentBytes - end))
     }
 
-    /// Writes the first batch of a new segment, which has its name only when both are stored.
+    /// Writes a new segment's header and first batch; the segment gets its name only when both are stored.
     ///
     /// `voidFrom`: the first of the segments that it makes void; 0: none.
     func begin(_ group: [LogRecord], voidFrom: UInt64 = 0) throws(LogError) {
@@ -296,7 +296,7 @@ package final class LogWriter: @unchecked Sendable {
         return chain
     }
 
-    /// `group` is stored: what follows goes on behind it.
+    /// Advances the writer past `group`, which is now stored.
     private func count(_ group: [LogRecord], _ tag: Bytes, in segment: SegmentSeal) throws(LogError) {
         if buffer.capacity > 4 * LogLimits.recordBytes { buffer = [] }
         nextOrdinal += UInt64(group.count)
@@ -307,7 +307,7 @@ package final class LogWriter: @unchecked Sendable {
         try tail.write(Tail(ordinal: ordinal, position: reached, known: tail.content.known))
     }
 
-    /// Keeps what the next segment repeats.
+    /// Tracks the state that the next segment repeats.
     private func note(_ record: LogRecord) {
         if let state = record.hardState { hardState = state }
         if let configuration = record.configuration { self.configuration = configuration }
@@ -348,7 +348,7 @@ package final class LogWriter: @unchecked Sendable {
         self.bounds = next
     }
 
-    /// Runs `body` unless an earlier one failed for good.
+    /// Runs `body` unless an earlier call failed fatally.
     func guarded(_ body: () throws(LogError) -> Void) throws(LogError) {
         if let failure { throw failure }
         do throws(LogError) {

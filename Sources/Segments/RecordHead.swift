@@ -2,15 +2,15 @@ import Bytes
 import Model
 import Primitives
 
-/// What a record says in the clear. `proto/README.md`, "Record".
+/// The unencrypted head of a record. `proto/README.md`, "Record".
 struct RecordHead: Equatable {
     static let bytes = 88
     static let tagBytes = XChaCha.tagBytes
     static let overheadBytes = bytes + tagBytes
 
-    /// Of the plaintext.
+    /// The length of the plaintext.
     var length: Int
-    /// Whether it ends a batch.
+    /// Whether the record ends a batch.
     var isLast: Bool
     var ordinal: UInt64
     /// The last record that was synchronised when this one was made.
@@ -24,7 +24,7 @@ struct RecordHead: Equatable {
         (overheadBytes + count + 7) & ~7
     }
 
-    /// The sum of a whole record, but for its own four bytes.
+    /// The checksum of a whole record, excluding the checksum's own four bytes.
     static func sum(_ record: UnsafeRawBufferPointer) -> UInt32 {
         var sum = CRC32C()
         unsafe sum.update(UnsafeRawBufferPointer(rebasing: record[0..<4]))
@@ -32,7 +32,7 @@ struct RecordHead: Equatable {
         return sum.value
     }
 
-    /// The greatest ordinal that a head in `file` states for segment `seq`, whole or not; 0: there is no such head.
+    /// The greatest ordinal in any head of segment `seq` in `file`, intact or not; 0: there is no such head.
     static func greatestOrdinal(in file: Bytes, seq: UInt64, incarnation: Incarnation) -> UInt64 {
         stride(from: LogLimits.pageBytes, through: file.count - overheadBytes, by: 8).lazy
             .filter { begins(in: file, at: $0, seq: seq, incarnation: incarnation) }
@@ -45,9 +45,9 @@ struct RecordHead: Equatable {
     }
 }
 
-// What can be told of a segment's records without its key.
+// Reading a segment's records without its key.
 extension SegmentHeader {
-    /// The head of the record at `offset` of `file`, when one of this segment is there, whole by its sum.
+    /// The head of the record at `offset` of `file`, if the record belongs to this segment and its checksum is right.
     func record(_ file: Bytes, at offset: Int) -> RecordHead? {
         guard isOurs(file, at: offset) else { return nil }
         let length = Int(file.number(at: offset, as: UInt32.self))
@@ -59,7 +59,7 @@ extension SegmentHeader {
         else {
             return nil
         }
-        // A sum says that the bytes are what was written; what was written has these and no others.
+        // The checksum only shows that the bytes are as written; a valid writer also writes exactly these values.
         guard record[8] == 1, record[9] <= 1, record[10] == 0, record[11] == 0,
             record.number(at: 12, as: UInt32.self) == keyID,
             record.slice(104 + length..<record.count).allSatisfy({ $0 == 0 })
@@ -69,22 +69,23 @@ extension SegmentHeader {
         return head.durable < head.ordinal && head.ordinal < LogLimits.numbers ? head : nil
     }
 
-    /// Whether the place says that a record of this segment begins there.
+    /// Whether the bytes at `offset` claim to begin a record of this segment.
     func isOurs(_ file: Bytes, at offset: Int) -> Bool {
         guard offset + RecordHead.overheadBytes <= file.count else { return false }
         return file.number(at: offset + 32, as: UInt64.self) == salt
             && RecordHead.begins(in: file, at: offset, seq: seq, incarnation: identity.incarnation)
     }
 
-    /// Whether a record of this segment, perhaps a damaged one, seems to begin there: old content has neither number.
+    /// Whether a record of this segment, perhaps damaged, seems to begin at `offset`: old data has neither salt nor
+    /// seq.
     func seemsOurs(_ file: Bytes, at offset: Int) -> Bool {
         guard offset + RecordHead.overheadBytes <= file.count else { return false }
         return file.number(at: offset + 32, as: UInt64.self) == salt
             || file.number(at: offset + 40, as: UInt64.self) == seq
     }
 
-    /// How many bytes from `offset` on may have been a record that was stored, since the disk can't read the pages
-    /// `unreadable` of it; 0: the place can be read, and says that there is none, or one that was never whole.
+    /// How many bytes from `offset` may belong to a stored record that the `unreadable` pages hide; 0: the bytes there
+    /// are readable and show no record, or a record that was never complete.
     func hidden(_ file: Bytes, from offset: Int, _ unreadable: [Int]) -> Int {
         func isHidden(_ range: Range<Int>) -> Bool {
             unreadable.contains { range.overlaps($0..<$0 + LogLimits.pageBytes) }
@@ -99,7 +100,7 @@ extension SegmentHeader {
         return isHidden(offset..<offset + size) ? size : 0
     }
 
-    /// The first record of this segment that begins at or behind `offset` and is whole.
+    /// The first intact record of this segment that begins at or after `offset`.
     func next(_ file: Bytes, from offset: Int) -> (offset: Int, head: RecordHead)? {
         let salt = salt.littleEndian
         let last = file.count - RecordHead.overheadBytes
@@ -120,8 +121,8 @@ extension SegmentHeader {
         return nil
     }
 
-    /// The records of this segment that begin at or behind `offset` and are whole: whether one of them proves that
-    /// `ordinal` was synchronised, and whether there is any.
+    /// Searches this segment's intact records at or after `offset`: whether one of them proves that `ordinal` was
+    /// synchronised, and whether there are any.
     func later(_ file: Bytes, from offset: Int, ordinal: UInt64) -> (isProof: Bool, isAny: Bool) {
         var place = offset
         var isAny = false
@@ -133,12 +134,12 @@ extension SegmentHeader {
         return (false, isAny)
     }
 
-    /// The tag of the whole record at `offset`.
+    /// The tag of the intact record at `offset`.
     func tag(_ file: Bytes, at offset: Int, _ head: RecordHead) -> Bytes {
         file.slice(offset + 88 + head.length..<offset + 104 + head.length).copied()
     }
 
-    /// What the tag of the record before `offset` can be, when its length is not known: padding is up to 7 bytes.
+    /// The possible tags of the record before `offset`, whose length is unknown: padding is up to 7 bytes.
     func tags(_ file: Bytes, before offset: Int) -> [Bytes] {
         (0..<8).compactMap { padding in
             let end = offset - padding

@@ -2,26 +2,26 @@ import Bytes
 import Model
 import Wire
 
-/// What can still be read behind a damage: how far the log went, and who its members are. Its entries can't be used,
-/// since some before them are gone.
+/// The facts that can still be read after damage: how far the log went, and who its members are. The entries there
+/// can't be used, since some before them are gone.
 struct Remains {
     /// The greatest position of an entry or a snapshot.
     private(set) var position: LogPosition
-    /// The last one; its term is the greatest.
+    /// The last hard state; its term is the greatest.
     private(set) var hardState: HardState
-    /// The last one.
+    /// The last snapshot mark.
     private(set) var mark: LogMark?
     /// The greatest ordinal that was seen.
     private(set) var ordinal: UInt64 = 0
-    /// Bytes since the last record with entries of which nobody knows what they held.
+    /// The number of unreadable bytes since the last record with entries.
     private var unread = 0
-    /// Ascending by the index from which on they count.
+    /// The configurations, ascending by the index from which they are in force.
     private var configurations: [(index: Index, configuration: Configuration)] = []
 
-    /// The newest; `nil`: the log names none.
+    /// The newest configuration; `nil`: the log names none.
     var configuration: Configuration? { configurations.last?.configuration }
 
-    /// Begins with what came before the damage.
+    /// Starts from the state that was replayed before the damage.
     init(_ replay: Replay) {
         position = replay.position
         hardState = replay.hardState
@@ -31,12 +31,12 @@ struct Remains {
         for entry in replay.entries { note(entry) }
     }
 
-    /// A position that nothing which was stored is beyond, `witness` being what the tail says.
+    /// An upper bound on the position of everything that was stored; `witness` is the tail's content.
     ///
-    /// The tail knows it after a kill. After a power cut it may be a second old; what is unreadable since then counts as
-    /// the shortest entries there are, since a position too high costs a wait, and one too low an election too much.
+    /// The tail is exact after a kill. After a power cut it may be a second old, so unreadable bytes since then count
+    /// as entries of the smallest size: a bound that is too high costs a wait, but one too low allows a wrong election.
     ///
-    /// - Parameter term: none is greater that the log can speak of.
+    /// - Parameter term: the greatest term that the log can contain.
     func bound(_ witness: Tail, term: Term) -> LogPosition {
         let known = max(position, witness.position, hardState.doubt ?? position)
         guard unread > 0, witness.ordinal < ordinal else { return known }
@@ -47,14 +47,14 @@ struct Remains {
 
     private static let entryBytes = 8
 
-    /// `count` bytes can't be read, with records up to the ordinal `end`.
+    /// Records that `count` bytes can't be read, which held records up to the ordinal `end`.
     mutating func skip(_ count: Int, end: UInt64) {
         unread += count
         ordinal = max(ordinal, end)
     }
 
-    /// Takes the whole records of a segment that begin at or behind `offset`, up to the ordinal `end`. `tag`: that of the
-    /// record before `offset`; `nil`: it is damaged.
+    /// Reads a segment's intact records at or after `offset`, up to the ordinal `end`. `tag`: the tag of the record
+    /// before `offset`; `nil`: that record is damaged.
     mutating func read(_ bytes: Bytes, _ seal: SegmentSeal, from offset: Int, after tag: Bytes?, end: UInt64 = .max) {
         var (place, tag) = (offset, tag)
         while let (found, head) = seal.header.next(bytes, from: place), head.ordinal <= end {
@@ -91,7 +91,7 @@ struct Remains {
         note(configuration, from: entry.index)
     }
 
-    /// Every segment repeats older ones.
+    /// Records a configuration unless a newer one is known: every segment repeats older ones.
     private mutating func note(_ configuration: Configuration?, from index: Index) {
         guard let configuration, !configuration.voters.isEmpty, index >= configurations.last?.index ?? .zero else {
             return

@@ -7,20 +7,20 @@ struct Scan {
     struct Segment {
         var name: String
         var seq: UInt64
-        /// Of the file.
+        /// The size of the file.
         var size: Int
         var header: SegmentHeader?
     }
 
     private let writer: LogWriter
-    /// What the tail says was durable.
+    /// The tail's account of what was durable.
     private let witness: Tail
-    /// Whether the tail says anything, or there was never anything to say.
+    /// Whether the tail could be read, or the log is new and needs none.
     private let isWitnessed: Bool
     private var replay = Replay()
     private var cut: RecoveredLog.Place?
     private var damage: RecoveredLog.Place?
-    /// With `damage`: what is known beyond it.
+    /// Set with `damage`: the facts that could be read beyond it.
     private var remains: Remains?
     /// Where the log begins, by the oldest header that a batch has authenticated.
     private var firstIndex: Index?
@@ -56,7 +56,7 @@ struct Scan {
         if segments.isEmpty, witness.ordinal > 0 { fail("log", 0) }
     }
 
-    /// The greatest that the log speaks of.
+    /// The greatest term in the log.
     var term: Term { remains?.hardState.term ?? replay.hardState.term }
 
     private mutating func fail(_ file: String, _ offset: Int) {
@@ -67,7 +67,7 @@ struct Scan {
 
     // MARK: - One segment
 
-    /// How far a segment without a header went. After a power cut its records may know of more than the tail does.
+    /// The last ordinal of a segment without a header. After a power cut its records may go further than the tail.
     private func lastOrdinal(of segment: Segment) throws(LogError) -> UInt64 {
         let (bytes, _) = try at(segment.name) { () throws(FileError) in
             try writer.files.readSound(segment.name, at: 0, count: LogLimits.segmentBytes)
@@ -100,7 +100,7 @@ struct Scan {
         writer.segments.append(LogWriter.Kept(seq: header.seq, firstIndex: header.firstIndex, name: name))
         writer.nextOrdinal = header.firstOrdinal
         try read(bytes, seal, unreadable, end: end, isLast: isLast)
-        // One that has another size than it was made with has not all its space, and none is where the disk can't read.
+        // Never append to a segment whose size has changed, since it may lack space, or that has unreadable pages.
         if size != header.bytes || !unreadable.isEmpty { writer.current = nil }
     }
 
@@ -111,7 +111,7 @@ struct Scan {
         var offset = LogLimits.pageBytes
         var ordinal = seal.header.firstOrdinal
         var tag = writer.tag
-        /// Of a batch whose last record is still to come.
+        /// The plaintexts of a batch whose last record is still to come.
         var open: [Bytes] = []
         var begin = offset
         while end.map({ writer.ordinal < $0 }) ?? true {
@@ -142,7 +142,7 @@ struct Scan {
         let isEmpty = isLast && begin == LogLimits.pageBytes
         if isShort || isEmpty || later.isProof || hidden > 0 || isLast && witness.ordinal > writer.ordinal {
             fail(name, offset)
-            // The tag of the record that fails is of use if only its beginning is damaged.
+            // The failed record's tag is still usable if only the record's beginning is damaged.
             remains?.read(bytes, seal, from: offset, after: nil, end: end ?? .max)
             if hidden > 0 { remains?.skip(hidden, end: writer.bounds.ordinal) }
             if isEmpty, !later.isProof { remains?.skip(bytes.count, end: seal.header.firstOrdinal) }
@@ -151,12 +151,12 @@ struct Scan {
         }
     }
 
-    /// Decides what the last segment's end at `offset` is: a torn batch, or where writing goes on.
+    /// Decides whether the last segment ends at `offset` in a torn batch, or writing can continue there.
     private mutating func close(_ bytes: Bytes, _ seal: SegmentSeal, at offset: Int, isTorn: Bool) {
         if isTorn || seal.header.seemsOurs(bytes, at: offset) {
             let wholeTo = writer.file == seal.header.fileID ? writer.offset : LogLimits.pageBytes
             cut = RecoveredLog.Place(file: seal.header.name, offset: wholeTo)
-            // Ordinals of the tail may be anywhere up to the bound: none is used twice.
+            // The torn part may have used any ordinal up to the bound, and no ordinal may be used twice.
             writer.nextOrdinal = writer.bounds.ordinal + 1
         } else if seal.header.keyID == writer.keys.current.id, seal.header.bytes == writer.segmentBytes {
             writer.current = seal
@@ -164,12 +164,12 @@ struct Scan {
         }
     }
 
-    // MARK: - What it comes to
+    // MARK: - The result
 
-    /// Holds the pieces against each other, and sets the writer to go on behind what counts: behind all of it, or, with
-    /// a damage, behind what is left.
+    /// Cross-checks log, bounds, tail and snapshot, and sets the writer to continue after the whole log or, if it is
+    /// damaged, after the part that is left.
     ///
-    /// - Throws: `lost` for a damage that no other voter makes good.
+    /// - Throws: `lost` for damage that no other voter can repair.
     mutating func finish(
         _ snapshots: any SegmentFiles, founding: Configuration?, distrusting: LogMark?
     ) throws(LogError) -> RecoveredLog {
@@ -192,13 +192,13 @@ struct Scan {
             isWhole = false
         }
         if !isWitnessed, damage == nil {
-            // Nobody can tell any more whether records followed.
+            // Without the tail there is no way to tell whether more records followed.
             fail(TailFile.name, 0)
             remains?.skip(writer.segmentBytes, end: writer.bounds.ordinal)
         }
         if let damage, let remains {
             let configuration = remains.configuration ?? founding
-            // Who has heard how far others are has others, and so has who joined and can't read any configuration.
+            // A member has peers if it knows their positions, or if it joined and can't read any configuration.
             let knowsOthers = witness.known.keys.contains { $0 != identity.member }
             let isAlone =
                 !knowsOthers && configuration?.voters == [identity.member] && configuration?.outgoing.isEmpty == true
@@ -207,7 +207,7 @@ struct Scan {
             for mark in [remains.mark, replay.mark] where newest == nil {
                 if let mark, try isThere(mark) { newest = mark }
             }
-            // What was read is of use with its own snapshot, and if it goes further than a later one.
+            // The replayed entries are usable only with their own snapshot, and if no later snapshot goes further.
             let reached = replay.position.index
             if !isWhole || reached == .zero || newest?.index ?? .zero > reached {
                 replay = Replay(configuration: configuration, mark: newest)
@@ -220,16 +220,16 @@ struct Scan {
         return settle()
     }
 
-    /// Whether a segment before the first one went too early: the snapshot does not reach to what is left.
+    /// Whether an earlier segment is missing: the snapshot does not reach the first entry that is left.
     private var lacksBeginning: Bool {
         let covered = replay.mark?.index ?? .zero
         if let first = replay.entries.first { return first.index - 1 != covered }
         return firstIndex.map { $0 - 1 > covered } ?? false
     }
 
-    /// What the member may still promise: a vote in the greatest term may be lost, so it counts as its own.
+    /// The hard state after damage: a vote in the greatest term may be lost, so it counts as cast for this member.
     ///
-    /// The commit is that from before the damage: behind it, other entries may have taken the places of those that are left.
+    /// The commit is the one from before the damage: later records may have replaced the entries that are left.
     private func hardState(_ remains: Remains) -> HardState {
         var state = remains.hardState
         state.commit = replay.hardState.commit

@@ -2,15 +2,15 @@ import Bytes
 
 /// One flat folder of files, as the log's writer thread uses it: every call returns when it is done.
 ///
-/// What is written counts as stored only after `sync`; what is created, renamed or removed only after
-/// `syncFolder`. The driver implements it over the system's calls and keeps files open between calls, the
-/// simulator over a disk that loses, reorders and refuses. Names are those of `proto/README.md`, "Storage".
+/// Written data is durable only after `sync`; a creation, rename or removal only after `syncFolder`. The driver
+/// implements this protocol with system calls and keeps files open between calls; the simulator implements it with a
+/// disk that loses, reorders and refuses writes. Names are those of `proto/README.md`, "Storage".
 package protocol SegmentFiles: AnyObject {
     /// The names in the folder, sorted.
     func list() throws(FileError) -> [String]
     /// How many bytes the file has.
     func size(_ name: String) throws(FileError) -> Int
-    /// Makes the file, which must not exist, of `bytes` written zeros: its later writes need no new space.
+    /// Creates the file, which must not exist, filled with `bytes` zeros: later writes to it need no new space.
     func create(_ name: String, bytes: Int) throws(FileError)
     /// Reads up to `count` bytes from `offset`: fewer only at the file's end.
     func read(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes
@@ -18,14 +18,14 @@ package protocol SegmentFiles: AnyObject {
     func write(_ name: String, at offset: Int, _ data: UnsafeRawBufferPointer) throws(FileError)
     /// Waits until all that was written to the file is stored, with its size.
     func sync(_ name: String) throws(FileError)
-    /// Gives the file another name; what had that name is gone.
+    /// Renames the file, replacing any file that has the new name.
     func rename(_ name: String, to other: String) throws(FileError)
     func remove(_ name: String) throws(FileError)
     /// Waits until the folder's names are stored.
     func syncFolder() throws(FileError)
 }
 
-/// What a folder answers when it can't do what it is asked.
+/// The failure of an operation on a folder.
 package enum FileError: Error, Equatable {
     /// No space (`ENOSPC`, `EDQUOT`).
     case full
@@ -40,10 +40,10 @@ package enum FileError: Error, Equatable {
 }
 
 extension SegmentFiles {
-    /// Reads as `read` does, but with zeros for the pages that the disk can't read: damage like any other, behind which the
-    /// rest is of use. `unreadable`: where in the file these begin, ascending.
+    /// Reads as `read` does, but with zeros for the pages that the disk can't read: they count as ordinary damage, and
+    /// the rest stays usable. `unreadable`: the offsets of those pages, ascending.
     ///
-    /// - Throws: `unreadable` where nothing of the file can be read: then it is the disk that is gone.
+    /// - Throws: `unreadable` if no part of the file can be read: then the disk itself has failed.
     func readSound(
         _ name: String, at offset: Int, count: Int
     ) throws(FileError) -> (bytes: Bytes, unreadable: [Int]) {
@@ -71,7 +71,7 @@ extension SegmentFiles {
         return (Bytes(bytes), unreadable)
     }
 
-    /// `nil`: the disk can't read it, also when it is asked again: some can at the second time.
+    /// Reads with retries, since some disks succeed at a second attempt; `nil`: every attempt failed.
     private func readPatiently(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes? {
         for _ in 0..<4 {
             do throws(FileError) { return try read(name, at: offset, count: count) } catch {

@@ -21,10 +21,10 @@ struct SegmentHeader: Equatable {
     var salt: UInt64
     var commitment: Digest
     var bytes: Int
-    /// The first of the segments before this one that are void; 0: none is.
+    /// The first of the void segments before this one; 0: there are none.
     var voidFrom: UInt64 = 0
 
-    /// The segment that this one goes on behind.
+    /// The sequence number of the segment that this one continues.
     var predecessor: UInt64 { (voidFrom == 0 ? seq : voidFrom) - 1 }
 
     var name: String { Self.name(seq, firstIndex) }
@@ -33,7 +33,7 @@ struct SegmentHeader: Equatable {
         "seg-\(hex(seq))-\(hex(firstIndex.rawValue)).clog"
     }
 
-    /// Sequence number and first index that a file's name states, or `nil` when it is no segment's.
+    /// The sequence number and first index in a file's name, or `nil` if it is not a segment's name.
     static func parse(_ name: String) -> (seq: UInt64, firstIndex: Index)? {
         let text = Array(name.utf8)
         guard text.count == 42, name.hasPrefix("seg-"), name.hasSuffix(".clog"), text[20] == UInt8(ascii: "-") else {
@@ -46,7 +46,7 @@ struct SegmentHeader: Equatable {
         return (seq, Index(first))
     }
 
-    /// What a segment is called once it is void, until it goes.
+    /// The name of a segment from when it becomes void until it is removed.
     static func voidName(_ name: String) -> String { "void-\(name.dropFirst(4))" }
 
     /// 16 digits, zero-padded, so that names sort as numbers do.
@@ -91,8 +91,8 @@ struct SegmentHeader: Equatable {
         return header
     }
 
-    /// All of the segment, and which of its pages can't be read. Where the file is shorter than it was made there are zeros,
-    /// as in what was never written.
+    /// The segment's bytes, and which of its pages can't be read. A file that is shorter than it was created is padded
+    /// with zeros, like space that was never written.
     func content(_ files: any SegmentFiles) throws(LogError) -> (bytes: Bytes, unreadable: [Int]) {
         let (found, unreadable) = try at(name) { () throws(FileError) in
             try files.readSound(name, at: 0, count: bytes)

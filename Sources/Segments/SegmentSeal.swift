@@ -9,7 +9,7 @@ final class SegmentSeal {
 
     let header: SegmentHeader
     private let key: CommittedKey
-    /// Domain, hash of the header, then room for the clear bytes and the tag before: 148 bytes.
+    /// Domain, hash of the header, then room for the record's clear bytes and the previous tag: 148 bytes.
     private var associated: [UInt8]
 
     init(_ header: SegmentHeader, _ key: consuming CommittedKey) {
@@ -57,7 +57,7 @@ final class SegmentSeal {
         return Bytes(buffer[start + 88 + length..<start + 104 + length])
     }
 
-    /// Opens the record at `offset`, whose head was read; `nil`: it was not sealed here for this place.
+    /// Opens the record at `offset`, whose head was read; `nil`: it was not sealed for this log and position.
     func open(_ file: Bytes, at offset: Int, _ head: RecordHead, after tag: Bytes) -> (plaintext: Bytes, tag: Bytes)? {
         let end = offset + 104 + head.length
         let record = file.slice(offset..<end)

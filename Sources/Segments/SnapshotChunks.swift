@@ -6,7 +6,7 @@ struct SnapshotChunks {
         var kind: SnapshotFile.Kind
         /// Bytes of the canonical stream in it.
         var covers: Int
-        /// All of it, as it is sealed.
+        /// The whole chunk, still sealed.
         var bytes: Bytes
     }
 
@@ -27,7 +27,7 @@ struct SnapshotChunks {
 
     var isAtEnd: Bool { offset == size }
 
-    /// The next one, with its lengths in bounds; `nil`: there is none.
+    /// The next chunk, with its lengths in bounds; `nil`: there is none.
     mutating func next() throws(LogError) -> Chunk? {
         guard let clear = try take(SnapshotFile.clearBytes), let kind = SnapshotFile.Kind(rawValue: clear[8]) else {
             return nil

@@ -1,7 +1,7 @@
 import Bytes
 
-/// A second file with what the file of a snapshot holds, for a member that nobody else could help if its disk lost a part
-/// of the first. `proto/README.md`, "Snapshot".
+/// A second copy of a snapshot's file, for a member that has no peer to recover from if its disk damages the first.
+/// `proto/README.md`, "Snapshot".
 ///
 /// One thread at a time.
 package final class SnapshotCopy: @unchecked Sendable {
@@ -9,7 +9,7 @@ package final class SnapshotCopy: @unchecked Sendable {
     private let name: String
     private var offset = 0
 
-    /// What is copied before others get a turn.
+    /// Bytes copied before other work gets a turn.
     private static let portionBytes = 4 << 20
     static let suffix = ".copy"
 
@@ -19,7 +19,7 @@ package final class SnapshotCopy: @unchecked Sendable {
     }
 
     package static func name(of original: String) -> String { original + suffix }
-    /// The name of which `name` is a copy's; else `name`.
+    /// The original's name if `name` is a copy's; else `name`.
     package static func original(_ name: String) -> String {
         name.hasSuffix(suffix) ? String(name.dropLast(suffix.count)) : name
     }
@@ -27,10 +27,10 @@ package final class SnapshotCopy: @unchecked Sendable {
     private var copy: String { Self.name(of: name) }
     private var unfinished: String { copy + ".tmp" }
 
-    /// Copies the next portion; whether that was all.
+    /// Copies the next portion; returns whether the copy is complete.
     ///
-    /// - Throws: when there is no space, or the snapshot has gone; under the snapshot's own name, when it can't be read. Then
-    ///   there is no copy.
+    /// - Throws: if there is no space, or the snapshot is gone or unreadable; a failed read names the snapshot's own
+    ///   file. No copy is left then.
     package func next() throws(LogError) -> Bool {
         var place = copy
         do throws(FileError) {
@@ -60,7 +60,7 @@ package final class SnapshotCopy: @unchecked Sendable {
         }
     }
 
-    /// Puts the copy in the place of a snapshot that is damaged or gone; `false`: there is none.
+    /// Replaces a damaged or missing snapshot with its copy; `false`: there is no copy.
     package static func restore(_ name: String, _ files: any SegmentFiles) throws(LogError) -> Bool {
         try at(name) { () throws(FileError) in
             guard try files.list().contains(Self.name(of: name)) else { return false }

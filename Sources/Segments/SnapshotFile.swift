@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Primitives
 
-/// The first page and the chunks' frame of a snapshot. `proto/README.md`, "Snapshot".
+/// A snapshot's first page and the framing of its chunks. `proto/README.md`, "Snapshot".
 package struct SnapshotFile {
     static let magic: StaticString = "CNCLSNP1"
     static let personal: StaticString = "conclave/snap"
@@ -22,7 +22,7 @@ package struct SnapshotFile {
     package let term: Term
     let commitment: Digest
 
-    /// A name that no other snapshot ever has: of one index there can be an own one and one of the leader.
+    /// A name that no other snapshot ever has: one index can have both a local snapshot and the leader's.
     package static func name(_ mark: LogMark) -> String { "\(stem(mark))-\(Hex.text(mark.file.prefix(8))).csnap" }
 
     private static func stem(_ mark: LogMark) -> String {
@@ -54,7 +54,7 @@ package struct SnapshotFile {
         guard self.page(identity) == page.array else { throw .corrupt(file: file, offset: 0) }
     }
 
-    /// Whether the snapshot that `mark` names is there, by its header; the rest shows when it is read.
+    /// Whether the snapshot that `mark` names exists, judged by its header; the rest is checked when it is read.
     static func isThere(
         _ mark: LogMark, _ files: any SegmentFiles, _ identity: LogIdentity
     ) throws(LogError) -> Bool {
@@ -75,7 +75,7 @@ package struct SnapshotFile {
         }
     }
 
-    /// Gives a snapshot of an earlier version, whose name was that of its index and term alone, its own name.
+    /// Renames a snapshot from an earlier version, whose name had only its index and term, to its current name.
     private static func adopt(_ mark: LogMark, _ files: any SegmentFiles) throws(LogError) {
         let (name, old) = (name(mark), "\(stem(mark)).csnap")
         try at(name) { () throws(FileError) in
@@ -95,8 +95,8 @@ package struct SnapshotFile {
         return mark
     }
 
-    /// Reads the snapshot `name` to its end, through the opener or, without `keys`, its frames alone; and how many bytes
-    /// it has. For tools.
+    /// Reads the snapshot `name` to its end and returns its header and size, for tools. Opens every chunk or, without
+    /// `keys`, checks only the framing.
     package static func read(
         _ name: String, _ files: any SegmentFiles, _ keys: LogKeys?
     ) throws(LogError) -> (file: SnapshotFile, bytes: Int) {
@@ -120,7 +120,7 @@ package struct SnapshotFile {
         return (file, size)
     }
 
-    /// Stores a file that was read: it may have been in the page cache alone.
+    /// Makes a file that was read durable: it may have been only in the page cache.
     package static func synchronise(_ name: String, _ files: any SegmentFiles) throws(LogError) {
         try at(name) { () throws(FileError) in
             try files.sync(name)
@@ -128,7 +128,7 @@ package struct SnapshotFile {
         }
     }
 
-    /// Removes what no mark names: other snapshots with their copies, and unfinished ones.
+    /// Removes the files that no mark names: other snapshots with their copies, and unfinished ones.
     package static func tidy(_ files: any SegmentFiles, keeping keep: [String]) throws(LogError) {
         let names = try at("snapshots") { () throws(FileError) in try files.list() }
         let kept = keep + keep.map(SnapshotCopy.name)

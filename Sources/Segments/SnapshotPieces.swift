@@ -1,10 +1,10 @@
 import Bytes
 
-/// Cuts a canonical stream, which comes in any portions, into its pieces. `proto/README.md`, "Snapshot".
+/// Splits a canonical stream, which arrives in portions of any size, into its pieces. `proto/README.md`, "Snapshot".
 package struct SnapshotPieces {
     package struct Piece: Equatable, Sendable {
         package var content: Bytes
-        /// Whether it must never meet a compressor.
+        /// Whether the piece must never be compressed.
         package var isRaw: Bool
 
         package init(_ content: Bytes, isRaw: Bool) {
@@ -12,7 +12,7 @@ package struct SnapshotPieces {
             self.isRaw = isRaw
         }
 
-        /// What stands before the content in the stream.
+        /// The header that precedes the content in the stream.
         var head: Bytes {
             precondition(content.count <= LogLimits.pieceBytes, "a piece of \(content.count) bytes")
             let word = UInt32(content.count) << 1 | (isRaw ? 1 : 0)
@@ -25,7 +25,7 @@ package struct SnapshotPieces {
 
     package init() {}
 
-    /// Whether the stream stands between two pieces.
+    /// Whether the stream so far ends at a boundary between pieces.
     package var isWhole: Bool { place == pending.count }
 
     package mutating func add(_ portion: Bytes) {
@@ -38,7 +38,7 @@ package struct SnapshotPieces {
 
     /// The next whole piece, `nil` when more bytes are needed.
     ///
-    /// - Throws: `corrupt` for a piece over the limit, as from a peer that is none of ours.
+    /// - Throws: `corrupt` for a piece over the limit, which no Conclave peer sends.
     package mutating func next() throws(LogError) -> Piece? {
         guard pending.count - place >= 4 else { return nil }
         var word: UInt32 = 0

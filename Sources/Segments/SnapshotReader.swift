@@ -17,11 +17,11 @@ package final class SnapshotReader: @unchecked Sendable {
     private var chunks: SnapshotChunks
     /// Where in the canonical stream the next portion begins.
     private var position: UInt64 = 0
-    /// Of the stream so far; `nil` behind its end.
+    /// The hash of the stream so far; `nil` after its end.
     private var hash: HashStream? = HashStream()
     private var isDone = false
 
-    /// - Throws: as every opening of a file here.
+    /// - Throws: if the file is missing, damaged, foreign, or sealed under another key.
     package init(
         _ files: any SegmentFiles, identity: LogIdentity, keys: LogKeys, name: String
     ) throws(LogError) {
@@ -41,7 +41,7 @@ package final class SnapshotReader: @unchecked Sendable {
 
     /// The next portion of the canonical stream, at most 64 KiB; `nil` at its authenticated end.
     ///
-    /// - Throws: `corrupt` for a file that does not open up to its end.
+    /// - Throws: `corrupt` for a file that can't be opened all the way to its end.
     package func next() throws(LogError) -> Bytes? {
         if isDone { return nil }
         let offset = chunks.offset

@@ -6,32 +6,32 @@ import Wire
 
 /// Writes a snapshot: piece by piece from the store, or portion by portion of the canonical stream from a leader.
 ///
-/// One thread at a time; not the log's, which it would hold up. Dropped unfinished it leaves a `.tmp`: `discard` removes
-/// it, or `SnapshotFile.tidy`.
+/// One thread at a time, and not the log's, which it would hold up. If dropped unfinished it leaves a `.tmp` file,
+/// which `discard` or `SnapshotFile.tidy` removes.
 package final class SnapshotWriter: @unchecked Sendable {
     private let files: any SegmentFiles
     private let identity: LogIdentity
     private let keys: LogKeys
     private let header: SnapshotFile
     private let head: SnapshotMark
-    /// What the snapshot is called once it is finished.
+    /// The snapshot's file name once it is finished.
     package let name: String
     private let temporary: String
     private let seal: SnapshotSeal
     /// Fast: a snapshot is written again and again, and read once.
     private let deflater = Deflater(level: 1)
     private var random: any RandomNumberGenerator
-    /// Of the canonical stream so far; `nil` when finished.
+    /// The hash of the canonical stream so far; `nil` when finished.
     private var hash: HashStream?
     private var incoming = SnapshotPieces()
-    /// What the next chunk will hold, and whether some of it must never meet a compressor.
+    /// The content of the next chunk, and whether any of it must never be compressed.
     private var gathered: [UInt8] = []
     private var hasRaw = false
     /// Sealed chunks that are not written yet, and where they begin in the file.
     private var sealed: [UInt8] = []
     private var offset = 0
     private var syncBytes = LogLimits.snapshotSyncBytes
-    /// Length of the canonical stream so far: where a transfer goes on.
+    /// The length of the canonical stream so far: the offset at which a transfer resumes.
     package private(set) var count: UInt64 = 0
 
     /// - Throws: `full` or `failed`.
@@ -64,8 +64,8 @@ package final class SnapshotWriter: @unchecked Sendable {
 
     /// Adds one piece, at most 1 MiB.
     ///
-    /// Records and the sealed values among them share chunks, though these are not compressed then: a small secret would
-    /// cost two chunks of its own. Where much of one kind comes together, it gets chunks for itself.
+    /// Records share chunks with the sealed values among them, although such chunks are not compressed: otherwise each
+    /// small secret would cost two chunks. A long run of one kind gets chunks of its own.
     package func append(_ piece: SnapshotPieces.Piece) throws(LogError) {
         if piece.isRaw != hasRaw, max(piece.content.count, hasRaw ? 0 : gathered.count) >= Self.worthBytes {
             try flush()
@@ -75,7 +75,7 @@ package final class SnapshotWriter: @unchecked Sendable {
         count += 4 + UInt64(piece.content.count)
     }
 
-    /// What a compressor may save enough of to be asked.
+    /// The smallest run of bytes that is worth a chunk of its own for the sake of compression.
     private static let worthBytes = 8192
 
     private func gather(_ bytes: Bytes, isRaw: Bool) throws(LogError) {
@@ -91,15 +91,15 @@ package final class SnapshotWriter: @unchecked Sendable {
 
     /// Adds a portion of a canonical stream, cut anywhere.
     ///
-    /// - Throws: `corrupt` when it is none.
+    /// - Throws: `corrupt` if the bytes are not a canonical stream.
     package func append(stream portion: Bytes) throws(LogError) {
         syncBytes = LogLimits.receivedSyncBytes
         incoming.add(portion)
         while let piece = try incoming.next() { try append(piece) }
     }
 
-    /// Stores the snapshot under its name and reads it again through the opener. When this returns, its mark may go
-    /// into the log; older snapshots and segments may go after that.
+    /// Stores the snapshot under its name and verifies it by reading it back. When this returns, its mark may be
+    /// written to the log; after that, older snapshots and segments may be removed.
     package func finish(reset: Bool = false) throws(LogError) -> LogMark {
         guard incoming.isWhole else { throw .corrupt(file: temporary, offset: offset + sealed.count) }
         try flush()
@@ -122,10 +122,10 @@ package final class SnapshotWriter: @unchecked Sendable {
         return mark
     }
 
-    /// Gives up: what was written goes, also when it has its name already, so that a full disk has that space for others.
+    /// Abandons the snapshot and removes its file, even if it is already renamed, to free space on a full disk.
     package func discard() throws(LogError) { try SnapshotFile.remove([temporary, name], files) }
 
-    /// Seals what was gathered as a chunk.
+    /// Seals the gathered bytes as a chunk.
     private func flush() throws(LogError) {
         guard !gathered.isEmpty else { return }
         let text = Bytes(gathered)
@@ -142,7 +142,7 @@ package final class SnapshotWriter: @unchecked Sendable {
 
     private func put(_ kind: SnapshotFile.Kind, _ text: Bytes, covers: Int) throws(LogError) {
         seal.seal(kind, text, covers: covers, random: &random, to: &sealed)
-        // A disk that is told to keep all of a snapshot at once keeps the log waiting meanwhile.
+        // Syncing a whole snapshot at once would keep the log waiting.
         if sealed.count >= syncBytes { try write() }
     }
 

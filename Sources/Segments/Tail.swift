@@ -2,22 +2,22 @@ import Bytes
 import Model
 import Primitives
 
-/// How far a log was durable, apart from the log itself: the file `tail`. `proto/README.md`, "Tail".
+/// The file `tail`, which records outside the log how far the log was durable. `proto/README.md`, "Tail".
 ///
-/// The last record of a log has no later one that proves it was once synchronised. This does, so that damage there is
-/// told from a write that never finished.
+/// The last record of a log has no later record to prove that it was once synchronised. The tail proves it, so that
+/// damage there can be distinguished from a write that never finished.
 struct Tail: Equatable {
     /// The last record that was synchronised.
     var ordinal: UInt64 = 0
     /// The greatest position that the log, or a doubt of it, reached.
     var position = LogPosition()
-    /// What the leader last told of the other members.
+    /// The other members' positions, as the leader last reported them.
     var known: [MemberID: LogPosition] = [:]
 }
 
-/// The file `tail`: two pages, of which the one that was synchronised last is never written over.
+/// The file `tail`: two pages, of which the one that was synchronised last is never overwritten.
 ///
-/// Its key is derived once a start, so that noting a batch costs a keyed hash and one write of a few hundred bytes.
+/// Its key is derived once per start, so that recording a batch costs a keyed hash and one small write.
 final class TailFile {
     static let name = "tail"
     private static let magic: StaticString = "CNCLTAL1"
@@ -27,15 +27,15 @@ final class TailFile {
 
     private let files: any SegmentFiles
     private let key: CommittedKey
-    /// What the next writing changes a few numbers of.
+    /// The page buffer; each write changes only a few numbers in it.
     private var page: [UInt8]
     private var generation: UInt64
-    /// The page that takes the next writings, 0 or 1.
+    /// The page that the next writes go to, 0 or 1.
     private var place: Int
     private(set) var content: Tail
 
-    /// The newest page that opens, and which one it is; `nil`: none does, or none can be read. Without `keys` it may be
-    /// anybody's.
+    /// The newest page that opens, and which one it is; `nil`: neither opens or can be read. Without `keys` the page is
+    /// not authenticated.
     static func read(
         _ files: any SegmentFiles, _ keys: LogKeys?, _ identity: LogIdentity
     ) throws(LogError) -> (content: Tail, generation: UInt64, place: Int)? {
@@ -54,7 +54,7 @@ final class TailFile {
         return best
     }
 
-    /// Goes on with the file behind `found`, under the newest key.
+    /// Continues the file after the page `found`, under the newest key.
     init(
         _ files: any SegmentFiles, _ keys: LogKeys, _ identity: LogIdentity,
         after found: (content: Tail, generation: UInt64, place: Int)?, random: inout some RandomNumberGenerator
@@ -69,7 +69,7 @@ final class TailFile {
         self.files = files
     }
 
-    /// Notes `content`: found again after the end of this process, but not after that of the machine.
+    /// Writes `content` without a sync: it survives the end of this process, but not a power cut.
     func write(_ content: Tail) throws(LogError) {
         self.content = content
         generation += 1
@@ -90,20 +90,20 @@ final class TailFile {
         }
         let tag = BLAKE2b.digest(Bytes(page), key: key.key)
         unsafe tag.withUnsafeBytes { unsafe page.append(contentsOf: $0) }
-        // All of the page: for a part of one the system may have to read the rest, which the disk may not be able to.
+        // The whole page: to write only a part, the system may have to read the rest, which the disk may fail to do.
         page.appendZeros(LogLimits.pageBytes - page.count)
         try at(Self.name) { () throws(FileError) in
             try page.write(to: files, Self.name, at: place * LogLimits.pageBytes)
         }
     }
 
-    /// Waits until what was noted is stored; the other page takes what comes next.
+    /// Waits until the last write is durable; later writes go to the other page.
     func sync() throws(LogError) {
         try at(Self.name) { () throws(FileError) in try files.sync(Self.name) }
         place = 1 - place
     }
 
-    /// A page's content, or `nil` when it was not written whole, not here, or under a key that is gone.
+    /// A page's content, or `nil` if the page is incomplete, belongs to another log, or its key is gone.
     private static func open(
         _ page: Bytes, _ keys: LogKeys?, _ identity: LogIdentity
     ) -> (content: Tail, generation: UInt64)? {

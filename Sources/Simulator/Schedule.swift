@@ -1,6 +1,6 @@
-/// What is going to happen, by time; things of the same moment in the order in which they were planned.
+/// Future events, ordered by time; simultaneous events keep the order in which they were planned.
 package struct Schedule<Event> {
-    /// By time; `slot` is where the event waits, since an event may be large and is not moved about.
+    /// Ordered by time; `slot` is where the event is stored, since an event may be too large to move about.
     private var heap: [(time: UInt64, order: UInt64, slot: Int)] = []
     private var slots: [Event?] = []
     private var free: [Int] = []

@@ -3,12 +3,12 @@ import Primitives
 import Segments
 import Store
 
-/// A store as the beginning of a log: what restoring a backup and forcing a new cluster have in common.
+/// Starts a log from a store: the step that restoring a backup and forcing a new cluster share.
 package enum Beginning {
-    /// Writes `store` as the snapshot that the log of a new member begins behind, and that log, into empty folders. All of it
-    /// is durable when this returns; one that broke off is to be removed whole.
+    /// Writes `store` as a new member's snapshot, and the log that begins after it, into empty folders. Both are
+    /// durable when this returns; after an interrupted call, all that it wrote must be removed.
     ///
-    /// Bug: a store whose configuration has another voter than the member that `identity` names.
+    /// Bug: a store whose configuration has any voter other than the member that `identity` names.
     package static func write(
         _ store: consuming ReplicatedStore, log: any SegmentFiles, snapshots: any SegmentFiles, identity: LogIdentity,
         keys: LogKeys, random: SecureGenerator

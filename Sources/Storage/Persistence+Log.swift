@@ -6,7 +6,7 @@ import Segments
 // MARK: - The log
 
 extension Persistence {
-    /// Entries written at once, in bytes, about: what comes meanwhile waits no longer than for these.
+    /// The approximate bytes of entries in one write, which bounds how long later batches wait.
     static let writeBytes = 8 << 20
     /// Ticks between two attempts on a full disk.
     static let ticksBetweenTries = 20
@@ -14,14 +14,14 @@ extension Persistence {
     mutating func issued(_ batch: Consensus.Batch, _ effects: inout [Effect]) {
         var batch = batch
         if let mark = batch.snapshot {
-            // At a start consensus repeats the snapshot that it was given: the log names it already.
+            // At a start consensus repeats the snapshot that it was given, which the log already names.
             if mark.index == named?.index, installing == nil { batch.snapshot = nil } else { install(mark) }
         }
         waiting.append(batch)
         write(&effects)
     }
 
-    /// Begins a write, if none is out and something waits.
+    /// Begins a write if none is in progress and something waits.
     mutating func write(_ effects: inout [Effect]) {
         guard out == nil else { return }
         if isFull { return writeAhead(&effects) }
@@ -30,19 +30,19 @@ extension Persistence {
         write(waiting[...], mark, &effects)
     }
 
-    /// Writes `batches`, the oldest that wait, or as many as go into one write.
+    /// Writes `batches`, the oldest waiting ones, or as many of them as fit in one write.
     private mutating func write(_ batches: ArraySlice<Consensus.Batch>, _ mark: LogMark?, _ effects: inout [Effect]) {
         let (batch, count) = join(batches, mark)
-        // Messages that waited for earlier writes alone: there are none.
+        // These batches hold only messages that waited for earlier writes, and those are done.
         if batch.isEmpty { return store(count, &effects) }
         out = .batches(count, mark: batch.snapshot)
         effects.append(.write(batch))
     }
 
-    /// One batch that says what `batches` say, without what later ones undo, and how many went into it.
+    /// Merges `batches` into one, without the entries that later ones undo; also returns how many were merged.
     private func join(_ batches: ArraySlice<Consensus.Batch>, _ own: LogMark?) -> (LogBatch, Int) {
         var joined = LogBatch(snapshot: own)
-        // What a leader's snapshot makes void is not written, however much it is.
+        // Entries that a leader's snapshot makes void are not written, however many there are.
         let begin = batches.lastIndex { $0.snapshot != nil } ?? batches.startIndex
         var (count, bytes) = (0, 0)
         for (place, batch) in zip(batches.indices, batches) {
@@ -86,7 +86,7 @@ extension Persistence {
         write(&effects)
     }
 
-    /// The oldest `count` batches are durable.
+    /// Reports the oldest `count` batches as durable.
     private mutating func store(_ count: Int, _ effects: inout [Effect]) {
         for batch in waiting.prefix(count) { effects.append(.stored(batch)) }
         waiting.removeFirst(count)
@@ -99,7 +99,7 @@ extension Persistence {
         let wasAhead =
             switch refused {
             case .ahead: true
-            // A leader's snapshot: nothing goes ahead of it.
+            // A leader's snapshot: no write can overtake it.
             case .batches(_, let mark): isFull && mark != nil && mark?.file == installing?.file
             }
         out = nil
@@ -107,7 +107,7 @@ extension Persistence {
             isFull = true
             ticksFull = 0
             effects += [.room(false), .makeRoom]
-            // The copies go, and are made again once there was time to free some space.
+            // The snapshot copies are removed, and made again after a pause in which space may be freed.
             (copied, copyPause) = (Bytes(), Self.ticksAfterFailure)
             if arrival?.isEnded == true {
                 arrival = nil
@@ -117,7 +117,7 @@ extension Persistence {
         if !wasAhead { writeAhead(&effects) }
     }
 
-    /// Votes and snapshots' marks need next to no space, and nobody may wait for entries that are refused.
+    /// Writes votes and snapshot marks ahead of refused entries: they need almost no space, and must not wait.
     private mutating func writeAhead(_ effects: inout [Effect]) {
         if let place = waiting.lastIndex(where: { $0.snapshot != nil }) {
             // A leader's snapshot makes all entries before it void.
@@ -130,7 +130,7 @@ extension Persistence {
         effects.append(.write(LogBatch(hardState: state, snapshot: mark)))
     }
 
-    /// The hard states of the oldest `count` batches are on disk: what waits for nothing else of them may go.
+    /// Releases the messages of the oldest `count` batches that waited only for the hard state, which is now on disk.
     private mutating func promise(_ state: HardState, of count: Int, _ effects: inout [Effect]) {
         var messages: [RaftMessage] = []
         for place in 0..<count {
@@ -141,15 +141,15 @@ extension Persistence {
         effects.append(.promised(state.term, messages))
     }
 
-    /// Whether there is space by now.
+    /// Retries the write, to find out whether there is space now.
     private mutating func tryAgain(_ effects: inout [Effect]) {
         guard out == nil else { return }
         ticksFull = 0
         let mark = dueMark()
-        // A leader's snapshot needs the least space by itself.
+        // A leader's snapshot needs the least space when its mark is written alone.
         if waiting.contains(where: { $0.snapshot != nil }) { return writeAhead(&effects) }
         guard waiting.isEmpty, mark == nil else { return write(waiting[...], mark, &effects) }
-        // Nothing is left to try it with but the next entry.
+        // No write is waiting, so only the next entry can show whether there is space.
         isFull = false
         effects.append(.room(true))
     }
@@ -163,7 +163,7 @@ extension Persistence {
         witness.age += 1
         let isIdle = out == nil && waiting.isEmpty
         witness.idle = isIdle ? witness.idle + 1 : 0
-        // Once the log is idle, or else once a second: what a power cut leaves in doubt is no older.
+        // Once the log is idle, or else once a second: a power cut leaves at most a second of writes in doubt.
         if witness.isDue, witness.idle > 1 || witness.age >= Self.ticksBetweenTries {
             witness = Witness()
             effects.append(.witness)
@@ -175,7 +175,7 @@ extension Persistence {
             copyIfAlone(&effects)
         }
         scrubIfDue(&effects)
-        // An idle cluster applies no entry that would begin the next try after a failure.
+        // An idle cluster applies no entry that would trigger the retry after a failure.
         takeIfDue(&effects)
     }
 }

@@ -2,16 +2,16 @@ import Model
 import Raft
 import Segments
 
-// MARK: - Own snapshots, and files
+// MARK: - Local snapshots, and files
 
 extension Persistence {
-    /// Entries kept in memory behind a snapshot, for followers that are a little late: a part of those between two.
+    /// Entries kept in memory despite a snapshot, for followers that lag a little: part of the snapshot interval.
     var keptEntries: UInt64 { min(2048, snapshotEntries / 4) }
-    /// Ticks until a snapshot is tried again that failed; doubled with each further failure, three times at most, since
-    /// a try may take all space for a while.
+    /// Ticks until a failed snapshot is retried; doubled with each further failure, at most three times, since an
+    /// attempt may take all free space for a while.
     static let ticksAfterFailure = 600
-    /// Ticks until a leader's snapshot is taken in again after one that could not be. It offers one every second, and what
-    /// it sends costs both of them.
+    /// Ticks until a leader's snapshot is accepted again after one failed to load. The leader offers one every second,
+    /// and each transfer costs both members.
     static let ticksAfterLoss = 100
 
     mutating func applied(_ index: Index, _ bytes: Int, _ weight: Int, _ effects: inout [Effect]) {
@@ -19,7 +19,7 @@ extension Persistence {
         appliedBytes += bytes
         self.weight = weight
         if let arrival, arrival.mark.index <= index {
-            // Entries came sooner than the rest of it. Its sender may have given it up without a word getting through.
+            // Entries overtook the rest of the snapshot. Its sender may have abandoned it without our being told.
             if let offer = arrival.offer, case .receiving = arrival.stage {
                 effects += [.answer(offer: offer, isSettled: true), .receiving(false)]
                 self.arrival?.offer = nil
@@ -32,13 +32,13 @@ extension Persistence {
         takeIfDue(&effects)
     }
 
-    /// Entries of so many bytes are enough, however few they are, so that the log does not fill the disk.
+    /// This many bytes of entries call for a snapshot, however few the entries, so that the log does not fill the disk.
     static let largeBytes = 128 << 20
 
-    /// Begins a snapshot when there are enough new entries, and when these are no less than half of the state; or when they
-    /// are large.
+    /// Whether a snapshot is due: there are enough new entries and they weigh at least half as much as the state, or
+    /// they are large.
     ///
-    /// A snapshot writes all of the state. By the number of entries alone, a large state that grows would be written
+    /// A snapshot writes the whole state. Going by the number of entries alone, a large, growing state would be written
     /// again and again, and cost more than the entries themselves. On a full disk any snapshot frees segments.
     func isSnapshotDue() -> Bool {
         guard case .none = own, pause == 0, arrival == nil else { return false }
@@ -49,7 +49,7 @@ extension Persistence {
             || appliedBytes >= max(Self.largeBytes, weight)
     }
 
-    /// The newest snapshot can't be read any more: what it held is in memory alone.
+    /// Whether the newest snapshot can no longer be read, so that its state is only in memory.
     private var isSpoilt: Bool { named.map { $0.file == spoilt } ?? false }
 
     mutating func takeIfDue(_ effects: inout [Effect]) {
@@ -73,9 +73,9 @@ extension Persistence {
         failures += 1
     }
 
-    /// The own snapshot that the log is to name with the next write.
+    /// The local snapshot that the next write is to name in the log.
     ///
-    /// Where entries that it covers still wait, they are never written: the log begins anew behind the snapshot.
+    /// Waiting entries that the snapshot covers are never written: the log then restarts after the snapshot.
     mutating func dueMark() -> LogMark? {
         guard case .taken(var mark) = own else { return nil }
         let isNews = mark.index > named?.index ?? .zero || isSpoilt && mark.index == named?.index
@@ -92,7 +92,7 @@ extension Persistence {
             for place in waiting.indices {
                 waiting[place].entries.removeAll { $0.index <= mark.index }
                 guard let cut = waiting[place].truncateAfter, cut <= mark.index else { continue }
-                // What it takes back, none of which is covered, must not be written behind the snapshot.
+                // The entries that this truncation removes are past the snapshot, and must not be written after it.
                 for earlier in waiting.indices.prefix(upTo: place) { waiting[earlier].entries = [] }
                 waiting[place].truncateAfter = nil
             }
@@ -101,20 +101,20 @@ extension Persistence {
         return mark
     }
 
-    /// The log on disk names `mark`: only now may older files go.
+    /// Records that the log on disk names `mark`: only now may older files be removed.
     mutating func name(_ mark: LogMark?, _ effects: inout [Effect]) {
         guard let mark else { return }
         named = mark
         failures = 0
         if ticksUnscrubbed != nil { ticksUnscrubbed = 0 }
-        // It is named, or a leader's has overtaken it.
+        // The local snapshot is now named, or a leader's has overtaken it.
         if case .taken(let own) = own, own.file == mark.file || own.index < mark.index { self.own = .none }
         if installing?.file == mark.file { installing = nil }
         effects.append(.compact(Index(mark.index.rawValue - min(mark.index.rawValue, keptEntries))))
         tidy(&effects)
     }
 
-    /// Removes each file that nobody reads once the log on disk names a newer one (L5).
+    /// Removes each snapshot file that has no readers, once the log on disk names a newer one (L5).
     mutating func tidy(_ effects: inout [Effect]) {
         guard let named else { return }
         var kept = [SnapshotFile.name(named)]
@@ -128,14 +128,14 @@ extension Persistence {
         effects.append(.remove(gone.map(\.name)))
     }
 
-    /// Nobody could send a member without others what its disk loses, so it has the newest snapshot twice.
+    /// Keeps a second copy of the newest snapshot at a lone member, which has no peer to recover from.
     mutating func copyIfAlone(_ effects: inout [Effect]) {
         guard isAlone, copyPause == 0, let named, named.file != copied, case .none = own else { return }
         copied = named.file
         effects.append(.copy(SnapshotFile.name(named)))
     }
 
-    /// Half a minute, and a second more for each megabyte of state: a large one is not read all the time.
+    /// Half a minute, plus a second for each megabyte of state, so that a large snapshot is not read constantly.
     var ticksBetweenScrubs: Int { 600 + weight / 50_000 }
 
     mutating func scrubIfDue(_ effects: inout [Effect]) {
@@ -169,7 +169,7 @@ extension Persistence {
             return offeredAgain(offer, from, term, &effects)
         }
         if let arrival {
-            // What is being read back can't be given up in between.
+            // A snapshot that is being read back can't be abandoned midway.
             if case .loading = arrival.stage { return effects.append(.answer(offer: offer, isSettled: false)) }
             if let old = arrival.offer { effects.append(.answer(offer: old, isSettled: false)) }
             effects.append(.discard)
@@ -178,7 +178,7 @@ extension Persistence {
         effects += [.receiving(true), .accept(offer: offer, offset: 0, isNew: true)]
     }
 
-    /// Equal states give equal streams, whoever sends them: it goes on where it was cut.
+    /// Resumes an interrupted transfer: equal states give equal streams, whichever leader sends them.
     private mutating func offeredAgain(
         _ offer: UInt64, _ from: MemberID, _ term: Term, _ effects: inout [Effect]
     ) {
@@ -216,7 +216,7 @@ extension Persistence {
         settle(&effects)
     }
 
-    /// It is here: consensus decides whether it takes the place of the store.
+    /// Reports the complete snapshot: consensus decides whether it replaces the store.
     private mutating func settle(_ effects: inout [Effect]) {
         guard let arrival else { return }
         if let offer = arrival.offer { effects.append(.answer(offer: offer, isSettled: true)) }
@@ -238,7 +238,7 @@ extension Persistence {
         effects.append(.receiving(false))
     }
 
-    /// Consensus puts the snapshot that came in the place of its log.
+    /// Records that consensus replaces its log with the received snapshot.
     mutating func install(_ mark: SnapshotMark) {
         guard let arrival, case .loaded(let file) = arrival.stage, file.index == mark.index else {
             preconditionFailure("L5: a snapshot of \(mark.index) is to be installed and is not here")

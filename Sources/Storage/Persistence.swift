@@ -3,93 +3,96 @@ import Model
 import Raft
 import Segments
 
-/// The life of one member's log and snapshots: what is durable, what waits, which files exist and which may go.
+/// The life cycle of one member's log and snapshots: durable and waiting writes, and which files exist or may be
+/// removed.
 ///
 ///     the log       free ◀──stored── full            full: entries are refused; hard states and marks still pass
 ///                     └───refused─────▶
 ///     own snapshot  none ──due──▶ taking ──written, read back──▶ taken ──named by the log on disk──▶ none
 ///     arriving one  none ──offered──▶ receiving ──whole──▶ loading ──read back──▶ loaded ──installed──▶ none
-///                                     └─cut─▶ waits to be offered again, and goes on where it was
+///                                     └─cut─▶ waits to be offered again, and resumes where it stopped
 ///
-/// Consensus issues batches; what of them is still waiting is written as one, without what later ones undo. The mark of
-/// an own snapshot takes the same queue, so that it can't pass entries which it doesn't cover; those that it covers and
-/// that still wait need not be written any more.
+/// Consensus issues batches; those still waiting are written as one, without the entries that later ones undo. A local
+/// snapshot's mark joins the same queue, so that it can't overtake entries that it doesn't cover; waiting entries that
+/// it does cover no longer need to be written.
 ///
-/// There is one rule for files: **a snapshot's file goes only when the log on disk names a newer snapshot that was read
-/// back** (L5), and never while somebody reads it. Drivers only act: every decision about files is here.
+/// There is one rule for files: **a snapshot's file is removed only when the log on disk names a newer snapshot that
+/// was read back** (L5), and never while it has readers. Drivers only act: every decision about files is made here.
 package struct Persistence: Sendable {
     package enum Event: Sendable {
-        /// Consensus wants this on disk, after all that it issued before.
+        /// Consensus wants this batch on disk, after all earlier ones.
         case issued(Consensus.Batch)
-        /// The write that was out is on disk.
+        /// The write in progress is on disk.
         case written
-        /// It was refused for want of space, and nothing of it is on disk.
+        /// The write was refused for lack of space, and none of it is on disk.
         case refused
-        /// The store has applied all through the index: `bytes` of entries since it last said so, to a state of `weight`.
+        /// The store has applied through the index: `bytes` of entries since the last report, giving a state of
+        /// `weight`.
         case applied(Index, bytes: Int, weight: Int)
-        /// The own snapshot is on disk and was read back.
+        /// The local snapshot is on disk and was read back.
         case taken(LogMark)
-        /// It could not be taken: there is no space, its entry has left the memory, or the disk keeps something else.
+        /// The snapshot failed: there is no space, its entry is no longer in memory, or it did not read back intact.
         case notTaken
         /// A leader offers a snapshot; `offer` numbers it.
         case offered(SnapshotMark, offer: UInt64, from: MemberID, term: Term)
-        /// A portion of it came: `count` bytes at `offset`.
+        /// A portion of the offered snapshot arrived: `count` bytes at `offset`.
         case portion(offer: UInt64, offset: UInt64, count: Int, isLast: Bool)
-        /// The one that came is on disk, was read back, and is loaded.
+        /// The received snapshot is on disk, was read back, and is loaded.
         case loaded(LogMark)
-        /// It is no snapshot, or there is no space for it.
+        /// The received data is not a valid snapshot, or there is no space for it.
         case notLoaded
-        /// Its sender, or the way to it, is gone.
+        /// The snapshot's sender, or the channel to it, is gone.
         case cut(offer: UInt64)
-        /// The newest snapshot has no second file yet: there was no space, or the disk failed.
+        /// The newest snapshot could not be copied: there was no space, or the disk failed.
         case notCopied
-        /// The newest snapshot can't be read any more: others can't be sent it.
+        /// The newest snapshot can no longer be read, so it can't be sent to other members.
         case unreadable(LogMark)
-        /// The scrub has ended; if it found damage, it said `unreadable` before.
+        /// The scrub has ended; if it found damage, it reported `unreadable` first.
         case scrubbed(LogMark)
-        /// Somebody begins, or ends, to read the file.
+        /// A reader begins, or finishes, reading the snapshot's file.
         case reading(LogMark)
         case read(LogMark)
         /// `Persistence.tick` has passed.
         case tick
-        /// The member ends in good order.
+        /// The member is shutting down cleanly.
         case closing
     }
 
     package enum Effect: Equatable, Sendable {
         /// Appends the batch to the log, synchronises it, recycles what it covers, and reports `written` or `refused`.
         case write(LogBatch)
-        /// Notes beside the log how far it is durable, and synchronises that.
+        /// Records in the tail how far the log is durable, and synchronises the tail.
         case witness
         /// All of the batch is durable: its messages go out, and consensus is told.
         case stored(Consensus.Batch)
-        /// The hard state of the term is durable though entries before it are not: these messages wait for no more.
+        /// The term's hard state is durable, though earlier entries are not: these messages may now be sent.
         case promised(Term, [RaftMessage])
         /// Whether the disk has space for entries.
         case room(Bool)
         /// Saves the store as it is now, and reports `taken` or `notTaken`.
         case take
-        /// The log in memory may begin behind this index.
+        /// The log in memory may be compacted through this index.
         case compact(Index)
-        /// Removes these files of snapshots.
+        /// Removes these snapshot files.
         case remove([String])
-        /// Makes the second file of this snapshot.
+        /// Makes a second copy of this snapshot's file.
         case copy(String)
-        /// Reads the snapshot to its end, and reports `scrubbed`. Damage that is found while the state is in memory costs nothing.
+        /// Reads the snapshot to its end, and reports `scrubbed`. Damage found while the state is in memory costs
+        /// nothing.
         case scrub(LogMark)
-        /// Removes what is unfinished or there twice, so that there is space.
+        /// Removes unfinished files and copies, to free space.
         case makeRoom
-        /// The sender of the offer is to go on from the offset; `isNew`: nothing of the snapshot was here.
+        /// Tells the offer's sender to continue from the offset; `isNew`: no part of the snapshot was here yet.
         case accept(offer: UInt64, offset: UInt64, isNew: Bool)
-        /// What the offer's sender is told in the end: the snapshot is here, is not needed, or can't be taken now.
+        /// The final answer to the offer's sender: the snapshot is here, is not needed, or can't be accepted now.
         case answer(offer: UInt64, isSettled: Bool)
-        /// Takes in the portion that was just reported.
+        /// Appends the portion that was just reported.
         case append
-        /// Forgets what came of a snapshot so far.
+        /// Discards the part of a snapshot received so far.
         case discard
-        /// A leader's snapshot is here as a whole: consensus decides.
+        /// A leader's snapshot has arrived in full: consensus decides whether to install it.
         case received(SnapshotMark, from: MemberID, term: Term)
-        /// Whether one is arriving: no candidacy meanwhile.
+        /// Whether a snapshot is arriving: no candidacy meanwhile.
         case receiving(Bool)
     }
 
@@ -98,7 +101,7 @@ package struct Persistence: Sendable {
 
     // The log.
 
-    /// Issued and not yet durable, in order.
+    /// The batches that are issued and not yet durable, in order.
     var waiting: [Consensus.Batch] = []
     var out: Writing?
     package internal(set) var isFull = false
@@ -107,59 +110,59 @@ package struct Persistence: Sendable {
 
     // Snapshots.
 
-    /// The newest that the log on disk names.
+    /// The newest snapshot that the log on disk names.
     package internal(set) var named: LogMark?
     var own = Own.none
     var arrival: Arrival?
-    /// The one that came and that consensus has put in the place of its log; named with the batch that says so.
+    /// The received snapshot that consensus has installed; the log names it once the installing batch is written.
     var installing: LogMark?
-    /// Files that are whole, with how many read each.
+    /// The complete snapshot files, each with its number of readers.
     var files: [File]
-    /// Bytes of the entries applied since the last own snapshot began, or since the start.
+    /// Bytes of the entries applied since the last local snapshot began, or since the start.
     var appliedBytes = 0
     var applied: Index
-    /// What the state takes.
+    /// The size of the state, in bytes.
     var weight = 0
-    /// The snapshot with this file ID can't be read: the next one is due whatever has changed.
+    /// The file ID of a snapshot that can't be read: the next one is due even if nothing has changed.
     var spoilt = Bytes()
-    /// Ticks until a snapshot that did not succeed is tried again.
+    /// Ticks until a failed snapshot is retried.
     var pause = 0
-    /// Own snapshots that failed since one was last named; until then the next one stays due.
+    /// Local snapshots that failed since one was last named; until one is named, the next stays due.
     var failures = 0
-    /// Ticks since the newest snapshot was last read to its end; `nil`: that is being done.
+    /// Ticks since the newest snapshot was last read to its end; `nil`: a scrub is in progress.
     var ticksUnscrubbed: Int? = 0
-    /// Ticks until a leader's snapshot is taken in again.
+    /// Ticks until a leader's snapshot is accepted again.
     var refusal = 0
-    /// The file ID of the snapshot that was last given a second file.
+    /// The file ID of the snapshot that was last copied.
     var copied = Bytes()
-    /// Ticks until there may be one again.
+    /// Ticks until a copy may be made again.
     var copyPause = 0
-    /// Whether this member alone votes: nobody could send it what its disk loses.
+    /// Whether this member is the only voter, with no peer to recover lost data from.
     package var isAlone = false
 
-    /// A snapshot is due after so many entries; the cluster's spec says.
+    /// The number of entries after which a snapshot is due; set from the cluster's spec.
     package var snapshotEntries: UInt64 = 10_000
 
-    /// What is being written.
+    /// The write in progress.
     enum Writing {
-        /// So many of what waits, and perhaps a mark.
+        /// This many waiting batches, and perhaps a mark.
         case batches(Int, mark: LogMark?)
-        /// Hard state and mark of what waits, ahead of its entries; so many batches were issued by then.
+        /// The waiting hard state and mark, written ahead of the entries; `of` counts the batches waiting at that time.
         case ahead(HardState?, of: Int, mark: LogMark?)
     }
 
-    /// An own snapshot, from its beginning until the log names it. There is never a second one.
+    /// A local snapshot, from its beginning until the log names it. There is at most one at a time.
     enum Own {
         case none
         case taking
         case taken(LogMark)
     }
 
-    /// What tells, beside the log itself, how far it is durable.
+    /// The schedule for the tail, which records outside the log how far the log is durable.
     struct Witness {
-        /// Something was written since the last one.
+        /// Whether anything was written since the tail was last synchronised.
         var isDue = false
-        /// Ticks since then, and since the log was last busy.
+        /// Ticks since the tail was last synchronised, and since the log was last busy.
         var age = 0
         var idle = 0
     }
@@ -170,12 +173,12 @@ package struct Persistence: Sendable {
         var mark: SnapshotMark
         var from: MemberID
         var term: Term
-        /// The offer that brings it; `nil`: it was cut, and waits to be offered again.
+        /// The offer that delivers the snapshot; `nil`: the transfer was cut, and waits for a new offer.
         var offer: UInt64?
         var offset: UInt64 = 0
         var stage = Stage.receiving
 
-        /// Nobody works on it.
+        /// Whether the snapshot is neither being received nor being loaded.
         var isEnded: Bool {
             if case .loading = stage { return false }
             return offer == nil
@@ -201,10 +204,10 @@ package struct Persistence: Sendable {
         files = named.map { [File($0)] } ?? []
     }
 
-    /// The place of the snapshot that is arriving.
+    /// The mark of the snapshot that is arriving.
     package var arriving: SnapshotMark? { arrival?.mark }
 
-    /// Takes one event and adds to `effects` what the driver must do, in order.
+    /// Takes one event and appends to `effects` the actions that the driver must carry out, in order.
     package mutating func step(_ event: Event, _ effects: inout [Effect]) {
         switch event {
         case .issued(let batch): issued(batch, &effects)
@@ -221,7 +224,7 @@ package struct Persistence: Sendable {
         case .notLoaded: notLoaded(&effects)
         case .cut(let offer): cut(offer, &effects)
         case .unreadable(let mark):
-            // Late word of an older one must not hide that the newest is unreadable too.
+            // A late report about an older snapshot must not hide that the newest is unreadable too.
             guard mark.file == named?.file else { return }
             spoilt = mark.file
             takeIfDue(&effects)
@@ -237,12 +240,12 @@ package struct Persistence: Sendable {
         }
     }
 
-    /// What must be true between two steps.
+    /// Checks the invariants that hold between two steps.
     package func checkInvariants() {
         if let named {
             let name = SnapshotFile.name(named)
             precondition(files.contains { $0.name == name }, "L5: the snapshot of \(named.index) is gone")
         }
-        for file in files { precondition(file.readers >= 0, "L5: \(file.readers) read \(file.name)") }
+        for file in files { precondition(file.readers >= 0, "L5: \(file.name) has \(file.readers) readers") }
     }
 }

@@ -3,7 +3,7 @@ import Primitives
 import Segments
 import Store
 
-/// What a member finds on its disk when it starts: its log, and the store that the log's snapshot holds.
+/// The state that a member finds on its disk when it starts: its log, and the store in the log's snapshot.
 package struct RecoveredMember {
     package let writer: LogWriter
     package let log: RecoveredLog
@@ -11,11 +11,11 @@ package struct RecoveredMember {
 
     /// Opens log and snapshot, and removes the snapshots that the log does not name.
     ///
-    /// A snapshot that does not open is damage like any other: its place in the log is lost with it, and the other
-    /// managers have both. Whoever has no others has a copy of it.
+    /// A snapshot that does not open counts as ordinary damage: the part of the log that it covers is lost with it, and
+    /// the other managers have both. A member without peers has a copy of the snapshot instead.
     ///
-    /// - Parameter hasBegun: whether there was a record in the log once.
-    /// - Throws: `lost` for a member without others that has lost something; whatever `LogWriter.open` throws.
+    /// - Parameter hasBegun: whether the log ever had a record.
+    /// - Throws: `lost` for a member without peers that has lost data; any error of `LogWriter.open`.
     package static func open(
         _ log: any SegmentFiles, snapshots: any SegmentFiles, identity: LogIdentity, keys: LogKeys,
         segmentBytes: Int = LogLimits.segmentBytes, founding: Configuration? = nil, hasBegun: Bool = false,

@@ -4,7 +4,7 @@ import Store
 extension ReplicatedStore {
     /// The store that a snapshot holds.
     ///
-    /// - Throws: `corrupt` for a file that does not open up to its end, or opens and is no store.
+    /// - Throws: `corrupt` for a file that can't be opened to its end, or does not hold a store.
     package init(_ reader: SnapshotReader) throws(LogError) {
         var loader = StoreLoader()
         var pieces = SnapshotPieces()

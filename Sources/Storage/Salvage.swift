@@ -3,23 +3,23 @@ import Model
 import Segments
 import Store
 
-/// The most that can be made of a manager's log and snapshots, whatever is damaged of them. Changes no file.
+/// The latest state that can be recovered from a manager's log and snapshots, however damaged. Changes no file.
 ///
-/// That is the newest snapshot that opens, with the entries that go on behind it without a gap; or, without a snapshot,
-/// all entries from the first one on. What was not committed may have been, for all that one member knows.
+/// That is the newest snapshot that opens, with the entries that follow it without a gap; or, without a snapshot, all
+/// entries from the first. Uncommitted entries are included: one member can't know that they were not committed.
 package struct Salvage {
     package private(set) var store = ReplicatedStore()
-    /// The first place that is damaged or missing; `nil`: all is whole.
+    /// The first place that is damaged or missing; `nil`: everything is intact.
     package private(set) var damage: LogSummary.Place?
-    /// The last entry that there is a trace of.
+    /// The last index of which any trace is left.
     package private(set) var reached = Index.zero
 
-    /// - Throws: for files that can't be read at all, and for keys that are not theirs.
+    /// - Throws: if a file can't be read at all, or the keys do not belong to the files.
     package init(
         log: any SegmentFiles, snapshots: any SegmentFiles, identity: LogIdentity, keys: LogKeys
     ) throws(LogError) {
         self = try Salvage(of: log, snapshots, identity, keys)
-        // A start behind a damage goes on without the segments that follow it; here they are of use once more.
+        // A start after damage sets aside the segments that follow the damage; here they are useful again.
         guard let earlier = try EarlierLog(log) else { return }
         let other = try Salvage(of: earlier, snapshots, identity, keys)
         let reached = max(reached, other.reached)
@@ -41,7 +41,7 @@ package struct Salvage {
         let next = store.index.next
         guard let run = runs.last(where: { $0[0].index <= next && $0[$0.count - 1].index >= next }) else { return }
         for entry in run where entry.index >= next {
-            // Of an earlier leader than the snapshot: it was taken back.
+            // An entry from an earlier term than the snapshot's was overwritten.
             guard entry.term >= store.term else { return }
             do throws(StoreError) { _ = try store.apply(entry) } catch {
                 damage = damage ?? LogSummary.Place(file: "entry \(entry.index)", offset: 0)
@@ -50,9 +50,9 @@ package struct Salvage {
         }
     }
 
-    /// Takes the newest snapshot that opens to its end.
+    /// Loads the newest snapshot that opens to its end.
     ///
-    /// - Parameter mark: of the one that the log names; without that one nothing starts.
+    /// - Parameter mark: the snapshot that the log names; a member can't start without it.
     private mutating func load(
         _ files: any SegmentFiles, _ mark: LogMark?, _ identity: LogIdentity, _ keys: LogKeys
     ) throws(LogError) {
@@ -61,7 +61,7 @@ package struct Salvage {
         if let name = mark.map(SnapshotFile.name), !names.contains(where: { $0.hasPrefix(name.prefix(38)) }) {
             damage = damage ?? LogSummary.Place(file: name, offset: 0)
         }
-        // By name they are sorted by index. Of some there is a copy, perhaps nothing else.
+        // Sorting by name sorts by index. Some snapshots have a copy, and perhaps only the copy.
         let originals = Set(names.map(SnapshotCopy.original)).filter { $0.hasSuffix(".csnap") }
         for name in originals.sorted().reversed().flatMap({ [$0, SnapshotCopy.name(of: $0)] }) {
             do throws(LogError) {
@@ -80,12 +80,12 @@ package struct Salvage {
     }
 }
 
-/// A log as it was before a start found a damage in it: with the segments that this made void, and without those that came
-/// after them. To be read alone.
+/// A read-only view of a log as it was before a start found damage in it: with the segments that the start made void,
+/// and without later ones.
 private final class EarlierLog: SegmentFiles {
     private let files: any SegmentFiles
     private let names: [String]
-    /// Those of `names` that are called otherwise.
+    /// The segments in `names` whose files now have void names.
     private let voids: Set<String>
 
     /// `nil`: no segment is void.
@@ -95,7 +95,7 @@ private final class EarlierLog: SegmentFiles {
         guard let last = all.last(where: { $0.hasPrefix("void-") }) else { return nil }
         self.files = files
         voids = Set(all.filter { $0.hasPrefix("void-") }.map { "seg-\($0.dropFirst(5))" })
-        // By name they are sorted by their numbers.
+        // Sorting by name sorts the segments by number.
         let rest = all.filter { name in
             !name.hasPrefix("void-") && !(name.hasPrefix("seg-") && name.dropFirst(4) > last.dropFirst(5))
         }
@@ -110,7 +110,7 @@ private final class EarlierLog: SegmentFiles {
         try files.read(original(name), at: offset, count: count)
     }
 
-    func create(_ name: String, bytes: Int) { preconditionFailure("it is to be read alone") }
+    func create(_ name: String, bytes: Int) { preconditionFailure("an earlier log is read-only") }
     func write(_ name: String, at offset: Int, _ data: UnsafeRawBufferPointer) { create(name, bytes: 0) }
     func sync(_ name: String) { create(name, bytes: 0) }
     func rename(_ name: String, to other: String) { create(name, bytes: 0) }
@@ -120,15 +120,15 @@ private final class EarlierLog: SegmentFiles {
 
 /// The entries of a damaged log, in runs without a gap.
 private final class Runs {
-    /// Ascending, none empty.
+    /// The runs, ascending; none is empty.
     private(set) var all: [[Entry]] = []
     private(set) var damage: LogSummary.Place?
     private(set) var hasSegments = false
-    /// The last entry that a snapshot, or the log itself, is said to have held.
+    /// The last index that a snapshot mark or the tail shows the log to have reached.
     private(set) var reached = Index.zero
-    /// The last one.
+    /// The last snapshot mark.
     private(set) var mark: LogMark?
-    /// Something between the last entry and the next can't be read.
+    /// Whether something between the last entry and the next can't be read.
     private var isBroken = false
 
     func take(_ item: LogSurvey.Item) {
@@ -166,7 +166,7 @@ private final class Runs {
 
     private func append(_ entry: Entry) {
         truncate(after: entry.index - 1)
-        // What can't be read may have cut the log; then a new leader's first entry is missing, too.
+        // An unreadable record may have truncated the log; then a new leader's first entry is missing too.
         let goesOn = all.last?.last.map { last in
             last.index.next == entry.index && (!isBroken || last.term == entry.term || entry.kind == .opening)
         }

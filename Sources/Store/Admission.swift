@@ -1,11 +1,13 @@
 import Bytes
 import Model
 
-/// Which joiners get a row. The leader asks before it proposes one: older logs hold rows that these rules refuse.
+/// The rules for admitting a joiner to the node table. The leader checks them before it proposes a row; apply does not,
+/// since older logs hold rows that these rules refuse.
 package enum Admission {
-    /// A name ends up in paths, by `{{.Node.Hostname}}`, and people must be able to tell it from others.
+    /// Checks a node name, which ends up in paths through `{{.Node.Hostname}}` and which people must be able to tell
+    /// apart from others.
     ///
-    /// - Throws: `invalid` for anything but a host's name of at most `StoreLimits.nodeNameBytes`.
+    /// - Throws: `invalid` for anything but a host name of at most `StoreLimits.nodeNameBytes`.
     package static func check(name: String) throws(Failure) {
         guard name.utf8.count <= StoreLimits.nodeNameBytes else {
             throw Failure(
@@ -20,13 +22,14 @@ package enum Admission {
         }
     }
 
-    /// A name decides which tasks and secrets a node gets, so a worker never takes one that a row has, even of a node that
-    /// is down. A manager is given all keys anyway, and may follow a node that is gone or whose address it has.
+    /// A name decides which tasks and secrets a node gets, so a worker never takes the name of an existing row, even if
+    /// that node is down. A manager gets all keys anyway, and may succeed a node that is gone or whose address it has.
     ///
     /// - Parameters:
     ///   - rows: the node table, and the rows that are proposed and not yet applied.
     ///   - isConnected: whether a node has a channel to the leader.
-    /// - Throws: `conflict` for a name that is taken; `invalid` for a wrong name, or when the role has all its rows.
+    /// - Throws: `conflict` for a name that is taken; `invalid` for a malformed name, or when the role is at its row
+    ///   limit.
     package static func check(_ joiner: Node, among rows: [Node], isConnected: (NodeID) -> Bool) throws(Failure) {
         try check(name: joiner.name)
         let isManager = joiner.role == .manager

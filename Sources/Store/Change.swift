@@ -1,6 +1,6 @@
 import Model
 
-/// A kind of object, as watchers are told.
+/// The kind of an object, as reported to watchers.
 @frozen
 package enum ObjectKind: UInt8, Sendable {
     case cluster = 1
@@ -11,7 +11,7 @@ package enum ObjectKind: UInt8, Sendable {
     case task = 6
 }
 
-/// What an entry changed: look the object up to see how it is now, if it is to be acted upon.
+/// One change made by an entry. To act on it, look up the object's current state.
 package struct Change: Equatable, Sendable {
     package enum Object: Hashable, Sendable {
         case cluster
@@ -42,24 +42,24 @@ package struct Change: Equatable, Sendable {
     package var index: Index
     package var object: Object
     package var action: Action
-    /// For a task: where it is assigned, also when it was just removed, so that the dispatcher knows whom to tell.
+    /// The node of a task, even one that was just removed, so that the dispatcher knows which worker to notify.
     package var node = NodeID.none
-    /// Of a task, also when it was just removed.
+    /// The service of a task, even one that was just removed.
     package var service = ServiceID.none
-    // For people who watch: what it was then, since it may be gone.
+    // For event watchers: the object's details at the time, since it may be gone by now.
     package var name = ""
-    /// Of a node or task.
+    /// The state of a node or task.
     package var state = ""
-    /// Of a node: what it claims of itself and did not before; at most `StoreLimits.claimsBytes`.
+    /// A node's new claims about itself; at most `StoreLimits.claimsBytes`.
     package var claims = ""
     package var time = Timestamp.zero
     package var actor: Actor?
 }
 
-/// What `apply` did.
+/// The result of `apply`.
 package struct Applied: Equatable, Sendable {
     package var index: Index
-    /// The verdict: the answer to the request; of one that was executed before, the first answer.
+    /// The answer to the request; for a request that was executed before, the original answer.
     package var outcome: Outcome
     package var changes: [Change] = []
 }

@@ -3,7 +3,7 @@ import Model
 /// The last changes, in log order, for watchers that come back.
 struct ChangeRing: Sendable {
     private var changes: [Change] = []
-    /// Where the oldest stands in `changes`, once it is full.
+    /// The position of the oldest change in `changes`, once the ring is full.
     private var start = 0
     /// Changes up to here are forgotten.
     private(set) var forgotten = Index.zero
@@ -22,14 +22,14 @@ struct ChangeRing: Sendable {
         }
     }
 
-    /// What changed from `time` on. `isWhole`: nothing of that is forgotten.
+    /// The changes from `time` on. `isWhole`: none of them was forgotten.
     func changes(since time: Timestamp) -> (changes: [Change], isWhole: Bool) {
         let all = changes(after: forgotten) ?? []
         let found = all.drop { $0.time < time }
         return (Array(found), found.count < all.count || forgotten == .zero)
     }
 
-    /// What changed after `index`, or `nil`: too long ago.
+    /// The changes after `index`; `nil`: some of them are forgotten.
     func changes(after index: Index) -> [Change]? {
         guard index >= forgotten else { return nil }
         // From the newest back: watchers are rarely far behind.
@@ -44,9 +44,9 @@ struct ChangeRing: Sendable {
 }
 
 extension ReplicatedStore {
-    /// What changed after `index`, in order. `nil`: that is no longer known; list anew and watch from `self.index`.
+    /// The changes after `index`, in order. `nil`: some are forgotten; list again and watch from `self.index`.
     package func changes(after index: Index) -> [Change]? { watched.changes(after: index) }
 
-    /// What changed from `time` on, as far as it is remembered. `isWhole`: nothing of that is forgotten.
+    /// The remembered changes from `time` on. `isWhole`: none of them was forgotten.
     package func changes(since time: Timestamp) -> (changes: [Change], isWhole: Bool) { watched.changes(since: time) }
 }

@@ -17,7 +17,7 @@ package struct Constraint: Equatable, Sendable {
     package var isEqual: Bool
     package var value: String
 
-    /// - Throws: `invalid` with Swarm's sentences.
+    /// - Throws: `invalid` with Swarm's messages.
     package init(_ text: String) throws(Failure) {
         let units = Array(text.utf8)
         var found: Int?
@@ -47,7 +47,7 @@ package struct Constraint: Equatable, Sendable {
         case "node.id": self.key = .id
         case "node.hostname": self.key = .hostname
         case "node.role": self.key = .role
-        // What is no address is that of no node.
+        // A value that is not an address matches no node.
         case "node.ip": self.key = AddressRange(value).map { .address($0) } ?? .unknown
         case "node.platform.os": self.key = .os
         case "node.platform.arch": self.key = .architecture

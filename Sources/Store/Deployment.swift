@@ -8,7 +8,7 @@ struct Deployment: Equatable, Sendable {
         let content: StagedPiece
         /// A new value's envelope; empty: none.
         let sealed: Bytes
-        /// What it adds to the store's footprint.
+        /// The bytes that the piece adds to the store's footprint.
         let specBytes: Int
 
         init(content: StagedPiece, sealed: Bytes) {
@@ -23,11 +23,11 @@ struct Deployment: Equatable, Sendable {
         }
     }
 
-    /// When its first piece came; it is dropped `StoreLimits.stagedNanoseconds` later.
+    /// When the first piece arrived; the deployment is dropped `StoreLimits.stagedNanoseconds` later.
     var begun: Timestamp
     var pieces: [Piece] = []
 
-    /// Bytes that it takes, about.
+    /// The approximate size in bytes.
     var weight: Int { pieces.reduce(0) { $0 + $1.weight } }
 }
 

@@ -1,15 +1,16 @@
 import Model
 import Wire
 
-/// What specs and tasks take of a manager's memory and of a snapshot, and what they may come to take (S11).
+/// The space that specs and tasks take, and may come to take, in a manager's memory and in a snapshot (S11).
 ///
-/// A small request can stand for much: every task has its service's spec. So a service counts, from the moment that it is
-/// accepted, with all the tasks that the planner may make of it. Derived from the objects alone; all figures are bytes.
+/// A small request can cost a lot, since every task holds its service's spec. So from the moment it is accepted, a
+/// service counts with all the tasks that the planner may create for it. Derived from the objects alone; all figures
+/// are bytes.
 struct Footprint: Sendable {
-    /// What one service, or all, may come to take.
+    /// The space that one service, or all services, may come to take.
     struct Claim: Sendable {
         var fixed = 0
-        /// Of global services.
+        /// The space that global services take for each node.
         var perNode = 0
 
         func bytes(nodes: Int) -> Int { fixed + perNode * nodes }
@@ -22,7 +23,7 @@ struct Footprint: Sendable {
         var tasks = 0
     }
 
-    /// What is there now.
+    /// The space in use now.
     private(set) var stored = 0
     private(set) var claimed = Claim()
     private var shared: [Joint<ServiceID, Revision>: Shared] = [:]
@@ -40,7 +41,7 @@ struct Footprint: Sendable {
         claimed.perNode += after.perNode - before.perNode
     }
 
-    /// Counts a task that was made (`sign` 1) or is forgotten (-1).
+    /// Counts a task that was created (`sign` 1) or removed (-1).
     mutating func count(_ task: StoredTask, _ sign: Int) {
         let key = Joint(task.serviceID, task.serviceRevision)
         var known = shared[key] ?? Shared(spec: task.spec, bytes: Self.bytes(ofTask: task.spec))
@@ -57,10 +58,10 @@ struct Footprint: Sendable {
 
     // MARK: - Measures
 
-    /// Of a secret's, config's or node's spec. The first KiB is free, so that usual ones are never refused.
+    /// The size of a secret's, config's or node's spec. The first KiB is free, so ordinary specs are never refused.
     static func bytes(of spec: (some Message)?) -> Int { max(0, (spec?.encodedSize ?? 0) - 1024) }
 
-    /// With the task's row, and its places in the indexes.
+    /// The size of a task: its spec, its row and its index entries.
     private static func bytes(ofTask spec: TaskSpec?) -> Int {
         1024 + (spec.map { $0.encodedSize + 32 * $0.fileCount } ?? 0)
     }
@@ -72,20 +73,20 @@ struct Footprint: Sendable {
             return Int(positions) * tasksPerPosition * bytes(ofTask: spec?.task)
         }
         let row = 2 * max(service.spec?.encodedSize ?? 0, service.previousSpec?.encodedSize ?? 0)
-        // An update that fails goes back without asking.
+        // A failed update rolls back without another footprint check.
         let most = max(tasks(service.spec), service.isBeingUpdated ? tasks(service.previousSpec) : 0)
         return service.spec?.global == nil ? Claim(fixed: row + most) : Claim(fixed: row, perNode: most)
     }
 }
 
 extension ReplicatedStore {
-    /// Bytes that specs and tasks take or may come to take, with those of stacks that are being deployed.
+    /// Bytes that specs and tasks take or may come to take, including those of stacks that are being deployed.
     package var footprint: Int {
         let staged = deployments.reduce(0) { $1.value.pieces.reduce($0) { $0 + $1.specBytes } }
         return indexes.footprint.stored + indexes.footprint.claimed.bytes(nodes: nodes.count) + staged
     }
 
-    /// About what a snapshot has to write, in bytes.
+    /// The approximate size of a snapshot, in bytes.
     package var savedBytes: Int { weight + indexes.footprint.stored }
 
     /// Refuses a change that adds `bytes` beyond the entry's bound; one that adds nothing always passes.

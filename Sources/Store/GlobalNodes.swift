@@ -1,11 +1,11 @@
 import Model
 import Wire
 
-/// Which nodes a global service should have a task on.
+/// The nodes on which a global service should have a task.
 package enum GlobalNodes {
-    /// A node counts also while its engine is away: its task goes on, or waits for the engine and says so.
+    /// A node counts even while its engine is down: its task keeps running, or waits for the engine and says so.
     ///
-    /// - Parameter task: the service's task there that is meant to run: a paused node keeps what it has, as it is.
+    /// - Parameter task: the service's active task on the node, if any: a paused node keeps it, but gets no new one.
     package static func includes(_ node: Node, _ spec: TaskSpec, _ constraints: [Constraint], task: StoredTask?) -> Bool
     {
         let hadRunner =
@@ -21,7 +21,7 @@ package enum GlobalNodes {
 }
 
 extension TaskSpec {
-    /// The constraints, read; they were checked when the spec was committed.
+    /// The parsed constraints; they were checked when the spec was committed.
     package var constraints: [Constraint] { (placement?.constraints ?? []).compactMap { try? Constraint($0) } }
 }
 

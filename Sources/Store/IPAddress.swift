@@ -1,4 +1,4 @@
-/// An address of IPv4 or IPv6, by its bytes.
+/// An IPv4 or IPv6 address, as bytes.
 package struct IPAddress: Equatable, Sendable {
     /// 4 or 16.
     let bytes: [UInt8]
@@ -9,7 +9,7 @@ package struct IPAddress: Equatable, Sendable {
         bytes = found
     }
 
-    /// Of `10.0.0.1:7377` or `[fe80::1]:7377`; the port may be absent.
+    /// Parses an endpoint such as `10.0.0.1:7377` or `[fe80::1]:7377`; the port may be absent.
     package init?(endpoint: String) {
         if endpoint.hasPrefix("["), let end = endpoint.firstIndex(of: "]") {
             self.init(endpoint[endpoint.index(after: endpoint.startIndex)..<end])
@@ -58,7 +58,7 @@ package struct IPAddress: Equatable, Sendable {
     }
 }
 
-/// One address, or all that begin with the same bits: `10.0.0.0/8`.
+/// One address, or all addresses with the same prefix: `10.0.0.0/8`.
 package struct AddressRange: Equatable, Sendable {
     private let address: IPAddress
     private let bits: Int

@@ -19,7 +19,7 @@ struct Joint<First: Comparable & Hashable & Sendable, Second: Comparable & Hasha
 
 struct Present: Sendable {}
 
-/// Where what names what is found without a walk over all objects. Derived from the objects alone.
+/// Lookups by name and by reference that avoid a scan of all objects. Derived from the objects alone.
 struct Indexes: Sendable {
     var secretNames: [String: SecretID] = [:]
     var configNames: [String: ConfigID] = [:]
@@ -29,13 +29,13 @@ struct Indexes: Sendable {
     /// Tasks that have not ended.
     var tasksBySecret = Shelf<Joint<SecretID, TaskID>, Present>()
     var tasksByConfig = Shelf<Joint<ConfigID, TaskID>, Present>()
-    /// By current specs, and by those that a running update may go back to.
+    /// Covers current specs, and the specs that a running update may roll back to.
     var servicesBySecret = Shelf<Joint<SecretID, ServiceID>, Present>()
     var servicesByConfig = Shelf<Joint<ConfigID, ServiceID>, Present>()
     /// By folded name, which several rows may have.
     var nodesByName = Shelf<Joint<String, NodeID>, Present>()
     var nodesByMember: [MemberID: NodeID] = [:]
-    /// How many services and live tasks have each user.
+    /// The number of services and live tasks that use each user ordinal.
     var ordinals: [UInt32: Int] = [:]
     var footprint = Footprint()
 
@@ -99,7 +99,7 @@ struct Indexes: Sendable {
 }
 
 extension Shelf where Value == Present {
-    /// The second keys that stand with `first`, ascending.
+    /// The second keys that are paired with `first`, ascending.
     func seconds<First, Second>(of first: First, from lowest: Second) -> [Second] where Key == Joint<First, Second> {
         var found: [Second] = []
         scan(from: Joint(first, lowest)) { key, _ in

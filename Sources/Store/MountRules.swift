@@ -1,6 +1,6 @@
 import Model
 
-/// What may be mounted into a task, in the sentences of Docker's engine.
+/// The rules for a task's mounts, with the error messages of Docker's engine.
 enum MountRules {
     private static let propagations = ["", "rprivate", "private", "rshared", "shared", "rslave", "slave"]
 

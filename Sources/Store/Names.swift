@@ -1,13 +1,13 @@
 import Model
 import Wire
 
-/// The rules of names and labels, with Swarm's sentences.
+/// The rules for names and labels, with Swarm's error messages.
 enum Names {
     static func isAlphanumeric(_ unit: UInt8) -> Bool {
         (0x30...0x39).contains(unit) || (0x41...0x5a).contains(unit) || (0x61...0x7a).contains(unit)
     }
 
-    /// Of a secret or a config.
+    /// Checks the name of a secret or a config.
     static func check(_ name: String) throws(Failure) {
         guard !name.isEmpty else { throw Failure(.invalid, "name must be provided") }
         let units = name.utf8
@@ -22,7 +22,7 @@ enum Names {
         }
     }
 
-    /// Of a service.
+    /// Checks the name of a service.
     static func checkService(_ name: String) throws(Failure) {
         guard !name.isEmpty else { throw Failure(.invalid, "meta: name must be provided") }
         let units = name.utf8
@@ -34,7 +34,7 @@ enum Names {
         }
     }
 
-    /// What the kernel takes as a host's name, and programs expect of one.
+    /// Whether the kernel accepts the name as a host name, and it has the form that programs expect.
     static func isHost(_ name: String) -> Bool { isVolume(name) && name.utf8.count <= StoreLimits.nameBytes }
 
     static func isNetwork(_ name: String) -> Bool { isHost(name) }

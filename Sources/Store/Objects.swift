@@ -1,10 +1,10 @@
 import Model
 
-// What objects say of themselves beside their fields.
+// Properties that are derived from the objects' fields.
 
 extension Secret {
     package var name: String { spec?.name ?? "" }
-    /// The version that those who follow the secret get.
+    /// The version that unpinned references get.
     package var current: SecretVersion? { versions.last }
 }
 
@@ -14,34 +14,34 @@ extension Config {
 
 extension Service {
     package var name: String { spec?.name ?? "" }
-    /// Whether there is a previous spec and all that it names.
+    /// Whether there is a previous spec and everything that it names still exists.
     package var canRollBack: Bool { previousSpec != nil && !previousUnusable }
-    /// Whether some of its tasks may still be of the spec before.
+    /// Whether some of the service's tasks may still run the previous spec.
     var isBeingUpdated: Bool {
         guard let previousSpec, previousSpec.task != spec?.task else { return false }
-        // Unspecified: no leader has looked at it yet.
+        // Unspecified: no leader has started the update yet.
         return [.unspecified, .updating, .paused].contains(updateStatus?.state ?? .unspecified)
     }
-    /// An update that runs may fail, and then needs the spec before it, unless that names what is gone.
+    /// A running update may fail and then needs the previous spec, unless that spec names a removed object.
     private var specsInUse: [ServiceSpec?] {
         updateStatus?.state == .updating && canRollBack ? [spec, previousSpec] : [spec]
     }
-    /// What its image means is known only once a node has fetched it.
+    /// Whether the image's digest is still unknown: it is known only once a node has fetched the image.
     package var awaitsDigest: Bool {
         guard imageDigest.isEmpty, let image = spec?.task?.container?.image else { return false }
         return ImageName(image).digest == nil
     }
-    /// The digest goes with the image that it is of, and stays with the spec that it was found for.
+    /// Replaces the spec. A changed image clears the digest; the previous spec keeps the digest that was found for it.
     mutating func replaceSpec(by new: ServiceSpec) {
         if isBeingUpdated, new.task == spec?.task {
-            // Scaled meanwhile: the way back leads to what ran before the update.
+            // Scaled during an update: a rollback still returns to the task spec from before the update.
             previousSpec?.replicated = new.replicated
             spec = new
             return
         }
         previousSpec = spec
         previousImageDigest = imageDigest
-        // What the current spec names was in use until now, so it is there.
+        // The objects that the current spec names were in use until now, so they exist.
         previousUnusable = false
         if new.task?.isOfSameImage(as: spec?.task) != true { imageDigest = "" }
         spec = new
@@ -67,7 +67,7 @@ extension TaskSpec? {
 }
 
 extension TaskState {
-    /// The task runs no more, and never will again.
+    /// Whether the task has stopped for good.
     package var hasEnded: Bool { self >= .complete }
 }
 
@@ -76,11 +76,12 @@ extension TaskState: Comparable {
 }
 
 extension StoredTask {
-    /// As stored: the leader's observations are newer.
+    /// The stored state; the leader's observations are newer.
     package var state: TaskState { status?.state ?? .unspecified }
     package var hasEnded: Bool { state.hasEnded }
-    /// It holds, or may come to hold, what its spec names: not ended, and not given up before it had a node.
+    /// Whether the task holds, or may come to hold, its secrets and configs: not ended, and not given up before it had
+    /// a node.
     package var isAlive: Bool { !hasEnded && !(nodeID == .none && desired > .running) }
-    /// Such as `web.1`; of a global service `web.` and the node's ID.
+    /// The task's name, such as `web.1`; for a global service, `web.` and the node's ID.
     package var name: String { slot > 0 ? "\(serviceName).\(slot)" : "\(serviceName).\(boundNode)" }
 }

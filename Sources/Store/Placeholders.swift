@@ -11,29 +11,29 @@ import Wire
 ///     .Node.ID      .Node.Hostname  .Node.Platform.Architecture  .Node.Platform.OS
 ///     .Task.ID      .Task.Name      .Task.Slot
 ///
-/// The spec keeps them as they were written. They are tried on a task that might be when a spec is put, and filled in
-/// when a task is sent to its node.
+/// The spec keeps placeholders as they were written. They are tried on a sample task when a spec is stored, and filled
+/// in when a task is sent to its node.
 package struct Placeholders {
     private let task: StoredTask
     private let service: Service?
     private let node: Node?
-    /// Made only for a text that asks for them: most specs name none.
+    /// Built only when a text needs them: most specs have no placeholders.
     private lazy var facts = makeFacts()
-    /// What may still be made of this task's texts, in bytes.
+    /// The remaining output budget for this task's texts, in bytes.
     private var left = StoreLimits.filledTogetherBytes
-    /// Of the texts with placeholders so far.
+    /// The total size of the texts with placeholders so far.
     private var parsedBytes = 0
-    /// A template takes about so many times as long for a byte as the encoding of a spec does.
+    /// A byte of a template takes about this many times as long as encoding a byte of a spec.
     private static let cost = 32
 
-    /// Of a task that has a node.
+    /// The placeholders of a task that has a node.
     package init(_ task: StoredTask, _ service: Service?, on node: Node?) {
         self.task = task
         self.service = service
         self.node = node
     }
 
-    /// Of a task that might be made of a spec.
+    /// The placeholders of a sample task for a spec.
     init(tryOut spec: ServiceSpec) {
         var task = StoredTask()
         task.serviceName = spec.name
@@ -73,7 +73,7 @@ package struct Placeholders {
 
     /// The program with everything filled in.
     ///
-    /// - Throws: `invalid`, naming the place, for what is no placeholder, or makes what may not stand there.
+    /// - Throws: `invalid`, naming the field, for a malformed placeholder or a result that is not allowed there.
     package func filled(_ program: ProgramSpec) throws(Failure) -> ProgramSpec {
         var allowance = 0
         return try filled(program, charging: &allowance)
@@ -141,10 +141,10 @@ package struct Placeholders {
 }
 
 extension StoredTask {
-    /// As its node is sent it.
+    /// The task as it is sent to its node, with placeholders filled in.
     ///
-    /// - Parameter allowance: is lessened by the work for its placeholders, also when they fail; in bytes of a plain spec.
-    /// - Throws: `invalid` when its placeholders make something that no task may have.
+    /// - Parameter allowance: reduced by the work for the placeholders, even if they fail; in bytes of a plain spec.
+    /// - Throws: `invalid` when the placeholders produce a value that no task may have.
     package func filled(_ store: ReplicatedStore, charging allowance: inout Int) throws(Failure) -> StoredTask {
         guard let program = spec?.program else { return self }
         var task = self

@@ -2,35 +2,35 @@ import Bytes
 import Model
 import Wire
 
-// MARK: - A cluster that begins anew
+// MARK: - Recreating a cluster
 
 extension ReplicatedStore {
-    /// Where the log of a cluster goes on that begins anew from this store: behind all that the old one can have reached,
+    /// A recreated cluster's log resumes at a multiple of this, beyond any index that the old cluster can have reached,
     /// so that no revision ever means two things.
     private static let indexes: UInt64 = 1_000_000_000
 
-    /// Whether the cluster has just begun anew: its workers may still look for managers that are gone.
+    /// Whether the cluster has just been recreated: its workers may still look for managers that are gone.
     package var hasJustBegunAnew: Bool { index.rawValue >= Self.indexes && index.rawValue % Self.indexes < 16 }
 
-    /// Member IDs of a cluster that begins anew are none that the old one gives meanwhile.
+    /// A recreated cluster takes its member IDs from a new block of this size, which the old cluster does not use.
     private static let members: UInt64 = 1_000
 
-    /// A member ID for the first manager of a cluster that begins anew from this store. Drawn, since another one may have
-    /// begun from the same.
+    /// A member ID for the first manager of a cluster that is recreated from this store. It is random, since another
+    /// cluster may have been recreated from the same store.
     package func drawFounder(from generator: inout some RandomNumberGenerator) -> MemberID {
         let last = cluster?.lastMember.rawValue ?? 0
         return MemberID((last / Self.members + .random(in: 1...100_000, using: &generator)) * Self.members + 1)
     }
 
-    /// Whether the cluster has not begun anew between the two.
+    /// Whether the cluster was not recreated between the two member IDs.
     package static func areOfOneBeginning(_ one: MemberID, _ other: MemberID) -> Bool {
         one.rawValue / members == other.rawValue / members
     }
 
-    /// The epoch of the certificates that are issued from then on.
+    /// The epoch of the certificates that are issued after recreation.
     package var nextCertificateEpoch: UInt32 { (cluster?.certificateEpoch ?? 0) + 1 }
 
-    /// Whether the store has a cluster, and numbers that leave room: one from outside may have any.
+    /// Whether the store has a cluster and its counters have room to grow: a store from outside may hold any numbers.
     package var canBeginAnew: Bool {
         guard let cluster else { return false }
         let spec = cluster.spec ?? ClusterSpec()
@@ -41,8 +41,8 @@ extension ReplicatedStore {
 
     /// Makes the store the beginning of another log, whose only voter is `manager`: `proto/README.md`, "Backup".
     ///
-    /// Other managers are gone with their tasks, as after `RemoveNode`; workers, tokens, services and secrets stay. A
-    /// manager that has a row already keeps what the operator wants of it.
+    /// Other managers are removed with their tasks, as by `RemoveNode`; workers, tokens, services and secrets stay. A
+    /// manager that already has a row keeps its spec.
     ///
     /// Bug: `canBeginAnew` does not hold.
     package mutating func beginAnew(with manager: Node, issuingKey: Bytes, at time: Timestamp) {
@@ -53,7 +53,7 @@ extension ReplicatedStore {
         precondition(canBeginAnew && isNew, "S4: member \(founder) begins a cluster")
         term = Term(term.rawValue + 1)
         index = Index((index.rawValue / Self.indexes + 1) * Self.indexes)
-        // No row counts as a member while the old ones go, whatever member ID it claims.
+        // No row counts as a member while the old managers are removed, whatever member ID it claims.
         configuration = Configuration()
         let at = Circumstances(index: index, time: time, actor: nil, sealed: Bytes())
         for node in allNodes where node.id != manager.id && node.member != .none {
@@ -93,7 +93,7 @@ extension ReplicatedStore {
 // MARK: - Backups
 
 extension ReplicatedStore {
-    /// Keeps the last of each kind, so that anybody can see how old they are.
+    /// Records the latest backup outcome of each kind, so that anyone can see how old it is.
     mutating func note(_ command: NoteBackup, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var cluster else { throw Failure(.unavailable, "This node is not part of a swarm") }
         var record = cluster.backups ?? BackupRecord()

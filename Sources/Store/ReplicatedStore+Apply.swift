@@ -3,10 +3,11 @@ import Model
 import Wire
 
 extension ReplicatedStore {
-    /// Executes one committed entry, the next one, and returns its verdict and what changed.
+    /// Executes the next committed entry and returns its verdict and its changes.
     ///
     /// Deterministic: every precondition is judged here, from the store and the entry alone. A refused command is an
-    /// outcome like any other; it changes nothing but the request memory, the index and the hash.
+    /// outcome like any other; it changes no object, only the request memory, the index, the time and the hash. A
+    /// refused `PublishStack` also drops its staged pieces.
     ///
     /// - Throws: `StoreError` when this member must stop. The store is as it was.
     package mutating func apply(_ entry: Entry) throws(StoreError) -> Applied {
@@ -43,8 +44,9 @@ extension ReplicatedStore {
         do throws(WireError) { return try decode(type, entry.body) } catch { throw .undecodable(entry.index, error) }
     }
 
-    /// From the buffer, so that no object keeps the frame alive that the entry came in. Of any number of elements: a request
-    /// and what it changes may have more together than one message may bring, and the entry's size bounds them.
+    /// Decodes by copying, so that no object keeps the entry's frame alive. The number of elements is unlimited: a
+    /// request and the object that it changes may together have more than one message may, and the entry's size bounds
+    /// them.
     private static func decode<M: Message>(_ type: M.Type, _ body: Bytes) throws(WireError) -> M {
         try unsafe body.withUnsafeBytes { (buffer) throws(WireError) in try unsafe M.decode(buffer, elements: .max) }
     }
@@ -134,7 +136,7 @@ extension ReplicatedStore {
         if case .bootstrap(let command) = command { return try bootstrap(command, at) }
         guard cluster != nil else { throw Failure(.unavailable, "This node is not part of a swarm") }
         switch command {
-        case .bootstrap: preconditionFailure("taken above")
+        case .bootstrap: preconditionFailure("a bootstrap command is handled before this switch")
         case .createSecret(let command): return try create(command, at)
         case .updateSecret(let command): return try update(command, at)
         case .removeSecret(let command): return try remove(command, at)
@@ -165,7 +167,7 @@ extension ReplicatedStore {
 }
 
 extension Outcome {
-    /// Without words: two versions of this program may say the same in other ones.
+    /// The outcome without its texts: two versions of this program may word the same failure differently.
     var verdict: Outcome {
         var verdict = self
         verdict.failure = failure.map { Failure($0.code, "") }

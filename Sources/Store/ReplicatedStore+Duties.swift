@@ -1,19 +1,19 @@
 import Model
 
 extension ReplicatedStore {
-    /// A duty for a service as it is now, or for what a removed one has left.
+    /// The duty for a service at its current revision, or for the remaining tasks of a removed service.
     package func duty(_ kind: Duty.Kind, for service: ServiceID) -> Duty {
         Duty(kind, service, services[service]?.meta?.specRevision)
     }
 
-    /// The duty of sending a node its assignment. It is another one when a spec comes to the node or leaves it.
+    /// The duty of sending a node its assignment. The duty changes when a spec arrives on the node or leaves it.
     package func duty(sendingTo node: NodeID) -> Duty {
         let specs = Set(
             tasks(on: node).filter { $0.desired <= .running }.map { $0.serviceID.low ^ $0.serviceRevision.rawValue })
         return Duty(.sending, node, Revision(specs.reduce(0, &+)))
     }
 
-    /// Whether the object of a duty is still there as it was.
+    /// Whether the duty's object still exists unchanged.
     package func calls(for duty: Duty) -> Bool {
         guard duty.object != .none else { return true }
         switch duty.kind {
@@ -29,7 +29,7 @@ extension ReplicatedStore {
         }
     }
 
-    /// The duties of saving that are left out and still called for: while there is one, no whole state can be saved.
+    /// The skipped saving duties that still apply: while there is one, the whole state can't be saved.
     package func unsaved(_ caution: Caution) -> [Duty] {
         caution.omitted.filter { $0.kind == .saving && calls(for: $0) }
     }

@@ -1,7 +1,7 @@
 import Model
 
 extension ReplicatedStore {
-    /// The name of an invariant that does not hold, with what breaks it; `nil`: all hold. Walks the whole store.
+    /// The name of a broken invariant and the object that breaks it; `nil`: all hold. Walks the whole store.
     package func fault() -> String? {
         var names: Set<String> = []
         for (id, secret) in secrets {

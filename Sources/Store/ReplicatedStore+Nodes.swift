@@ -12,7 +12,7 @@ extension ReplicatedStore {
         node.role = .manager
         node.memberState = .voter
         node.keyringCommitment = cluster.keyringCommitment
-        // No entry tells of the one that the founder's log begins with.
+        // No entry carries the configuration that the founder's log begins with.
         configuration = Configuration(voters: [node.member])
         put(cluster, at, spec: true)
         put(Self.completed(node), at, spec: true)
@@ -86,7 +86,7 @@ extension ReplicatedStore {
         return outcome
     }
 
-    /// Its tasks are orphaned: nobody will ever know how they ended.
+    /// Removes a node and orphans its tasks: how they ended will never be known.
     mutating func remove(_ command: RemoveNode, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let node = nodes[command.id] else { throw Self.notFound("node", command.id) }
         guard !counts(node.member) else {
@@ -97,7 +97,7 @@ extension ReplicatedStore {
                 try: "conclave swarm leave on that node; only if it is lost for good: "
                     + "conclave node rm --force \(node.id)")
         }
-        // Read in a function of its own: as part of this condition, the optimiser of Swift 6.3.1 stops at it.
+        // `isReady` is a separate function: written inline in this condition, it stops the optimiser of Swift 6.3.1.
         guard command.force || !Self.isReady(node) else {
             throw Failure(.conflict, "node \(node.id) is not down and can't be removed", try: "--force")
         }
@@ -187,7 +187,7 @@ extension ReplicatedStore {
         nodes.contains { $0.value.id != id && $0.value.spec?.role == .manager }
     }
 
-    /// Gives the next member ID (S4) and takes in the manager's issuing key.
+    /// Allocates the next member ID (S4) and stores the manager's issuing key.
     private mutating func enlist(_ key: IssuingKey?, _ at: Circumstances) -> MemberID {
         guard var cluster else { preconditionFailure("a member without a cluster") }
         cluster.lastMember = MemberID(cluster.lastMember.rawValue + 1)
@@ -196,7 +196,7 @@ extension ReplicatedStore {
         return cluster.lastMember
     }
 
-    /// With what an operator need not say.
+    /// The node with defaults filled in for availability and desired role.
     private static func completed(_ node: Node) -> Node {
         var node = node
         var spec = node.spec ?? NodeSpec()

@@ -11,16 +11,16 @@ extension ReplicatedStore {
     package func task(_ id: TaskID) -> StoredTask? { tasks[id] }
     package func node(of member: MemberID) -> Node? { indexes.nodesByMember[member].flatMap { nodes[$0] } }
 
-    /// By ID.
+    /// All nodes, ordered by ID.
     package var allNodes: [Node] { nodes.values }
     package var allSecrets: [Secret] { secrets.values }
     package var allConfigs: [Config] { configs.values }
     package var allServices: [Service] { services.values }
     package var allTasks: [StoredTask] { tasks.values }
 
-    /// Where managers are, by node ID.
+    /// The managers' addresses, ordered by node ID.
     package var managerAddresses: [ManagerAddress] {
-        // By the index: each heartbeat is answered with these, and there may be thousands of workers.
+        // Uses the index: every heartbeat is answered with these addresses, and there may be thousands of workers.
         let members = indexes.nodesByMember.values.sorted().compactMap { nodes[$0] }
         return members.filter { $0.role == .manager && !$0.address.isEmpty }.map { node in
             var address = ManagerAddress()
@@ -31,12 +31,12 @@ extension ReplicatedStore {
         }
     }
 
-    /// Every task that is assigned to the node, ended ones too, by ID.
+    /// Every task that is assigned to the node, including ended ones, by ID.
     package func tasks(on node: NodeID) -> [StoredTask] {
         indexes.tasksByNode.seconds(of: node, from: TaskID.none).compactMap { tasks[$0] }
     }
 
-    /// Every task of the service, also of a removed one, by ID.
+    /// Every task of the service, even if the service was removed, by ID.
     package func tasks(of service: ServiceID) -> [StoredTask] {
         indexes.tasksByService.seconds(of: service, from: TaskID.none).compactMap { tasks[$0] }
     }
@@ -46,7 +46,7 @@ extension ReplicatedStore {
         assigned(indexes.tasksBySecret.seconds(of: secret, from: TaskID.none))
     }
 
-    /// The same of a config.
+    /// The tasks that name the config, have not ended and are assigned, by ID.
     package func tasks(using config: ConfigID) -> [StoredTask] {
         assigned(indexes.tasksByConfig.seconds(of: config, from: TaskID.none))
     }
@@ -56,19 +56,19 @@ extension ReplicatedStore {
     }
 }
 
-// MARK: - By what a person wrote
+// MARK: - By a user's reference
 
 extension ReplicatedStore {
-    /// By full ID, then exact name, then a prefix of the ID.
+    /// Finds a secret by full ID, then exact name, then ID prefix.
     ///
-    /// - Throws: `notFound` or, for a prefix or a name of several, `invalid`, with Swarm's sentences.
+    /// - Throws: `notFound`, or `invalid` for an ambiguous prefix or name, with Swarm's messages.
     package func findSecret(_ reference: String) throws(Failure) -> Secret {
         if let id = SecretID(reference), let found = secrets[id] { return found }
         if let id = indexes.secretNames[reference.folded], let found = secrets[id] { return found }
         return try find("secret", reference, secrets)
     }
 
-    /// By its exact name; `nil`: there is none.
+    /// The secret with this exact name, or `nil`.
     package func secret(named name: String) -> Secret? { indexes.secretNames[name.folded].flatMap { secrets[$0] } }
 
     package func config(named name: String) -> Config? { indexes.configNames[name.folded].flatMap { configs[$0] } }
@@ -85,7 +85,7 @@ extension ReplicatedStore {
         return try find("service", reference, services)
     }
 
-    /// The rows of one name, without regard to case, by ID: a manager that joined again leaves its old row behind.
+    /// The rows with this name, ignoring case, by ID: a manager that joined again leaves its old row behind.
     package func nodes(named name: String) -> [Node] {
         indexes.nodesByName.seconds(of: name.folded, from: NodeID.none).compactMap { nodes[$0] }
     }
@@ -101,9 +101,9 @@ extension ReplicatedStore {
         return isShared ? "\(node.name)#\(node.id.short)" : node.name
     }
 
-    /// By full ID; else by name, shown name or a prefix of the ID, which together must mean one node.
+    /// Finds a node by full ID; else by name, shown name or ID prefix, which together must match one node.
     ///
-    /// A name does not win over a prefix: a joiner could call itself by another node's short ID, and get its labels.
+    /// A name does not win over a prefix: a joiner could name itself after another node's short ID, and get its labels.
     package func findNode(_ reference: String) throws(Failure) -> Node {
         if let id = NodeID(reference), let found = nodes[id] { return found }
         let namesakes = nodes(named: String(reference.prefix { $0 != "#" }))
@@ -111,8 +111,9 @@ extension ReplicatedStore {
         return try find("node", reference, nodes, named: named.map(\.id))
     }
 
-    /// A task's name is `web.1`, or `web.` and a node's ID. Of several it means the oldest active one, which serves
-    /// until a start-first update stops it; else the one that is stopping; else the one that tells how the position ended.
+    /// A task's name is `web.1`, or `web.` and a node's ID. If several tasks share it, it means the oldest active one,
+    /// which serves until a start-first update stops it; else the one that is stopping; else the one that shows how the
+    /// position ended.
     package func findTask(_ reference: String) throws(Failure) -> StoredTask {
         if let id = TaskID(reference), let found = tasks[id] { return found }
         if let dot = reference.lastIndex(of: "."), let service = indexes.serviceNames[reference[..<dot].folded] {

@@ -2,7 +2,7 @@ import Model
 import Wire
 
 extension ReplicatedStore {
-    /// Fills in the IDs of secrets and configs that are named only.
+    /// Fills in the IDs of secrets and configs that are referenced only by name.
     ///
     /// - Throws: `notFound` with all names that are missing.
     package func resolved(_ spec: ServiceSpec?) throws(Failure) -> ServiceSpec {
@@ -33,7 +33,7 @@ extension ReplicatedStore {
         return spec
     }
 
-    /// By name or whole ID alone: with the beginning of an ID, a name that is missing could mean what is another service's.
+    /// Matches only a name or a full ID: with ID prefixes, a missing name could match another service's secret.
     private func named(_ name: String) -> Secret? { SecretID(name).flatMap { secrets[$0] } ?? secret(named: name) }
     private func named(_ name: String) -> Config? { ConfigID(name).flatMap { configs[$0] } ?? config(named: name) }
 

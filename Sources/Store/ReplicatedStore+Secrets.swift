@@ -107,7 +107,7 @@ extension ReplicatedStore {
         return version
     }
 
-    /// Keeps the last so many, and every one that a service or a task that has not ended pins.
+    /// Keeps the newest `keep` versions, and every version that a service or a live task pins.
     private func prune(_ secret: inout Secret) {
         let keep = secret.spec.map { $0.keep == 0 ? StoreLimits.versionsKept : Int($0.keep) } ?? 0
         guard secret.versions.count > keep else { return }
@@ -182,7 +182,7 @@ extension ReplicatedStore {
         Failure(.notFound, "\(kind) \(id) not found")
     }
 
-    /// A spec may be changed by one who has seen it as it is.
+    /// Refuses a change that is based on a stale spec revision.
     static func check(
         _ expected: Revision, _ revision: Revision, _ kind: String, _ name: String
     ) throws(Failure) {
@@ -194,14 +194,14 @@ extension ReplicatedStore {
         }
     }
 
-    /// Names of the services whose current spec, or one of whose tasks that has not ended, names the secret; sorted.
+    /// The sorted names of the services that use the secret in their current spec or in a task that has not ended.
     package func users(of secret: SecretID) -> [String] {
         names(
             indexes.servicesBySecret.seconds(of: secret, from: ServiceID.none),
             indexes.tasksBySecret.seconds(of: secret, from: TaskID.none))
     }
 
-    /// The same of a config.
+    /// The sorted names of the services that use the config, by the same rule.
     package func users(of config: ConfigID) -> [String] {
         names(
             indexes.servicesByConfig.seconds(of: config, from: ServiceID.none),
@@ -236,7 +236,7 @@ extension ReplicatedStore {
         throw failure
     }
 
-    /// Marks the previous specs that name what was just removed: a rollback to them would destroy the service.
+    /// Marks the previous specs that name the object just removed: a rollback to them would destroy the service.
     private mutating func spoilPrevious(_ at: Circumstances, where names: (ServiceSpec) -> Bool) {
         let spoilt = services.filter { pair in
             !pair.value.previousUnusable && pair.value.previousSpec.map(names) ?? false
@@ -249,7 +249,7 @@ extension ReplicatedStore {
 }
 
 extension StoredTask {
-    /// When a task is killed whose last change was the request to stop; rounded up to a second.
+    /// When the task will be killed, if its last change was the request to stop; rounded up to a second.
     fileprivate var graceEnd: Timestamp {
         let seconds = (meta?.updated ?? .zero).rawValue / 1_000_000_000 + graceMilliseconds / 1000 + 1
         return Timestamp(seconds: min(seconds, .max / 1_000_000_000))

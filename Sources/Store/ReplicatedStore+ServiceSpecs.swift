@@ -61,10 +61,10 @@ extension ReplicatedStore {
     }
 }
 
-// MARK: - What a spec names
+// MARK: - Referenced objects
 
 extension ReplicatedStore {
-    /// Refuses references to what is not there, or is there under another name.
+    /// Refuses references to objects that do not exist, or that exist under another name.
     private func checkPresent(_ task: TaskSpec) throws(Failure) {
         try Self.check(missing: missingSecrets(task), "secret")
         try Self.check(missing: missingConfigs(task), "config")
@@ -87,7 +87,7 @@ extension ReplicatedStore {
         }
     }
 
-    /// Refuses a spec that was right once, naming what was removed since.
+    /// Refuses a previous spec that uses objects removed since, and names them.
     func checkPresent(_ task: TaskSpec?, previousOf name: String) throws(Failure) {
         guard let task else { return }
         let gone =

@@ -33,7 +33,7 @@ extension ReplicatedStore {
         try Self.check(command.expected, service.meta?.specRevision ?? .zero, "service", service.name)
         if command.rollback { return try rollBack(service, at) }
         var spec = command.spec ?? ServiceSpec()
-        // To Swift, texts of other bytes may be equal; the index goes by the bytes.
+        // Swift may treat strings with different bytes as equal; the index compares bytes.
         try Names.checkService(spec.name)
         guard spec.name == service.name, indexes.serviceNames[spec.name.folded] == service.id else {
             throw Failure(.invalid, "renaming services is not supported")
@@ -46,9 +46,9 @@ extension ReplicatedStore {
         case _ where spec != service.spec:
             service.replaceSpec(by: spec)
             service.updateStatus = nil
-        // The same spec again is another try at an update that is paused.
+        // Sending the same spec again retries a paused update.
         case .paused, .rollbackPaused: service.updateStatus = nil
-        // Whoever asks for what is there already is not told of a rollback before that.
+        // A request for the current spec is not told about an earlier rollback.
         case .rollbackCompleted: service.updateStatus?.state = .completed
         default:
             var outcome = Self.done(service.id, at)
@@ -60,7 +60,7 @@ extension ReplicatedStore {
         return Self.done(service.id, at)
     }
 
-    /// Swaps the spec with the previous one, so that the same again undoes it.
+    /// Swaps the spec with the previous one, so that a second rollback undoes the first.
     private mutating func rollBack(_ service: Service, _ at: Circumstances) throws(Failure) -> Outcome {
         var service = service
         guard let previous = service.previousSpec else {
@@ -79,7 +79,7 @@ extension ReplicatedStore {
         return Self.done(service.id, at)
     }
 
-    /// Its tasks are asked to stop, and forgotten once they have: see `change(_:_:)`.
+    /// Removes a service. Its tasks are asked to stop, and forgotten once they have: see `change(_:_:)`.
     mutating func remove(_ command: RemoveService, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let service = services[command.id] else { throw Self.notFound("service", command.id) }
         remove(.service(service.id), at)

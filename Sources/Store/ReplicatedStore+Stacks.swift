@@ -2,8 +2,8 @@ import Bytes
 import Model
 import Wire
 
-// A stack of any size is one transaction: its pieces are staged by entries of their own, where nobody sees them, and one
-// small entry publishes them all, or is refused and leaves everything as it was.
+// A stack of any size is one transaction: its pieces are staged invisibly, each by its own entry, and one small entry
+// publishes them all, or is refused and leaves everything as it was.
 
 extension ReplicatedStore {
     mutating func stage(_ command: StagePiece, _ at: Circumstances) throws(Failure) -> Outcome {
@@ -32,8 +32,8 @@ extension ReplicatedStore {
         return Self.done(command.deployment, at)
     }
 
-    /// All or nothing: the pieces are carried out on a copy, which becomes the store only when none was refused. They are
-    /// gone in either case.
+    /// All or nothing: the pieces are carried out on a copy, which replaces the store only if no piece was refused. The
+    /// staged pieces are dropped either way.
     mutating func publish(_ command: PublishStack, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let deployment = deployments[command.deployment], !Self.isExpired(deployment, at.time) else {
             throw Failure(
@@ -41,7 +41,7 @@ extension ReplicatedStore {
                 why: "it has completed already, or took longer than ten minutes", try: "deploy the stack again")
         }
         guard deployment.pieces.count == command.pieces else {
-            // They would only take the room of others.
+            // The pieces would only take up room that other deployments need.
             forget(command.deployment)
             throw Failure(
                 .conflict, "the deployment of stack \(command.stack) is incomplete",
@@ -52,7 +52,7 @@ extension ReplicatedStore {
         do throws(Failure) {
             try trial.carryOut(deployment, command, at)
         } catch {
-            // Whoever deploys again begins anew; these pieces would only take the room of others.
+            // A retry starts from scratch; these pieces would only take up room that other deployments need.
             forget(command.deployment)
             throw error
         }
@@ -89,7 +89,7 @@ extension ReplicatedStore {
         if command.prune { try prune(command.stack, keeping: named, at) }
     }
 
-    /// One from a later time was begun while a clock was ahead, and would never end.
+    /// A deployment from the future also expires: it began while a clock was ahead, and would otherwise never end.
     private static func isExpired(_ deployment: Deployment, _ time: Timestamp) -> Bool {
         let (begun, now) = (deployment.begun.rawValue, time.rawValue)
         return max(begun, now) - min(begun, now) > StoreLimits.stagedNanoseconds
@@ -129,7 +129,7 @@ extension ReplicatedStore {
         guard spec != held.spec || !sealed.isEmpty else { return }
         var command = UpdateSecret()
         command.id = held.id
-        // The name is the one that it has, also in its letters' case.
+        // The secret keeps its existing name, including its case.
         var kept = spec
         kept.name = held.name
         kept.keep = held.spec?.keep ?? 0
@@ -157,7 +157,7 @@ extension ReplicatedStore {
         put(held, at)
     }
 
-    /// - Returns: the service that the piece is now.
+    /// - Returns: the ID of the created or updated service.
     private mutating func publish(
         _ staged: StagedService, _ stack: String, _ at: Circumstances
     ) throws(Failure) -> ServiceID {
@@ -208,7 +208,7 @@ extension ReplicatedStore {
 }
 
 extension StagedPiece {
-    /// The same without a share in the frame that it came in.
+    /// A copy of the piece that shares no memory with the frame that it arrived in.
     fileprivate var owned: StagedPiece {
         guard case .config(var config) = self else { return self }
         config.data = config.data.copied()

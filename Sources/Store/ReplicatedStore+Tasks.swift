@@ -2,8 +2,8 @@ import Model
 import Wire
 
 extension ReplicatedStore {
-    /// Carries out a batch in order; what no longer applies is left out, so that a batch that was planned on an
-    /// older store does no harm.
+    /// Carries out a batch in order. Changes that no longer apply are skipped, so a batch that was planned on an older
+    /// store does no harm.
     mutating func change(_ command: ChangeTasks, _ at: Circumstances) -> Outcome {
         for change in command.changes {
             if let task = change.create { create(task, change.id, at) }
@@ -12,7 +12,7 @@ extension ReplicatedStore {
             assign(&task, change.nodeID, at)
             if task.desired < change.desired { task.desired = change.desired }
             if let status = change.status { take(status, &task) }
-            // Of a removed service: nobody would ask to forget it.
+            // The task of a removed service is forgotten here: no later command would remove it.
             let isUnwanted = task.desired == .remove && services[task.serviceID] == nil
             if change.remove || isUnwanted, !task.isAlive {
                 remove(.task(task.id), at)
@@ -32,11 +32,12 @@ extension ReplicatedStore {
         guard id != .none, tasks[id] == nil, let service = services[task.serviceID] else { return }
         guard (task.slot > 0) != (task.boundNode != .none) else { return }
         if task.spec == nil {
-            // The common case spares the log a copy of the spec; it must be the one that was meant.
+            // The common case keeps a copy of the spec out of the log; the service's spec must still be the planned
+            // one.
             guard task.serviceRevision == service.meta?.specRevision else { return }
             task.spec = service.spec?.task
         }
-        // A removed secret must not come back into use by a batch that is late.
+        // A late batch must not bring a removed secret back into use.
         for secret in task.spec.secretIDs where secrets[secret] == nil { return }
         for config in task.spec.configIDs where configs[config] == nil { return }
         task.id = id
@@ -72,7 +73,7 @@ extension ReplicatedStore {
     }
 
     private func take(_ status: TaskStatus, _ task: inout StoredTask) {
-        // In the same state: why it waits, or why it is asked to stop.
+        // A status in the same state explains why the task waits, or why it is asked to stop.
         let isExplanation = status.state == task.state && !task.hasEnded
         guard status.state > task.state || isExplanation else { return }
         var status = status
@@ -81,15 +82,15 @@ extension ReplicatedStore {
         if isExplanation {
             guard status.message != task.status?.message || status.error != task.status?.error else { return }
         } else if status.state == .shutdown, status.error.isEmpty {
-            // Why it was asked to stop outlives the stopping.
+            // The reason for stopping the task is kept after it has stopped.
             status.error = task.status?.error ?? ""
         }
         task.status = status
-        // Its run is over, however it ended: what comes next is a task of its own.
+        // An ended task never runs again: its successor is a separate task.
         if task.hasEnded, task.desired < .shutdown { task.desired = .shutdown }
     }
 
-    /// What the planner says of an update; void once the spec is another one.
+    /// Stores the planner's report on an update; ignored once the spec has changed.
     private mutating func take(_ progress: UpdateProgress, _ at: Circumstances) {
         guard var service = services[progress.serviceID], var status = progress.status,
             service.meta?.specRevision == progress.specRevision
@@ -99,13 +100,13 @@ extension ReplicatedStore {
         if progress.rollback {
             guard service.canRollBack else { return }
             service.swapSpecs()
-            // Nobody goes back to what has just failed.
+            // The spec that has just failed is not kept as a rollback target.
             (service.previousSpec, service.previousImageDigest) = (nil, "")
         }
         put(service, at, spec: progress.rollback)
     }
 
-    /// What a node found its image to be: the first word holds for the whole service.
+    /// Stores the image digest that a node found: the first report holds for the whole service.
     private mutating func take(_ pin: ImagePin, _ at: Circumstances) {
         guard var service = services[pin.serviceID], service.awaitsDigest,
             service.meta?.specRevision == pin.specRevision, ImageName.isDigest(pin.digest)

@@ -2,19 +2,19 @@ import Bytes
 import Model
 import Wire
 
-/// What all managers agree on: the objects, and the requests that were executed.
+/// The state that all managers agree on: the objects, and the requests that were executed.
 ///
-/// A value: equal entries make equal stores (S1). A copy is a snapshot, taken at once and cheap to keep, since
-/// shelves share what did not change. Time, chance and sealed bytes are in the entries; values are never opened.
+/// A value type: equal entries make equal stores (S1). A copy is a snapshot, instant and cheap to keep, since shelves
+/// share their unchanged parts. Time, randomness and sealed bytes come from the entries; values are never opened.
 ///
-/// Objects by ID and the request memory are saved; the indexes are derived from them and made again by `load`.
+/// Objects by ID and the request memory are saved; the indexes are derived from them and rebuilt by `StoreLoader`.
 package struct ReplicatedStore: Sendable {
-    /// Of the last applied entry.
+    /// The index of the last applied entry.
     package internal(set) var index = Index.zero
     package internal(set) var term = Term.zero
-    /// Of the last applied command, by the clock of the manager that proposed it.
+    /// The time of the last applied command, by the clock of the manager that proposed it.
     package internal(set) var time = Timestamp.zero
-    /// Over every entry so far and its outcome; equal at equal indexes on all members.
+    /// The hash of every entry so far and its outcome; equal at equal indexes on all members.
     package internal(set) var stateHash: UInt64 = 0
     /// The last configuration of consensus that was applied.
     package internal(set) var configuration = Configuration()
@@ -32,11 +32,11 @@ package struct ReplicatedStore: Sendable {
     // MARK: Derived
 
     var indexes = Indexes()
-    /// What was changed by the last entries, for watchers; not saved.
+    /// The changes of the most recent entries, for watchers; not saved.
     var watched = ChangeRing()
-    /// What the entry that is being applied has changed so far.
+    /// The changes made so far by the entry that is being applied.
     var changes: [Change] = []
-    /// Bytes that values and configs take, about; bounded by `StoreLimits.stateBytes`.
+    /// The approximate bytes that values and configs take; bounded by `StoreLimits.stateBytes`.
     package internal(set) var weight = 0
 
     package init() { self.init(remembering: StoreLimits.requests) }
@@ -46,19 +46,19 @@ package struct ReplicatedStore: Sendable {
 
 // MARK: - Changing objects
 
-/// What one entry's commands share.
+/// The context that one entry's commands share.
 struct Circumstances {
     var index: Index
     var time: Timestamp
     var actor: Actor?
-    /// The entry's ciphertext; a copy that keeps no frame alive is made where it is stored.
+    /// The entry's ciphertext. Code that stores it makes a copy, which keeps no frame alive.
     var sealed: Bytes
     /// `nil`: the entry is from a version that had no such bound.
     var footprintBytes: Int?
 }
 
 extension ReplicatedStore {
-    /// Each `put` stores the object with its revision, keeps the indexes true, and tells the watchers.
+    /// Each `put` stores the object with its revision, updates the indexes, and notifies the watchers.
     mutating func put(_ object: Node, _ at: Circumstances, spec: Bool) {
         var object = object
         let old = nodes[object.id]
@@ -149,7 +149,7 @@ extension ReplicatedStore {
         note(object, .removed, at, look)
     }
 
-    /// What is told of an object, beside which it is.
+    /// The details that a change reports about an object, besides its ID.
     private struct Look {
         var name = ""
         var state = ""
@@ -201,7 +201,7 @@ extension ReplicatedStore {
 }
 
 extension WireEnum {
-    /// `TASK_STATE_RUNNING` is `running`; empty: nothing is known, or a later version's.
+    /// `TASK_STATE_RUNNING` is `running`; empty for an unspecified value or one from a later version.
     fileprivate var word: String {
         guard rawValue != 0, let name = Self.names.first(where: { $0.0 == rawValue })?.1 else { return "" }
         return name.split(separator: "_").dropFirst(2).joined(separator: "_").lowercased()

@@ -25,20 +25,20 @@ package struct RequestRecord: Message {
     }
 }
 
-/// The last requests in log order, so that one that is sent again is answered, not executed again (S5).
+/// The most recent requests in log order, so that a repeated request is answered, not executed again (S5).
 ///
 /// A queue of chunks, shared with snapshots like a `Shelf`'s leaves, and an index of it that snapshots don't keep.
 struct RequestMemory: Sendable {
     static let chunkCount = 1024
 
-    /// Full but for the first, of which `dropped` records are gone, and the last.
+    /// All chunks are full except the first, which has lost `dropped` records, and the last.
     private(set) var chunks: [[RequestRecord]] = []
     private var dropped = 0
     private var places: [RequestID: UInt64] = [:]
-    /// The place of the first record in the order since the cluster began.
+    /// The sequence number of the first record, counted since the cluster began.
     private var first: UInt64 = 0
     private(set) var count = 0
-    /// The highest index of a record that was forgotten: what a client knew must be at least this.
+    /// The highest index of a forgotten record: a client's known index must be at least this.
     var forgotten = Index.zero
 
     let capacity: Int
@@ -75,7 +75,7 @@ struct RequestMemory: Sendable {
         }
     }
 
-    /// The records from the `offset`th on, oldest first, at most `limit`, and no further one once their answers have `bytes`.
+    /// Up to `limit` records from `offset` on, oldest first; stops once their answers total `bytes`.
     func records(from offset: Int, limit: Int, bytes: Int) -> [RequestRecord] {
         var records: [RequestRecord] = []
         var left = bytes
@@ -87,7 +87,7 @@ struct RequestMemory: Sendable {
         return records
     }
 
-    /// The same without its index: what a snapshot keeps.
+    /// The memory without its index, as a snapshot keeps it.
     var saved: RequestMemory {
         var copy = self
         copy.places = [:]

@@ -2,7 +2,7 @@ import Bytes
 
 /// A 64-bit hash that is carried from entry to entry: equal histories have equal hashes.
 ///
-/// It finds members that differ by a fault, not by an attacker: what comes from outside is authenticated before.
+/// It detects members that diverge through a fault, not an attack: outside input is authenticated earlier.
 struct RollingHash: Equatable, Sendable {
     private(set) var value: UInt64
 

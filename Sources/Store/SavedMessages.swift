@@ -2,17 +2,17 @@ import Bytes
 import Model
 import Wire
 
-/// What a saved store begins with. `StoreHead` in `proto/store.proto`.
+/// The first record of a saved store. `StoreHead` in `proto/store.proto`.
 package struct StoreHead: Message {
-    /// Of this layout; a reader refuses a higher one.
+    /// The version of this layout; a reader refuses a higher one.
     var format: UInt32 = 0
     var index = Index.zero
     var term = Term.zero
     var stateHash: UInt64 = 0
     var configuration: Configuration?
-    /// Highest index of a request that is remembered no more.
+    /// Highest index of a forgotten request.
     var requestsForgotten = Index.zero
-    /// Of the last command.
+    /// The time of the last command.
     var time = Timestamp.zero
     var unknown = UnknownFields()
 
@@ -62,7 +62,7 @@ package struct SavedStaged: Message {
     }
 }
 
-/// What a saved store ends with. `StoreEnd` in `proto/store.proto`.
+/// The last record of a saved store. `StoreEnd` in `proto/store.proto`.
 package struct StoreEnd: Message {
     /// Records before this one.
     var records: UInt64 = 0
@@ -84,7 +84,7 @@ enum SavedKind: UInt32 {
     case head = 1
     case cluster = 2
     case node = 3
-    /// A `Secret` whose versions have no `sealed`; one `sealed` record a version follows.
+    /// A `Secret` whose versions have no `sealed`; one `sealed` record per version follows.
     case secret = 4
     case sealed = 5
     case config = 6

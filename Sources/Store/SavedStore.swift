@@ -9,14 +9,14 @@ package struct SavedPiece: Equatable, Sendable {
     package var isRaw: Bool
 }
 
-/// The store at one index, on its way out: the canonical stream, piece by piece.
+/// The store at one index, serialised piece by piece as the canonical stream.
 ///
-/// Equal stores give equal streams. Taken at once by `ReplicatedStore.snapshot()`; the store may go on being
-/// written while the pieces are asked for, one or a few in a turn. The stream is the pieces' bytes one after the
-/// other: records of `u32 length | u32 kind`, little-endian, and `length` bytes; `SavedKind` has the order.
+/// Equal stores give equal streams. `ReplicatedStore.snapshot()` takes it instantly; the store may keep changing while
+/// the pieces are read, one or a few per turn. The stream is the pieces' bytes concatenated: records of `u32 length |
+/// u32 kind`, little-endian, and `length` bytes; `SavedKind` gives the order.
 ///
-/// Each record is loaded before it is handed out (S10). A snapshot replaces the log, and a backup older ones: a stream
-/// that no start could load must fail while those are still there.
+/// Each record is loaded before it is handed out (S10). A snapshot replaces the log, and a backup replaces older
+/// backups, so an unloadable stream must fail while those still exist.
 package struct SavedStore: Sendable {
     private enum Step {
         case head, cluster, nodes, secrets, configs, services, tasks, requests, staged, end, done
@@ -41,7 +41,7 @@ package struct SavedStore: Sendable {
     private var pending: [UInt8] = []
 
     private let caution: Caution
-    /// Services that the stream lacks, with their tasks.
+    /// The services that are missing from the stream, along with their tasks.
     package let omitted: [ServiceID]
 
     init(_ store: ReplicatedStore, _ caution: Caution) {
@@ -69,13 +69,13 @@ package struct SavedStore: Sendable {
             }[...]
     }
 
-    /// Making the stream, which backups need too; `Duty(.saving)` is writing it to a snapshot.
+    /// The duty of producing the stream, which backups need too; `Duty(.saving)` is writing it to a snapshot.
     static let duty = Duty(.saving, ServiceID.none, Revision(1))
     static let format: UInt32 = 1
     static let requestsAtOnce = 256
 
     /// The next piece, about `StoreLimits.pieceBytes` unless one record is larger, and never above
-    /// `StoreLimits.mostPieceBytes`; `nil`: that was all.
+    /// `StoreLimits.mostPieceBytes`; `nil`: the stream has ended.
     ///
     /// - Throws: `integrity`, naming the object that could not be loaded again; the stream is of no use then.
     package mutating func next() throws(Failure) -> SavedPiece? {
@@ -90,7 +90,7 @@ package struct SavedStore: Sendable {
                 guard try caution.during(Self.duty, { () throws(Failure) in try advance() }) else { break }
                 continue
             }
-            // What is pending goes first: the order is the stream's.
+            // Pending records go first, to keep the stream's order.
             if let piece = flush() { return piece }
             sealed.removeFirst()
             try add(.sealed, envelope, of: "a sealed value")
@@ -105,7 +105,7 @@ package struct SavedStore: Sendable {
             defer { pending = [] }
             return SavedPiece(bytes: Bytes(pending), isRaw: isRaw)
         }
-        // A large record, perhaps behind others: the loader takes the stream in any cutting.
+        // A large record, perhaps after others, is split: the loader accepts the stream cut at any point.
         defer { pending.removeFirst(StoreLimits.mostPieceBytes) }
         return SavedPiece(bytes: Bytes(Array(pending.prefix(StoreLimits.mostPieceBytes))), isRaw: isRaw)
     }
@@ -212,8 +212,8 @@ package struct SavedStore: Sendable {
 }
 
 extension ReplicatedStore {
-    /// The store as it is now, to be saved while it goes on.
+    /// A snapshot of the store, which can be saved while the store keeps changing.
     ///
-    /// - Parameter caution: services that it leaves out of saving are missing from the stream, which only a backup may lack.
+    /// - Parameter caution: services whose saving it skips are missing from the stream; only a backup may lack them.
     package func snapshot(_ caution: Caution = Caution()) -> SavedStore { SavedStore(self, caution) }
 }

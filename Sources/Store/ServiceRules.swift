@@ -1,7 +1,7 @@
 import Model
 import Wire
 
-/// What a service may say, but for its task: bounds, and what does not go together. Sentences are Swarm's.
+/// The rules for a service's spec apart from its task: bounds and incompatible settings. The messages are Swarm's.
 enum ServiceRules {
     static func check(_ spec: ServiceSpec) throws(Failure) {
         let bytes = spec.encodedSize
@@ -28,10 +28,10 @@ enum ServiceRules {
 }
 
 extension ServiceSpec {
-    /// Refuses lists that fit into a spec and would still keep a leader or a node busy for seconds, and targets that no node
-    /// could mount.
+    /// Refuses lists that fit into a spec and would still keep a leader or a node busy for seconds, and targets that no
+    /// node could mount.
     ///
-    /// Asked before a spec is proposed, so that entries of versions without these bounds apply as they did.
+    /// Called before a spec is proposed, not by apply, so that entries from versions without these bounds still apply.
     package func admit() throws(Failure) {
         let placement = task?.placement ?? Placement()
         let longest = (placement.constraints + placement.spread).map(\.utf8.count).max() ?? 0

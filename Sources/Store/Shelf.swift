@@ -1,8 +1,8 @@
-/// An ordered map whose copies share what neither changed.
+/// An ordered map whose copies share their unchanged parts.
 ///
-/// Sorted leaves of at most `leafCapacity` pairs; values are boxed. After a copy was taken, the first change copies
-/// the list of leaves (one pointer a leaf), and each change the one leaf that it touches: so a snapshot of millions
-/// of objects costs nothing to take, and little to keep while the store is written. Order is that of the keys.
+/// Sorted leaves of at most `leafCapacity` pairs; values are boxed. After a copy is taken, the first change copies the
+/// list of leaves (one pointer per leaf), and each change copies the leaf that it touches. So a snapshot of millions of
+/// objects costs nothing to take, and little to keep while the store changes. Ordered by key.
 package struct Shelf<Key: Comparable & Sendable, Value: Sendable>: Sendable {
     final class Box: Sendable {
         let value: Value
@@ -16,7 +16,7 @@ package struct Shelf<Key: Comparable & Sendable, Value: Sendable>: Sendable {
 
     static var leafCapacity: Int { 64 }
 
-    /// None is empty; keys ascend within and across leaves.
+    /// No leaf is empty; keys ascend within and across leaves.
     private(set) var leaves: [[Pair]] = []
     package private(set) var count = 0
 
@@ -24,7 +24,7 @@ package struct Shelf<Key: Comparable & Sendable, Value: Sendable>: Sendable {
 
     package var isEmpty: Bool { count == 0 }
 
-    /// The leaf that holds `key` or would, and the place in it.
+    /// The leaf that holds or would hold `key`, and the position in that leaf.
     private func place(of key: Key) -> (leaf: Int, at: Int, found: Bool) {
         var low = 0
         var high = leaves.count

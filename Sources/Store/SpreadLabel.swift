@@ -19,7 +19,7 @@ package struct SpreadLabel: Equatable, Sendable {
         isEngine = parts[0] == "engine"
     }
 
-    /// Empty when the node does not have it.
+    /// The node's value for the label; empty if the node lacks the label.
     package func value(_ node: Node) -> String {
         (isEngine ? node.facts.attributes[name] : node.spec?.labels[name]) ?? ""
     }

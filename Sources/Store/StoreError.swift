@@ -11,11 +11,11 @@ package enum StoreError: Error, Equatable {
     case saved(SavedFault)
 }
 
-/// What is wrong with a saved store.
+/// A defect in a saved store.
 package enum SavedFault: Error, Equatable {
     /// The format is newer than this program.
     case format(UInt32)
-    /// A record is longer than any can be, or of no known kind, or out of order; `record` counts from 0.
+    /// A record is too long, of an unknown kind, or out of order; `record` counts from 0.
     case malformed(record: Int)
     /// A record's message can't be decoded.
     case message(record: Int, WireError)

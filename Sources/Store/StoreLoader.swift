@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Wire
 
-/// Reads a saved store from its stream, in portions of any size, and believes nothing of it.
+/// Reads a saved store from its stream, in portions of any size, and trusts none of it.
 ///
 ///     var loader = StoreLoader()
 ///     for portion in stream { try loader.take(portion) }
@@ -11,24 +11,25 @@ package struct StoreLoader: Sendable {
     private var store: ReplicatedStore
     /// The beginning of a record whose end has not come yet; at most one record.
     private var pending: [UInt8] = []
-    /// How many records were taken, and their hash: what the stream's end must say.
+    /// The number of records read, and their hash; the stream's end record must match both.
     private(set) var records = 0
     private(set) var hash = RollingHash(0)
     private var last: SavedKind?
-    /// The secret whose values are coming, and how many have.
+    /// The secret whose envelopes are arriving, and how many have arrived.
     private var secret: Secret?
     private var values = 0
     /// The staged piece whose envelope is to come.
     private var staged: SavedStaged?
     private var ended = false
-    /// Whether the store is wanted, or only the verdict: then configs are kept without data, and tasks without specs.
+    /// Whether the store is wanted, or only the verdict; for the verdict, configs lose their data and tasks their
+    /// specs.
     private var keepsContent = true
 
     package init() { self.init(remembering: StoreLimits.requests) }
 
     init(remembering capacity: Int) { store = ReplicatedStore(remembering: capacity) }
 
-    /// A loader that refuses what any other would, without holding a second copy of a large state.
+    /// A loader that refuses the same streams as any other, without holding a second copy of a large state.
     static var trial: StoreLoader {
         var loader = StoreLoader()
         loader.keepsContent = false
@@ -55,8 +56,8 @@ package struct StoreLoader: Sendable {
 
     /// The store, once the whole stream was taken.
     ///
-    /// Rules between its objects are not held against it (`ReplicatedStore.fault`): some manager held it just so, and
-    /// whoever refused it would have nothing.
+    /// Invariants between objects are not checked (`ReplicatedStore.fault`): some manager held exactly this state, and
+    /// refusing it would leave this one with nothing.
     ///
     /// - Throws: `StoreError.saved`.
     package consuming func finish() throws(StoreError) -> ReplicatedStore {
@@ -72,8 +73,8 @@ package struct StoreLoader: Sendable {
 
     private func decode<M: Message>(_ type: M.Type, _ body: Bytes) throws(StoreError) -> M {
         do throws(WireError) {
-            // Of any number of elements: a service has two specs, each of which may have as many as one message.
-            // A trial keeps no content, so views do for it: a copy of every config would slow each snapshot.
+            // The number of elements is unlimited: a service has two specs, and each may have as many as one message. A
+            // trial keeps no content, so views suffice: a copy of every config would slow each snapshot.
             guard keepsContent else { return try M.decode(body, elements: .max) }
             return try unsafe body.withUnsafeBytes { (buffer) throws(WireError) in
                 try unsafe M.decode(buffer, elements: .max)

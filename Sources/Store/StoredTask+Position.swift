@@ -1,17 +1,17 @@
 import Model
 
 extension StoredTask {
-    /// Whether it is meant to run and has not ended.
+    /// Whether the task is meant to run and has not ended.
     package var isActive: Bool { !hasEnded && desired <= .running }
 }
 
 extension [StoredTask] {
-    /// Of the tasks of one position, oldest first: the one that tells how the position fares. `nil`: there is none.
+    /// The task that represents a position's state, given the position's tasks, oldest first; `nil`: there are none.
     ///
-    /// That is the newest, unless an older task of the service's spec has outlived it, as after a start-first update
-    /// that was rolled back.
+    /// That is the newest task, unless an older task with the service's current spec has outlived it, as after a
+    /// start-first update that was rolled back.
     ///
-    /// - Parameter isCurrent: whether a task is what its service asks for now.
+    /// - Parameter isCurrent: whether a task matches its service's current spec.
     package func decisiveTask(isCurrent: (StoredTask) -> Bool) -> StoredTask? {
         if let active = last(where: { $0.isActive && isCurrent($0) }) { return active }
         guard let newest = last, !newest.isAlive, !isCurrent(newest) else { return last }

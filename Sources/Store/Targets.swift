@@ -1,7 +1,7 @@
 import Model
 
-/// Where a task sees its secrets and configs: paths below one directory of each; in a container also elsewhere, as an
-/// absolute path.
+/// The paths at which a task sees its secrets and configs: below one directory for each kind or, in a container, also
+/// any absolute path.
 package enum Targets {
     enum Kind: String {
         case secret
@@ -11,11 +11,11 @@ package enum Targets {
         var directory: String { tree.folder }
     }
 
-    /// The path below the kind's directory that `name` means: `.`, doubled and trailing slashes taken out.
+    /// The path below the kind's directory that `name` means, without `.` and doubled or trailing slashes.
     ///
-    /// `..` is refused, not resolved, as are components that begin with it: the directory's own links do.
+    /// `..` is refused, not resolved. So are components that begin with `..`, as the directory's own links do.
     ///
-    /// - Parameter elsewhere: whether another absolute path may be meant; it keeps its `/`.
+    /// - Parameter elsewhere: whether an absolute path outside the directory is allowed; it keeps its `/`.
     static func normalised(_ name: String, _ kind: Kind, elsewhere: Bool = false) throws(Failure) -> String {
         guard !name.isEmpty else {
             throw Failure(.invalid, "malformed file \(kind.rawValue) reference, invalid target file name provided")
@@ -52,7 +52,7 @@ package enum Targets {
     /// One file of a task.
     struct Use {
         var kind: Kind
-        /// Of the secret or config.
+        /// The name of the secret or config.
         var name: String
         /// Normalised.
         var path: String

@@ -1,6 +1,6 @@
 import Model
 
-/// What a task's spec may say: bounds, forms, and what its runner can't do. Sentences are Swarm's where it has them.
+/// The rules for a task's spec: bounds, formats, and its runner's limits. The messages are Swarm's where it has them.
 enum TaskRules {
     static func check(_ task: TaskSpec) throws(Failure) {
         guard let program = task.program else { throw Failure(.invalid, "TaskSpec: missing runtime") }
@@ -25,7 +25,7 @@ enum TaskRules {
         try check(task.networks)
     }
 
-    /// What can be told only once placeholders are filled in.
+    /// The checks that are possible only once placeholders are filled in.
     static func checkFilled(_ program: ProgramSpec) throws(Failure) {
         guard program.hostname.isEmpty || Names.isHost(program.hostname) else {
             throw Failure(.invalid, "invalid hostname format: \(program.hostname)")
@@ -48,7 +48,7 @@ enum TaskRules {
         try Names.check(labels: container.labels)
     }
 
-    /// A program of the host has no image and no network of its own; what can't be had is refused, not ignored.
+    /// A host program has no image and no network of its own; unsupported settings are refused, not ignored.
     private static func checkProcess(_ task: TaskSpec, _ program: ProgramSpec) throws(Failure) {
         guard let first = program.command.first, !first.isEmpty else {
             throw Failure(.invalid, "ProgramSpec: a command must be provided")
@@ -77,7 +77,7 @@ enum TaskRules {
         }
     }
 
-    /// Swarm takes a key that it does not know, and the service waits for ever.
+    /// Refuses an unknown key. Swarm accepts one, and the service then waits for ever.
     private static func check(constraint text: String) throws(Failure) {
         guard try Constraint(text).key == .unknown else { return }
         throw Failure(
@@ -134,7 +134,7 @@ enum TaskRules {
         }
     }
 
-    /// Those of Linux 5.9 and later, without `CAP_`.
+    /// The capabilities of Linux 5.9 and later, without `CAP_`.
     private static let capabilities: Set<String> = [
         "ALL", "AUDIT_CONTROL", "AUDIT_READ", "AUDIT_WRITE", "BLOCK_SUSPEND", "BPF", "CHECKPOINT_RESTORE", "CHOWN",
         "DAC_OVERRIDE", "DAC_READ_SEARCH", "FOWNER", "FSETID", "IPC_LOCK", "IPC_OWNER", "KILL", "LEASE",

@@ -19,7 +19,7 @@ package enum Base64 {
         return String(decoding: output, as: UTF8.self)
     }
 
-    /// The bytes of a text, whose padding may be missing; `nil`: it is none.
+    /// The bytes that `text` encodes, with or without padding; `nil` if it is not base64.
     package static func bytes(_ text: String) -> [UInt8]? {
         var output: [UInt8] = []
         var (bits, count): (UInt32, UInt32) = (0, 0)

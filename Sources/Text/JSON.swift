@@ -3,7 +3,7 @@ package enum JSON: Equatable, Sendable {
     case null
     case bool(Bool)
     case integer(Int64)
-    /// Finite; a number that has a fraction or an exponent, or that passes `Int64`.
+    /// Finite; a number that has a fraction or an exponent, or that exceeds `Int64`.
     case number(Double)
     case string(String)
     case array([JSON])
@@ -86,7 +86,7 @@ extension JSON {
     package init(_ value: String) { self = .string(value) }
     package init(_ value: Bool) { self = .bool(value) }
 
-    /// A member of an object; `nil` if this is no object or has no such member.
+    /// A member of an object; `nil` if this is not an object or has no such member.
     package subscript(key: String) -> JSON? {
         if case .object(let object) = self { object[key] } else { nil }
     }
@@ -99,6 +99,6 @@ extension JSON {
 }
 
 extension String {
-    /// Equality as JSON and Go's templates know it. `==` normalises first, which takes milliseconds for some texts.
+    /// Equality as JSON and Go's templates define it. `==` normalises first, which takes milliseconds for some texts.
     func hasSameBytes(as other: String) -> Bool { utf8.count == other.utf8.count && utf8.elementsEqual(other.utf8) }
 }

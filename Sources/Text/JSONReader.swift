@@ -1,8 +1,8 @@
-/// What a JSON text may cost before it is refused.
+/// The limits beyond which a JSON text is refused.
 package struct JSONLimits: Sendable {
     /// Size of the text.
     package var bytes = 16 << 20
-    /// Arrays and objects inside each other; bounds the reader's own recursion.
+    /// The nesting depth of arrays and objects; bounds the reader's own recursion.
     package var depth = 64
 
     package init(bytes: Int = 16 << 20, depth: Int = 64) {

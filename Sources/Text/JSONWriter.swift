@@ -51,7 +51,7 @@ extension JSON {
     static func literal(_ value: Double) -> String {
         precondition(value.isFinite, "JSON has no \(value)")
         let text = "\(value)"
-        // "-0" would be read as an integer, which has no such zero.
+        // "-0" would be read as an integer, which has no negative zero.
         return text.hasSuffix(".0") && text != "-0.0" ? String(text.dropLast(2)) : text
     }
 
@@ -64,7 +64,7 @@ extension JSON {
             case "\n": output += "\\n"
             case "\r": output += "\\r"
             case "\t": output += "\\t"
-            // More than JSON demands: a terminal may show the text.
+            // Escapes more than JSON requires, since a terminal may show the text.
             case _ where scalar.isUnprintable:
                 let digits = String(scalar.value, radix: 16)
                 output += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits

@@ -2,7 +2,7 @@
 package enum Moments {
     private static let second: Int64 = 1_000_000_000
 
-    /// How long something took or is ago, in Docker's words: `Less than a second`, `About a minute`, `2 weeks`.
+    /// A duration or an age in Docker's words: `Less than a second`, `About a minute`, `2 weeks`.
     package static func humanDuration(_ nanoseconds: Int64) -> String {
         let seconds = nanoseconds / second
         if seconds < 1 { return "Less than a second" }
@@ -21,13 +21,13 @@ package enum Moments {
         return "\(seconds / 3600 / 24 / 365) years"
     }
 
-    /// `15 seconds ago`; a moment that is still to come is less than a second ago.
+    /// `15 seconds ago`; a moment in the future counts as less than a second ago.
     package static func ago(_ moment: Int64, now: Int64) -> String {
         let (age, overflow) = now.subtractingReportingOverflow(moment)
         return humanDuration(overflow ? 0 : max(age, 0)) + " ago"
     }
 
-    /// RFC 3339 in UTC of nanoseconds since 1970: `2026-11-23T18:53:07.137167601Z`, without trailing zeros.
+    /// Nanoseconds since 1970 as RFC 3339 in UTC: `2026-11-23T18:53:07.137167601Z`, without trailing zeros.
     package static func timestamp(_ moment: Int64) -> String {
         var (seconds, fraction) = moment.quotientAndRemainder(dividingBy: second)
         if fraction < 0 { (seconds, fraction) = (seconds - 1, fraction + second) }
@@ -89,7 +89,7 @@ package enum Moments {
         "ns": 1, "us": 1000, "µs": 1000, "μs": 1000, "ms": 1_000_000, "s": second, "m": 60 * second, "h": 3600 * second,
     ]
 
-    /// `number` (digits with at most one point) times `unit`, below which nothing counts.
+    /// `number` (digits with at most one point) times `unit`, rounded down to whole nanoseconds.
     private static func scaled(_ number: Substring, _ unit: Int64) -> Int64? {
         let parts = number.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count <= 2, number.contains(where: \.isNumber) else { return nil }

@@ -1,5 +1,5 @@
 extension String {
-    /// The text with control characters and what reorders a line escaped, so that no name can move the cursor.
+    /// The text with control and bidirectional formatting characters escaped, so that no name can move the cursor.
     package var printable: String {
         guard unicodeScalars.contains(where: \.isUnprintable) else { return self }
         var output = ""
@@ -18,10 +18,10 @@ extension String {
         return output
     }
 
-    /// Printable, but for tabs.
+    /// The printable text, with tabs left as they are.
     package var printableLine: String { keeping("\t", \.printable) }
 
-    /// Printable, but for tabs and line ends.
+    /// The printable text, with tabs and newlines left as they are.
     package var printableText: String { keeping("\n", \.printableLine) }
 
     private func keeping(_ separator: Character, _ part: (String) -> String) -> String {
@@ -32,14 +32,14 @@ extension String {
     /// Columns that the text takes on a terminal.
     package var displayWidth: Int { unicodeScalars.reduce(0) { $0 + $1.displayWidth } }
 
-    /// At most `count` scalars; the last place of a cut text is an ellipsis when `dots`.
+    /// The text cut to at most `count` scalars; with `dots`, a cut text ends in an ellipsis.
     package func truncated(to count: Int, dots: Bool = true) -> String {
         guard unicodeScalars.count > count else { return self }
         guard dots, count > 0 else { return String(unicodeScalars.prefix(count)) }
         return String(unicodeScalars.prefix(count - 1)) + "…"
     }
 
-    /// At most `count` columns of a terminal; the last place of a cut text is an ellipsis.
+    /// The text cut to at most `count` terminal columns; a cut text ends in an ellipsis.
     package func truncated(toColumns count: Int) -> String {
         guard displayWidth > count else { return self }
         var (kept, columns) = (UnicodeScalarView(), 0)
@@ -75,7 +75,7 @@ extension Unicode.Scalar {
         }
     }
 
-    /// 0 for what combines with the scalar before it, 2 for East Asian wide forms and pictures, else 1.
+    /// 0 for combining and invisible scalars, 2 for East Asian wide forms and emoji, otherwise 1.
     var displayWidth: Int {
         switch properties.generalCategory {
         case .nonspacingMark, .enclosingMark, .format, .control: return 0

@@ -2,7 +2,7 @@
 package enum Quantities {
     private static let units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"]
 
-    /// Bytes of `512m`, `1.5GiB`, `64 kb`: a unit counts by 1024, whatever its spelling.
+    /// Parses a size such as `512m`, `1.5GiB` or `64 kb`; every unit is a power of 1024, however it is spelt.
     package static func read(bytes text: String) throws(TextError) -> Int64 {
         let failure = TextError.invalid(
             "invalid size '\(text.printable)': give a number of bytes, or one with a unit, such as 512m")
@@ -27,14 +27,15 @@ package enum Quantities {
         return bytes
     }
 
-    /// Usual modes whose decimal digits could be read as octal, and would then give others more than the owner.
+    /// Common modes whose decimal digits could be misread as octal, which would give others more rights than the owner.
     private static let decimalModes: Set<UInt32> = [0o400, 0o500, 0o550, 0o555, 0o640, 0o644, 0o660, 0o664, 0o1777]
 
     /// Permission bits, octal as for `chmod`: `440`, `0440`, `0o440`; or `0x120`.
     ///
-    /// `docker stack config` writes modes in decimal, so a number that makes no sense as octal is read so: `288`, `256`.
+    /// `docker stack config` writes modes in decimal, so a number that makes no sense as octal is read as decimal:
+    /// `288`, `256`.
     ///
-    /// - Throws: `TextError.invalid` for another text, or more than 07777.
+    /// - Throws: `TextError.invalid` for any other text, or more than 07777.
     package static func read(mode text: String) throws(TextError) -> UInt32 {
         let mode: UInt32? =
             if text.hasPrefix("0x") {
@@ -56,7 +57,7 @@ package enum Quantities {
         return mode
     }
 
-    /// Four digits and a unit of 1024: `23.54GiB`, `512MiB`, `0B`.
+    /// A size in four significant digits and a binary unit: `23.54GiB`, `512MiB`, `0B`.
     package static func bytes(_ count: Int64) -> String {
         var value = Double(count)
         var unit = 0

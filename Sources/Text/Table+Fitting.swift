@@ -1,11 +1,11 @@
 // MARK: - Narrow terminals
 
 extension Table {
-    /// How a column gives way on a narrow terminal.
+    /// How a column shrinks on a narrow terminal.
     package enum Fit: Equatable, Sendable {
-        /// Cells lose their ends, down to so many columns.
+        /// Cells are cut at the end, down to this many columns.
         case cut(Int)
-        /// The same, but cells lose their middles: the end of `shop_web.12` tells it from its neighbours.
+        /// Cells are cut in the middle instead: the end of `shop_web.12` distinguishes it from its neighbours.
         case keepingEnd(Int)
         /// Cells are never cut: they move below their rows, on as many lines as they need.
         case below
@@ -21,10 +21,10 @@ extension Table {
     private static let narrowGap = 2
     private static let indent = "    "
 
-    /// The lines for a terminal of `width` columns, none of which the terminal breaks; as `text` where that fits.
+    /// The table for a terminal of `width` columns, so that no line wraps; the same as `text` if that fits.
     ///
-    /// As far as it is needed: headings become their first words, gaps narrower and empty columns go; then cells move
-    /// below their rows; then cells are cut, from the last column to the first, names last; then the lines.
+    /// Steps, only as far as needed: shorten headings to their first word, narrow the gaps and drop empty columns; move
+    /// cells below their rows; cut cells, from the last column to the first and names last; cut whole lines.
     package func text(fitting width: Int, _ fits: [Fit]) -> String {
         precondition(fits.count == header.count, "\(fits.count) fits for \(header.count) columns")
         let text = text

@@ -1,7 +1,7 @@
 /// Rows under a header, as Docker lays them out.
 ///
-/// Each column but the last is as wide as its widest cell and three spaces, and at least ten; so a row whose
-/// last cell is empty ends in spaces, as Docker's does.
+/// Each column but the last is as wide as its widest cell plus three spaces, and at least ten; so a row whose last cell
+/// is empty ends in spaces, as Docker's does.
 package struct Table: Sendable {
     package let header: [String]
     package private(set) var rows: [[String]] = []

@@ -1,8 +1,8 @@
-/// What is wrong with a text that somebody gave us.
+/// An error in a text that came from outside.
 package enum TextError: Error, Equatable {
     /// Broken JSON; line and column count from 1, the column in bytes.
     case json(line: Int, column: Int, String)
-    /// A broken `--format` template, or one that asks for what is not there.
+    /// A broken `--format` template, or one that refers to something missing.
     case template(String)
     /// Not a duration, byte size or time; the sentence names the text.
     case invalid(String)

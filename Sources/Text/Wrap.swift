@@ -1,6 +1,6 @@
 /// Breaks text at spaces.
 package enum Wrap {
-    /// Lines of at most `width` columns, or of two if that is more; a word that is longer is broken.
+    /// Lines of at most `width` columns, though one wide character always fits; a longer word is broken.
     package static func lines(_ text: String, width: Int) -> [String] {
         var lines: [String] = []
         var (line, used) = ("", 0)
@@ -22,7 +22,7 @@ package enum Wrap {
         return lines + [line]
     }
 
-    /// Paragraphs, which empty lines part. Indented lines stay as they are.
+    /// Wraps paragraphs, which empty lines separate. Indented lines stay as they are.
     package static func paragraphs(_ text: String, width: Int) -> String {
         var output: [String] = []
         var paragraph: [Substring] = []

@@ -468,7 +468,7 @@ extension Coder {
         try repeated(MessageKind<M>.self, number, name, &value, packed: false)
     }
 
-    /// Labels and options: strings by string.
+    /// Labels and options: a map from string to string.
     @inlinable
     @inline(__always)
     public mutating func map(_ number: UInt32, _ name: StaticString, _ value: inout StringMap)

@@ -1,7 +1,7 @@
 import Bytes
 
 extension Decoder {
-    /// Where the decoder is, from the start of the outermost message.
+    /// The decoder's offset from the start of the outermost message.
     @inlinable public var offset: Int { unsafe next - start }
 
     // MARK: Errors
@@ -10,7 +10,7 @@ extension Decoder {
     @inline(never)
     func failure(_ reason: WireError.Reason) -> WireError { WireError(reason, offset: offset) }
 
-    /// The pending tag is none, so that it names no field.
+    /// The error for an invalid tag. Clears the pending tag, so that the error names no field.
     @usableFromInline
     @inline(never)
     mutating func failureOfTag() -> WireError {
@@ -18,7 +18,7 @@ extension Decoder {
         return failure(.malformed)
     }
 
-    /// `error` with the place that the pending tag stands for.
+    /// `error`, located at the field of the pending tag.
     @usableFromInline
     @inline(never)
     func located<M: Message>(_ error: WireError, in type: M.Type) -> WireError {
@@ -41,11 +41,11 @@ extension Decoder {
             unsafe next += 1
             tag = UInt32(byte)
         } else {
-            // If it can't be read, there is no field to name.
+            // If the tag can't be read, the error has no field to name.
             tag = 0
             tag = try longTag()
         }
-        // A number of 0, or a wire type other than 0, 1, 2, 3 and 5.
+        // Refuses field number 0, and wire types other than 0, 1, 2, 3 and 5.
         guard tag >= 8, 0b10_1111 >> (tag & 7) & 1 == 1 else { throw failureOfTag() }
     }
 
@@ -87,7 +87,7 @@ extension Decoder {
         return try longVarint()
     }
 
-    /// At most ten bytes; bits above 64 in the tenth are dropped.
+    /// Reads a varint of at most ten bytes; the tenth byte's bits above 64 are dropped.
     @usableFromInline
     mutating func longVarint() throws(WireError) -> UInt64 {
         if unsafe end - next >= 8 {
@@ -119,7 +119,7 @@ extension Decoder {
         throw failure(last == 10 ? .malformed : .truncated)
     }
 
-    /// A length, which this message has room for.
+    /// Reads a length, which must fit in the rest of this message.
     @inlinable
     @inline(__always)
     mutating func length() throws(WireError) -> Int {
@@ -162,7 +162,7 @@ extension Decoder {
         return text
     }
 
-    /// A view of the source, or a copy when there is none.
+    /// Reads a view of `source`, or a copy if there is no source.
     @inlinable
     mutating func bytes() throws(WireError) -> Bytes {
         let length = try length()
@@ -183,7 +183,7 @@ extension Decoder {
         return value
     }
 
-    /// Straight from the buffer into locked memory.
+    /// Reads a secret straight from the buffer into locked memory.
     @usableFromInline
     mutating func readSecret(_ value: inout SecretBox?) throws(WireError) {
         let length = try length()
@@ -205,8 +205,8 @@ extension Decoder {
         elements &-= 1
     }
 
-    /// How many fields of tag `mine` follow each other from here, the pending one included; a hint, which takes
-    /// nothing and stops at what is malformed.
+    /// The number of consecutive fields with tag `mine`, starting at the pending one. Only a hint: it consumes nothing
+    /// and stops at malformed input.
     @usableFromInline
     func runLength(_ mine: UInt32) -> Int {
         var place = unsafe next
@@ -221,7 +221,7 @@ extension Decoder {
         return count
     }
 
-    /// A varint of at most four bytes; `nil`: there is none.
+    /// Reads a varint of at most four bytes; `nil` if it is longer or truncated.
     private static func peek(_ place: inout UnsafeRawPointer, _ end: UnsafeRawPointer) -> UInt32? {
         var value: UInt32 = 0
         var shift: UInt32 = 0
@@ -237,7 +237,7 @@ extension Decoder {
 
     // MARK: Unknown fields
 
-    /// Keeps the pending field, tag and value, as it came.
+    /// Keeps the pending field, tag and value, byte for byte.
     @usableFromInline
     mutating func keep(_ value: inout UnknownFields) throws(WireError) {
         let first = unsafe tagStart
@@ -265,7 +265,8 @@ extension Decoder {
 
     /// Skips to the end tag of group `number`, which is at the same level of this message.
     ///
-    /// Groups have levels of their own: what is kept of a message goes on inside other ones, and must be read there too.
+    /// Groups have their own depth limit: a kept field may be forwarded inside other messages, and must decode there
+    /// too.
     private mutating func skipGroup(_ number: UInt32) throws(WireError) {
         guard groupDepth > 0 else { throw failure(.malformed) }
         groupDepth -= 1

@@ -2,10 +2,10 @@ import Bytes
 
 /// Reads a message: holds the next tag, which each field in turn compares with its own.
 ///
-/// Canonical input is decoded in one pass over `fields`. Whatever comes in another order takes further passes; a
-/// tag that no field of a whole pass took is unknown. The order of arrival decides which of two values is last.
+/// Canonical input is decoded in one pass over `fields`. Fields in another order take further passes; a tag that no
+/// field consumes in a whole pass is unknown. Of two values for one field, the later one wins.
 ///
-/// Safe: every read is checked against `end`, which is inside the buffer; it lives only inside the call that
+/// Safe: every read is checked against `end`, which is inside the buffer; the decoder lives only inside the call that
 /// lends the buffer.
 @safe
 @frozen
@@ -14,16 +14,16 @@ public struct Decoder: Coder, OneOfCoder {
     @usableFromInline var next: UnsafeRawPointer
     /// The end of the message that is being read, or of the packed run.
     @usableFromInline var end: UnsafeRawPointer
-    /// The tag that was read and not yet taken; 0: this message is at its end.
+    /// The tag that was read but not yet consumed; 0 at the end of this message.
     @usableFromInline var tag: UInt32 = 0
     @usableFromInline var tagStart: UnsafeRawPointer
-    /// `tagStart` as the pass over `fields` began.
+    /// The value of `tagStart` when the current pass over `fields` began.
     @usableFromInline var passStart: UnsafeRawPointer
     @usableFromInline var depth = Limits.depth
-    /// Of unknown groups.
+    /// The nesting levels left for unknown groups.
     @usableFromInline var groupDepth = Limits.depth
     @usableFromInline var elements: Int
-    /// What `start` points into, for slices; `nil`: bytes are copied.
+    /// The buffer that `start` points into, for slicing; `nil`: bytes are copied.
     @usableFromInline let source: Bytes?
 
     @inlinable
@@ -69,7 +69,7 @@ public struct Decoder: Coder, OneOfCoder {
         unsafe passStart = outer.pass
     }
 
-    /// Reads a length and makes it the end, one level deeper.
+    /// Reads a length, sets `end` by it and descends one level.
     @inlinable
     @inline(__always)
     mutating func descend() throws(WireError) {
@@ -116,7 +116,7 @@ public struct Decoder: Coder, OneOfCoder {
         }
     }
 
-    /// Elements that own memory: in place, counted, with one allocation for a run into an empty array.
+    /// Reads elements that own memory: in place, counted, with one allocation for a run into an empty array.
     @inlinable
     mutating func runOfElements<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ value: inout [K.Value]
@@ -148,7 +148,7 @@ public struct Decoder: Coder, OneOfCoder {
         let outer = unsafe end
         unsafe end = next + length
         if value.isEmpty {
-            // The last byte of a varint alone has no high bit.
+            // Only the last byte of a varint has no high bit.
             let width = K.wire == WireType.four ? 4 : 8
             value.reserveCapacity(K.wire == WireType.varint ? unsafe Self.ends(next, length) : length / width)
         }
@@ -183,7 +183,7 @@ public struct Decoder: Coder, OneOfCoder {
             do throws(WireError) {
                 try entry(key, element, &pair)
             } catch {
-                // What failed is this field, not the one of the entry.
+                // The error names the map field, not the entry's key or value.
                 tag = mine
                 throw error
             }
@@ -233,7 +233,7 @@ public struct Decoder: Coder, OneOfCoder {
         _ make: (consuming K.Value) -> T, _ get: (T) -> K.Value?
     ) throws(WireError) {
         guard tag == number << 3 | K.wire else { return }
-        // The same member again is merged; another one begins anew.
+        // A repeat of the same member is merged; a different member replaces it.
         var payload = K.zero
         if let set = value, let same = get(set) { payload = same }
         try K.read(&self, into: &payload)

@@ -3,14 +3,14 @@ import Bytes
 /// Writes a message in its canonical form into a buffer of exactly its size; stores nothing into the message.
 ///
 /// Known fields by ascending number, numbers packed, varints minimal, maps by key, unknown fields last.
-/// Safe: every write is checked against the buffer's end, once a field; it lives only inside the call that
-/// lends the buffer and the sizer's notes.
+/// Safe: every write is checked against the buffer's end, once per field; the encoder lives only inside the call that
+/// lends the buffer and the sizer's recorded lengths.
 @safe
 @frozen
 public struct Encoder: Coder, OneOfCoder {
     @usableFromInline var next: UnsafeMutableRawPointer
     @usableFromInline let end: UnsafeMutableRawPointer
-    /// What the sizer noted, and how much of it was taken.
+    /// The lengths that the sizer recorded, and how many of them have been used.
     @usableFromInline let notes: UnsafeBufferPointer<UInt32>
     @usableFromInline var taken = 0
 
@@ -40,7 +40,7 @@ public struct Encoder: Coder, OneOfCoder {
     ) throws(WireError) {
         if case .none = value { return }
         tag(number, K.wire)
-        // In place: binding the value copies it, and counts its references.
+        // In place: binding the value would copy it and retain its references.
         unsafe withUnsafePointer(to: &value!) { unsafe K.write($0, to: &self) }
     }
 
@@ -114,9 +114,9 @@ public struct Encoder: Coder, OneOfCoder {
         unsafe value.raw.withUnsafeBytes { unsafe raw($0) }
     }
 
-    // MARK: Lengths of what is made of parts
+    // MARK: Lengths of composite values
 
-    /// The next length that the sizer noted, or `nil` when it had no room for it.
+    /// The next length that the sizer recorded, or `nil` if the sizer had no room for it.
     @inlinable
     @inline(__always)
     mutating func noted() -> Int? {
@@ -172,7 +172,7 @@ public struct Encoder: Coder, OneOfCoder {
         }
     }
 
-    /// Writes three bytes or more to `start`, and returns what is behind them.
+    /// Writes a varint of three bytes or more at `start`, and returns the address after it.
     @usableFromInline
     static func longVarint(
         _ value: UInt64, at start: UnsafeMutableRawPointer, _ end: UnsafeMutableRawPointer
@@ -181,8 +181,8 @@ public struct Encoder: Coder, OneOfCoder {
         let left = unsafe end - start
         precondition(count <= left, "a message grew while it was encoded: \(count) bytes, room for \(left)")
         if value < 1 << 56, left >= 8 {
-            // Eight bytes at once: the groups of seven apart, a high bit on all but the last. What lies behind them is
-            // written later.
+            // Eight bytes at once: spread the seven-bit groups, and set the high bit on all but the last. The bytes
+            // after the varint are overwritten later.
             var groups = value & 0x0fff_ffff | value << 4 & 0x0fff_ffff_0000_0000
             groups = groups & 0x0000_3fff_0000_3fff | groups << 2 & 0x3fff_0000_3fff_0000
             groups = groups & 0x007f_007f_007f_007f | groups << 1 & 0x7f00_7f00_7f00_7f00
@@ -235,7 +235,7 @@ public struct Encoder: Coder, OneOfCoder {
         if isDone == nil { unitByUnit(value) }
     }
 
-    /// A string whose UTF-8 does not lie in one piece, which no string of ours is.
+    /// Writes a string whose UTF-8 is not contiguous, which is never true of our strings.
     @usableFromInline
     @inline(never)
     mutating func unitByUnit(_ value: String) {

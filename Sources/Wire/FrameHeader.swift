@@ -1,6 +1,6 @@
 import Bytes
 
-/// What a frame says about itself beside its type; unknown bits are an error. `proto/README.md` §3.
+/// The flags of a frame; unknown bits are an error. `proto/README.md` §3.
 @frozen
 public struct FrameFlags: OptionSet, Sendable {
     public let rawValue: UInt8
@@ -8,9 +8,9 @@ public struct FrameFlags: OptionSet, Sendable {
 
     /// The sender's last frame of this stream.
     public static let end = FrameFlags(rawValue: 1)
-    /// The message goes on in the next frame of this stream and type.
+    /// The message continues in the next frame of this stream and type.
     public static let more = FrameFlags(rawValue: 2)
-    /// An answer, to what opened the stream.
+    /// A response to the request that opened the stream.
     public static let response = FrameFlags(rawValue: 4)
     /// The body is a `Failure`.
     public static let error = FrameFlags(rawValue: 8)
@@ -23,11 +23,11 @@ public struct FrameFlags: OptionSet, Sendable {
 public struct FrameHeader: Equatable, Sendable {
     public static let byteCount = 12
 
-    /// Bytes of the body.
+    /// The length of the body in bytes.
     public var length: UInt32
     public var type: UInt16
     public var flags: FrameFlags
-    /// The class, which follows from the type: a receiver computes it and never believes this one.
+    /// The class, which follows from the type: a receiver computes it and never trusts this field.
     public var priority: UInt8
     /// Odd from the dialler, even from the acceptor; 0 is the link itself.
     public var stream: UInt32
@@ -68,14 +68,14 @@ public struct FrameHeader: Equatable, Sendable {
     }
 }
 
-/// A frame as it came.
+/// A received frame.
 public struct Frame: Equatable, Sendable {
     public let header: FrameHeader
-    /// As long as the header says; a view of what was read when it came in one piece.
+    /// As long as the header says; a view of the read buffer if the body arrived in one piece.
     public let body: Bytes
 }
 
-/// Why a peer's stream of frames can't go on.
+/// An error that ends a peer's stream of frames.
 public enum FrameError: Error, Equatable {
     /// A body is longer than this peer may send.
     case tooLarge

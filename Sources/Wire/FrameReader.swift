@@ -2,24 +2,24 @@ import Bytes
 
 /// Cuts a stream of bytes, which may arrive in any pieces, into frames.
 ///
-/// A frame's length is held against the limit as soon as its header is whole, before anything is allocated for
-/// it. A body that lies in one piece is a view of it; another is put together once, in a buffer of its own length, so
-/// that a peer that sends byte by byte costs no more than one that sends at once. After an error the reader is of no
-/// further use: the connection ends.
+/// A frame's length is checked against the limit as soon as its header is complete, before anything is allocated for
+/// it. A body that arrives in one piece is a view of that piece; any other is assembled once, in a buffer of its own
+/// length, so that a peer that sends byte by byte costs no more than one that sends all at once. After an error the
+/// reader is unusable: the connection ends.
 ///
-/// A reader that wipes owns the pieces that it is given: what it put together it overwrites where it came from, so
-/// that the frame is the only copy.
+/// A wiping reader owns the pieces that it is given: it overwrites the bytes that it copies out of them, so that the
+/// frame is the only copy.
 public struct FrameReader: Sendable {
     private let limit: Int
     private let isWiping: Bool
-    /// The piece that is read, from `offset` on.
+    /// The piece being read, from `offset` on.
     private var piece = Bytes()
     private var offset = 0
-    /// A header that is not whole.
+    /// The bytes of an incomplete header.
     private var begun: [UInt8] = []
-    /// The frame that has begun.
+    /// The header of the frame being read.
     private var header: FrameHeader?
-    /// What is there of its body, once that does not lie in one piece.
+    /// The body so far, if it spans several pieces.
     private var body: [UInt8] = []
 
     /// - Parameter limit: the longest body in bytes: `Limits.frameBytes`, or `Limits.workerFrameBytes`.
@@ -31,12 +31,12 @@ public struct FrameReader: Sendable {
     /// Whether the bytes so far end where a frame ends.
     public var isBetweenFrames: Bool { left == 0 && begun.isEmpty && header == nil }
 
-    /// Bytes of frames that are not whole: at most a header and a body of the limit.
+    /// The bytes held for incomplete frames: at most a header and a body of `limit` bytes.
     package var heldBytes: Int { left + begun.count + body.count }
 
     private var left: Int { piece.count - offset }
 
-    /// Takes the next piece; `next` is called until it has no frame before another one is taken.
+    /// Accepts the next piece. Call `next` until it returns `nil` before appending another.
     public mutating func append(_ piece: Bytes) {
         precondition(left == 0, "\(left) bytes were not read before the next piece came")
         self.piece = piece
@@ -56,7 +56,7 @@ public struct FrameReader: Sendable {
         return Frame(header: header, body: body)
     }
 
-    /// Gives up, and wipes what was not read yet if it is the reader's.
+    /// Resets the reader; a wiping reader first wipes the unread bytes.
     public mutating func discard() {
         if isWiping {
             piece.slice(offset..<piece.count).wipe()
@@ -84,7 +84,7 @@ public struct FrameReader: Sendable {
 
     private mutating func readBody(_ count: Int) -> Bytes? {
         if body.isEmpty, left >= count { return take(count) }
-        // Room for all of it at once: an array that grew would leave what it held behind.
+        // Reserve the whole body at once: a growing array would leave copies in freed memory.
         if body.isEmpty { body.reserveCapacity(count) }
         let part = take(min(left, count - body.count))
         body += part
@@ -94,7 +94,7 @@ public struct FrameReader: Sendable {
         return Bytes(body)
     }
 
-    /// A view of the next `count` bytes of the piece, which is let go at its end.
+    /// A view of the next `count` bytes of the piece, which is released once it is used up.
     private mutating func take(_ count: Int) -> Bytes {
         let view = piece.slice(offset..<offset + count)
         offset += count

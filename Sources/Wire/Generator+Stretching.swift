@@ -1,8 +1,8 @@
 import Bytes
 
-// A message of random values is refused at its first name. One that makes sense and is then stretched gets behind the checks.
+// A random message is refused at its first name field. A valid message that is then stretched gets past the checks.
 extension Generator {
-    /// The message with each number, by a chance of one in `odds`, at an end of an integer type.
+    /// The message with each number replaced, with a chance of one in `odds`, by an extreme of an integer type.
     package mutating func withEnds<M: Message>(_ message: M, odds: Int) -> M {
         drawsEnds = true
         defer { drawsEnds = false }
@@ -12,9 +12,9 @@ extension Generator {
         return changed
     }
 
-    /// The message with one text, list or map, at any depth, grown until the whole has `bytes`, or a little less.
+    /// The message with one text, list or map, at any depth, grown until the encoded size is `bytes`, or a little less.
     ///
-    /// A list ends earlier, at about the number of elements that a decoder takes.
+    /// A list stops growing earlier, at about the number of elements that a decoder accepts.
     package mutating func stretched<M: Message>(_ message: M, to bytes: Int) -> M {
         var counter = Stretcher(generator: self)
         _ = counter.walked(message)
@@ -30,16 +30,16 @@ extension Generator {
         let unitBytes = max(1, (grown(by: 64).encodedSize - size) / 64)
         let units = (bytes - size) / unitBytes
         let first = grown(by: units)
-        // The lengths of the messages around it have grown too.
+        // The length prefixes of the enclosing messages have grown too.
         let excess = first.encodedSize - bytes
         return excess <= 0 ? first : grown(by: units - (excess + unitBytes - 1) / unitBytes)
     }
 }
 
-/// One walk over a message that counts the places that can grow, grows the chosen one, and moves numbers to their ends.
+/// One walk over a message: counts the fields that can grow, grows the chosen one, and sets numbers to extremes.
 private struct Stretcher: Coder, OneOfCoder {
     var generator: Generator
-    /// 0: numbers stay.
+    /// One number in `odds` is changed; 0: none is.
     var odds = 0
     var chosen: Int?
     /// Bytes or elements to add.

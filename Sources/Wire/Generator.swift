@@ -2,8 +2,8 @@ import Bytes
 
 /// Fills messages with random valid values through the same walk that decodes them: equal seeds, equal messages.
 ///
-/// In place of a seed it draws from given bytes when a fuzzer looks for messages: one byte a small decision, so that
-/// a changed byte changes one thing, and zeros behind their end, which choose what is empty.
+/// For a fuzzer it draws from given bytes instead of a seed: one byte per small decision, so that a changed byte
+/// changes one thing. Past their end it draws zeros, which choose empty values.
 ///
 /// Numbers and lengths lean to the edges (0, the varint steps, all ones), where codecs are wrong. A message inside
 /// another appears while the budget lasts, so that a message of the whole cluster stays small. A nested message that
@@ -17,12 +17,13 @@ public struct Generator: Coder {
     private var source: Source
     /// How many more messages may be made inside the outermost one.
     private var budget = 0
-    /// How deep the message that is being filled is.
+    /// The nesting depth of the message being filled.
     private var depth = 0
-    /// Whether a part of the last message was left at a zero that its `check` refuses; a decoder may refuse the whole then.
+    /// Whether a part of the last message was left at a default that fails `check`; a decoder may then refuse the
+    /// message.
     public private(set) var hasRefusedPart = false
 
-    /// Whether numbers are drawn from the ends of the integer types alone.
+    /// Whether numbers are drawn only from the extremes of the integer types.
     var drawsEnds = false
 
     private static let messages = 40
@@ -37,7 +38,7 @@ public struct Generator: Coder {
         source = .bytes(bytes[...])
     }
 
-    /// A random message; one that `check` may refuse.
+    /// A random message, which `check` may refuse.
     public mutating func message<M: Message>(_ type: M.Type) -> M {
         budget = Self.messages
         depth = 0
@@ -69,7 +70,7 @@ public struct Generator: Coder {
         }
     }
 
-    /// From 0 up to `bound`, without it.
+    /// A random number in `0..<bound`.
     public mutating func below(_ bound: Int) -> Int {
         guard case .bytes(let rest) = source, bound <= 256 else {
             return Int(bits().multipliedFullWidth(by: UInt64(bound)).high)
@@ -78,14 +79,14 @@ public struct Generator: Coder {
         return Int(rest.first ?? 0) * bound / 256
     }
 
-    /// One of `choices`, of which there is at least one.
+    /// A random element of `choices`, which must not be empty.
     public mutating func pick<Choice>(_ choices: [Choice]) -> Choice { choices[below(choices.count)] }
 
     private mutating func byte() -> UInt8 {
         if case .bytes = source { UInt8(below(256)) } else { UInt8(truncatingIfNeeded: bits()) }
     }
 
-    /// A number of a random width, or just at a step of the varints.
+    /// A number of a random width, or one at a boundary between varint sizes.
     mutating func number() -> UInt64 {
         if drawsEnds { return (1 << pick([0, 31, 32, 63, 64] as [UInt64])) &- UInt64(below(2)) }
         return switch below(4) {
@@ -109,7 +110,7 @@ public struct Generator: Coder {
         Bytes((0..<count).map { _ in byte() })
     }
 
-    /// That of an ID, a key or a signature; short; at times above the step from one byte of length to two.
+    /// A random length: that of an ID, key or signature; a short one; or, rarely, one that may need a two-byte prefix.
     mutating func length() -> Int {
         switch below(20) {
         case 0: 100 + below(100)
@@ -201,7 +202,7 @@ public struct Generator: Coder {
         }
     }
 
-    /// How many members a `oneof` has.
+    /// Counts the members of a `oneof`.
     private struct MemberCounter: OneOfCoder {
         var count = 0
 
@@ -213,7 +214,7 @@ public struct Generator: Coder {
         }
     }
 
-    /// Sets the member that `left` others are before; none when there are not so many.
+    /// Sets the member at index `left`; sets none if the index is out of range.
     private struct MemberChooser: OneOfCoder {
         var generator: Generator
         var left: Int

@@ -31,7 +31,7 @@ extension FixedKind {
 
     public static func random(_ generator: inout Generator) -> Value {
         let random = value(Pattern(truncatingIfNeeded: generator.number()))
-        // Not a number is not equal to itself, so that no round trip could be seen to succeed.
+        // NaN is not equal to itself, so a round trip would seem to fail.
         return random == random ? random : zero
     }
 }

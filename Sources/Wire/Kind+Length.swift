@@ -62,7 +62,7 @@ public enum BytesKind: Kind {
     public static func random(_ generator: inout Generator) -> Bytes { generator.bytes(generator.length()) }
 }
 
-/// A value of a fixed number of bytes; its zero travels as nothing.
+/// A value of a fixed number of bytes; its zero is omitted.
 public enum FixedBytesKind<T: FixedBytes>: Kind {
     @inlinable public static var wire: UInt32 { WireType.length }
     @inlinable public static var zero: T { T.zero }
@@ -77,7 +77,7 @@ public enum FixedBytesKind<T: FixedBytes>: Kind {
         value = try decoder.fixedBytes()
     }
 
-    /// Where a zero must be written (explicit presence, elements), it is the empty run of bytes.
+    /// Where a zero must be written (explicit presence, elements), it is written with length 0.
     @inlinable
     @inline(__always)
     public static func size(_ value: UnsafePointer<T>, in sizer: inout Sizer) -> Int {
@@ -103,7 +103,7 @@ public enum MessageKind<M: Message>: Kind {
     @inlinable public static var wire: UInt32 { WireType.length }
     @inlinable public static var zero: M { M() }
 
-    /// A message has presence, never a zero.
+    /// A message has explicit presence, so it never counts as zero.
     @inlinable
     @inline(__always)
     public static func isZero(_ value: M) -> Bool { false }

@@ -1,4 +1,4 @@
-/// A kind that is a varint; `bits` is the number as written, `value` drops what the type has no room for.
+/// A kind encoded as a varint; `bits` is the number as written, and `value` drops the bits that the type can't hold.
 public protocol VarintKind: Kind {
     static func bits(_ value: Value) -> UInt64
     static func value(_ bits: UInt64) -> Value
@@ -33,7 +33,7 @@ extension VarintKind {
     public static func random(_ generator: inout Generator) -> Value { value(generator.number()) }
 }
 
-/// Any bit of the 64 makes it true.
+/// A Boolean, which is true if any of the 64 bits is set.
 public enum BoolKind: VarintKind {
     public typealias Value = Bool
 
@@ -152,7 +152,7 @@ public enum EnumKind<T: WireEnum>: VarintKind {
     public static var type: FieldType { .enumeration(EnumSchema(T.self)) }
 }
 
-/// A typed number, such as an index: every `UInt64` is one.
+/// A typed number, such as an index; every `UInt64` must be a valid raw value.
 public enum RawKind<T: RawRepresentable & Equatable & Sendable>: VarintKind where T.RawValue == UInt64 {
     public typealias Value = T
 

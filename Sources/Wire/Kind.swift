@@ -3,19 +3,19 @@ public protocol Kind {
     associatedtype Value: Equatable & Sendable
     /// The wire type: 0 varint, 1 eight bytes, 2 length and bytes, 5 four bytes.
     static var wire: UInt32 { get }
-    /// What an absent field is.
+    /// The value of an absent field.
     static var zero: Value { get }
     /// Whether the value is `zero` by bit pattern, and so not written where presence is implicit.
     static func isZero(_ value: Value) -> Bool
     /// Reads a value; a message is merged into `value`, everything else replaces it.
     static func read(_ decoder: inout Decoder, into value: inout Value) throws(WireError)
-    /// How many bytes `write` writes, without the tag and with the length of what has one. What is made of parts notes
-    /// its own length in `sizer`, and `write` takes it from there.
+    /// The number of bytes that `write` writes, without the tag but with any length prefix. A composite value records
+    /// its length in `sizer`, and `write` takes it from there.
     ///
-    /// Both look at the value where it lies: given by value, a message would be copied at each level.
+    /// Both take a pointer: passed by value, a message would be copied at each level.
     static func size(_ value: UnsafePointer<Value>, in sizer: inout Sizer) -> Int
     static func write(_ value: UnsafePointer<Value>, to encoder: inout Encoder)
-    /// What the schema calls it.
+    /// The kind's type in the schema.
     static var type: FieldType { get }
     /// A random valid value.
     static func random(_ generator: inout Generator) -> Value

@@ -16,7 +16,7 @@ extension Message {
         }
     }
 
-    /// Decodes all of `buffer`, of which nothing is kept: fields of type `Bytes` are copies.
+    /// Decodes all of `buffer` and keeps no reference to it: fields of type `Bytes` are copies.
     @inlinable
     public static func decode(
         _ buffer: UnsafeRawBufferPointer, elements: Int = Limits.elements
@@ -24,7 +24,7 @@ extension Message {
         try unsafe decode(buffer, source: nil, elements: elements)
     }
 
-    /// Decodes a message with a secret in it; only what is declared `secret` stays in locked memory.
+    /// Decodes a message that holds a secret; only fields declared `secret` stay in locked memory.
     @inlinable
     public static func decode(_ secret: borrowing SecretBytes) throws(WireError) -> Self {
         try unsafe secret.borrow { (buffer) throws(WireError) -> Self in
@@ -101,8 +101,8 @@ extension Message {
         }
     }
 
-    /// The canonical encoding in locked memory. A message with a secret in it is as secret as that, and its
-    /// plaintext is never in an array: what is sent further is sealed from here.
+    /// The canonical encoding in locked memory. A message that holds a secret is itself secret, and its plaintext is
+    /// never in an array: a sender seals it straight from this buffer.
     @inlinable
     public func encodedSecret() -> SecretBytes {
         unsafe withSizes { (size, notes) in
@@ -112,7 +112,7 @@ extension Message {
         }
     }
 
-    /// Lends `body` the size of the encoding and what a sizer noted on the way.
+    /// Lends `body` the size of the encoding and the lengths that the sizer recorded.
     @inlinable
     @inline(__always)
     func withSizes<R: ~Copyable>(_ body: (Int, UnsafeBufferPointer<UInt32>) -> R) -> R {
@@ -125,7 +125,7 @@ extension Message {
         }
     }
 
-    /// Writes the canonical encoding into `buffer`, which has exactly as many bytes.
+    /// Writes the canonical encoding into `buffer`, which has exactly the encoded size.
     @inlinable
     @inline(__always)
     func encode(into buffer: UnsafeMutableRawBufferPointer, _ notes: UnsafeBufferPointer<UInt32>) {
@@ -146,7 +146,7 @@ extension Message {
         unsafe withUnsafePointer(to: self) { unsafe Self.walk($0, &coder) }
     }
 
-    /// The same of a message where it lies.
+    /// Walks the message at `message` in place.
     @inlinable
     @inline(__always)
     static func walk<C: Coder>(_ message: UnsafePointer<Self>, _ coder: inout C) {
@@ -161,14 +161,14 @@ extension Message {
 // MARK: - Frames that hold a secret
 
 extension Message {
-    /// The encoding in one buffer of ordinary memory, and nowhere else: whoever sends it wipes it.
+    /// The encoding in a single buffer of ordinary memory, with no other copy; the sender must wipe it.
     @inlinable
     package func encodedForWiping() -> Bytes {
         unsafe encodedSecret().borrow { unsafe Bytes($0) }
     }
 
-    /// Decodes a message from a buffer that held a secret in the clear, then overwrites the buffer. Nothing of the
-    /// message is a view of it.
+    /// Decodes a message from a buffer that held a secret in the clear, then overwrites the buffer. No field of the
+    /// message is a view of the buffer.
     @inlinable
     package static func decode(wiping bytes: Bytes, elements: Int = Limits.elements) throws(WireError) -> Self {
         defer { bytes.wipe() }

@@ -5,11 +5,11 @@ public protocol Message: Equatable, Sendable {
 
     /// Shows each field to `coder` by ascending number: its number, its name in `proto/`, its value.
     ///
-    /// A coder that only reads stores nothing, one that decodes stores into the value. So each value is a stored
-    /// property: a computed one would be set after every walk, into memory that the walk only borrows.
+    /// A reading coder stores nothing; a decoder stores into the value. So each value must be a stored property: a
+    /// computed one would be set after every walk, in memory that the walk only borrows.
     mutating func fields<C: Coder>(_ coder: inout C) throws(WireError)
 
-    /// Checks what the encoding can't express; called by `decode`, on the message and on each one inside it.
+    /// Checks rules that the encoding can't express; `decode` calls it on the message and on each nested one.
     ///
     /// - Throws: `WireError.invalid` naming the field.
     func check() throws(WireError)
@@ -55,7 +55,7 @@ public protocol FixedBytes: Equatable, Sendable {
 public protocol OneOf: Equatable, Sendable {
     /// Shows every member to `coder`; `value` is the one that is set, or `nil`.
     ///
-    /// Each member is a line with its number, its name, its case and the way back from it:
+    /// Each member is one line with its number, its name, its case and a closure that extracts the payload:
     ///
     ///     static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
     ///         try coder.message(3, "put", &value, Self.put) { if case .put(let message) = $0 { message } else { nil } }

@@ -2,7 +2,7 @@ import Bytes
 
 /// A walk over the members of a `oneof`.
 ///
-/// Each member says how its payload becomes the enum's case and how the case gives it back.
+/// Each member supplies two functions: one wraps a payload in the enum's case, the other extracts it.
 public protocol OneOfCoder {
     mutating func member<K: Kind, T: OneOf>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout T?,

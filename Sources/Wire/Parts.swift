@@ -4,7 +4,7 @@ extension Message {
 }
 
 extension Sequence where Element: Message {
-    /// The first messages, as many as fit into `bytes` as a repeated field; at least one, so that a sender gets on.
+    /// The first messages that fit into `bytes` as a repeated field; at least one, so that a sender makes progress.
     package func prefix(fitting bytes: Int) -> [Element] {
         var part: [Element] = []
         var left = bytes

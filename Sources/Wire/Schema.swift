@@ -1,9 +1,9 @@
-/// What a field is, in protobuf's words.
+/// A field's type, in protobuf's terms.
 public enum FieldType: Equatable, Sendable {
     case bool, int32, int64, uint32, uint64, sint32, sint64, fixed32, fixed64, sfixed32, sfixed64, float, double
     case string, bytes
     case enumeration(EnumSchema)
-    /// By the message's name.
+    /// A message, identified by its name.
     case message(String)
     indirect case map(key: FieldType, value: FieldType)
 }
@@ -61,14 +61,14 @@ public struct EnumSchema: Equatable, Sendable {
 
 /// One field of a message; its description is its line in `proto/`.
 public struct FieldSchema: Equatable, Sendable {
-    /// How often the field is there.
+    /// How often the field occurs.
     public enum Label: Equatable, Sendable {
-        /// Once; where a number or text is not there, it is zero. Messages and maps too.
+        /// Once; an absent number or string is zero. Also the label of messages and maps.
         case singular
         /// Once or not at all.
         case optional
         case repeated(packed: Bool)
-        /// Once or not at all, and no other of that `oneof`.
+        /// At most once, and excluding the other members of that `oneof`.
         case oneof(String)
     }
 
@@ -76,7 +76,7 @@ public struct FieldSchema: Equatable, Sendable {
     public var name: String
     public var label: Label
     public var type: FieldType
-    /// Whether its bytes are a secret: never shown, but for their length. `proto/` has no word for it.
+    /// Whether the field holds a secret, of which only the length is ever shown. `proto/` can't express this.
     public var isSecret = false
 
     public init(number: UInt32, name: String, label: Label, type: FieldType) {
@@ -99,11 +99,11 @@ extension FieldSchema: CustomStringConvertible {
     }
 }
 
-/// What becomes of fields that this version does not know.
+/// The treatment of fields that this version does not know.
 public enum UnknownPolicy: Equatable, Sendable {
-    /// They are written again: the message is stored or forwarded.
+    /// Unknown fields are written again: the message is stored or forwarded.
     case kept
-    /// They are lost: the message ends at the next hop.
+    /// Unknown fields are lost: the message ends at the next hop.
     case dropped
 }
 
@@ -112,7 +112,7 @@ public struct MessageSchema: Equatable, Sendable {
     public var name: String
     /// In the order of the walk: ascending by number.
     public var fields: [FieldSchema]
-    /// What the walk's last line says; `nil`: nothing, or it is `proto/` that declares it.
+    /// The policy of the walk's last call; `nil` if there is no such call, or the schema comes from `proto/`.
     public var unknown: UnknownPolicy?
 
     public init(name: String, fields: [FieldSchema]) {
@@ -120,7 +120,7 @@ public struct MessageSchema: Equatable, Sendable {
         self.fields = fields
     }
 
-    /// What `type` declares by its walk.
+    /// The schema that the walk of `type` declares.
     public init<M: Message>(_ type: M.Type) {
         var coder = SchemaCoder()
         M().walk(&coder)

@@ -1,6 +1,6 @@
 import Bytes
 
-/// Writes down what a message's walk declares, not what it holds.
+/// Records the fields that a message's walk declares, not their values.
 struct SchemaCoder: Coder, OneOfCoder {
     private(set) var fields: [FieldSchema] = []
     private(set) var unknown: UnknownPolicy?
@@ -21,7 +21,7 @@ struct SchemaCoder: Coder, OneOfCoder {
     mutating func optional<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout K.Value?
     ) throws(WireError) {
-        // Every message has presence, without the word.
+        // A message field always has presence, without the keyword `optional`.
         if case .message = K.type {
             add(number, name, .singular, K.type)
         } else {
@@ -32,7 +32,7 @@ struct SchemaCoder: Coder, OneOfCoder {
     mutating func repeated<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout [K.Value], packed: Bool
     ) throws(WireError) {
-        // What can't be packed is not said to be unpacked.
+        // A kind that can't be packed is never marked `[packed = false]`.
         add(number, name, .repeated(packed: packed || !K.isNumber), K.type)
     }
 

@@ -2,17 +2,17 @@ import Bytes
 
 /// Adds up how many bytes a message takes; stores nothing into it.
 ///
-/// The length of what is made of parts (a message, a map's pair, a packed run) is written before the parts. The sizer notes
-/// each such length in the order of the walk, and the encoder, which walks the same way, takes them one by one. When
-/// there is no room for more notes, the encoder adds up again.
+/// The length of a composite value (a message, a map's pair, a packed run) is written before its parts. The sizer
+/// records each such length in the order of the walk, and the encoder, which walks the same way, takes them one by one.
+/// When `notes` is full, the encoder computes the remaining lengths again.
 ///
-/// Safe: notes are only written below `room`, in memory that outlives the walk.
+/// Safe: lengths are written only within `notes`, whose memory outlives the walk.
 @safe
 @frozen
 public struct Sizer: Coder, OneOfCoder {
     @usableFromInline var size = 0
     @usableFromInline let notes: UnsafeMutableBufferPointer<UInt32>
-    /// How many lengths there are, also those that found no room.
+    /// The number of lengths seen, including those that did not fit in `notes`.
     @usableFromInline var noted = 0
 
     @inlinable
@@ -20,7 +20,7 @@ public struct Sizer: Coder, OneOfCoder {
         unsafe self.notes = notes
     }
 
-    /// Notes nothing.
+    /// A sizer that records no lengths.
     @inlinable
     init() {
         unsafe notes = UnsafeMutableBufferPointer(start: nil, count: 0)
@@ -30,9 +30,9 @@ public struct Sizer: Coder, OneOfCoder {
     @inline(__always)
     static func tag(_ number: UInt32) -> Int { Varint.size(UInt64(number) << 3) }
 
-    // MARK: Lengths of what is made of parts
+    // MARK: Lengths of composite values
 
-    /// Adds nothing up; the size of `message`, which is noted.
+    /// Returns and records the size of `message`, without adding it to `size`.
     @inlinable
     mutating func nested<M: Message>(_ message: UnsafePointer<M>) -> Int {
         let place = open()
@@ -55,7 +55,7 @@ public struct Sizer: Coder, OneOfCoder {
     @inlinable
     @inline(__always)
     func close(_ place: Int, _ length: Int) {
-        // A length of more than 32 bits is none that is ever encoded.
+        // Truncation is harmless: a length of more than 32 bits is never encoded.
         if unsafe place < notes.count { unsafe notes[place] = UInt32(truncatingIfNeeded: length) }
     }
 
@@ -66,7 +66,7 @@ public struct Sizer: Coder, OneOfCoder {
     public mutating func singular<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout K.Value
     ) throws(WireError) {
-        // One addition on all ways, or the sum would go through memory from field to field.
+        // One addition on all paths, or the sum would go through memory from field to field.
         let own =
             K.isZero(value)
             ? 0 : unsafe Self.tag(number) &+ withUnsafePointer(to: &value) { unsafe K.size($0, in: &self) }
@@ -79,7 +79,7 @@ public struct Sizer: Coder, OneOfCoder {
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout K.Value?
     ) throws(WireError) {
         if case .none = value { return }
-        // In place: binding the value copies it, and counts its references.
+        // In place: binding the value would copy it and retain its references.
         size &+= unsafe Self.tag(number) &+ withUnsafePointer(to: &value!) { unsafe K.size($0, in: &self) }
     }
 

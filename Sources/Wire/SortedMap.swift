@@ -1,4 +1,4 @@
-/// What a key of a map may be: an integer, a `Bool` or a `String`, in the order of the canonical encoding.
+/// A map's key: an integer, a `Bool` or a `String`, ordered as in the canonical encoding.
 public protocol MapKey: Equatable, Sendable {
     /// Integers by value, `false` before `true`, strings by their UTF-8.
     static func precedes(_ left: Self, _ right: Self) -> Bool
@@ -53,7 +53,7 @@ public struct SortedMap<Key: MapKey, Value: Equatable & Sendable>: Equatable, Se
     @inlinable
     mutating func reserve(_ count: Int) { sorted.reserveCapacity(count) }
 
-    /// Puts `value` at `key`, in place of what was there.
+    /// Sets the value at `key`, replacing any earlier one.
     @inlinable
     public mutating func set(_ key: Key, _ value: Value) { self[key] = value }
 
@@ -85,7 +85,7 @@ public struct SortedMap<Key: MapKey, Value: Equatable & Sendable>: Equatable, Se
         }
     }
 
-    /// The first place whose key is not before `key`.
+    /// The first index whose key is not before `key`.
     @inlinable
     func place(of key: Key) -> Int {
         var low = 0
@@ -117,5 +117,5 @@ extension SortedMap: RandomAccessCollection {
     @inlinable public subscript(position: Int) -> Pair { pairs[position] }
 }
 
-/// Strings by string: labels and options.
+/// A map from string to string: labels and options.
 public typealias StringMap = SortedMap<String, String>

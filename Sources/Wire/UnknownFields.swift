@@ -7,7 +7,7 @@ public struct UnknownFields: Equatable, Sendable {
 
     @inlinable public init() {}
 
-    /// What was `raw` of a message before it was stored in another one.
+    /// Restores the `raw` bytes of a message that was stored inside another one.
     public init(raw: [UInt8]) { self.raw = raw }
 
     @usableFromInline

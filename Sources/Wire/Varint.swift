@@ -8,7 +8,7 @@ public enum Varint {
         ((64 - (value | 1).leadingZeroBitCount) &* 9 &+ 64) >> 6
     }
 
-    /// How many bytes `count` bytes and their length take.
+    /// The size of `count` bytes together with their length prefix.
     @inlinable
     @inline(__always)
     public static func sizeWithLength(_ count: Int) -> Int {

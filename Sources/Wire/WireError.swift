@@ -1,7 +1,7 @@
-/// Why bytes are not the message that they should be. Names places, never content.
+/// The reason why bytes do not decode as the expected message. Names locations, never content.
 ///
-/// An object, so that a function that may throw one returns a single word for it, and nothing is spent on naming a
-/// place before something is wrong there.
+/// A class, so that a throwing function returns a single word for it, and a location costs nothing until an error
+/// occurs.
 public final class WireError: Error, Sendable {
     public enum Reason: Equatable, Sendable {
         /// The input ends inside a field.
@@ -10,7 +10,7 @@ public final class WireError: Error, Sendable {
         case malformed
         /// A string is not UTF-8.
         case text
-        /// A bound of `Limits` is passed.
+        /// A bound of `Limits` is exceeded.
         case tooLarge
         /// `Message.check` refused a field, and why.
         case invalid(String)
@@ -19,11 +19,11 @@ public final class WireError: Error, Sendable {
     public let reason: Reason
     /// The innermost message, as `proto/` calls it; empty: `check` was not called by a decoder.
     public let message: String
-    /// The number of its field; 0: it is at a tag, where there is none yet.
+    /// The field's number; 0: the error is in a tag, before any field is known.
     public let field: UInt32
-    /// What `proto/` calls the field; empty: the message has no such field.
+    /// The field's name in `proto/`; empty: the message has no such field.
     public let name: String
-    /// Counts from the start of the outermost message; of a refused field: where its message ends.
+    /// The offset from the start of the outermost message; for a refused field, the end of its message.
     public let offset: Int
 
     @usableFromInline
@@ -35,13 +35,13 @@ public final class WireError: Error, Sendable {
         self.offset = offset
     }
 
-    /// `check` refuses `field`. The reason is a literal, so that no content can get into it.
+    /// The error with which `check` refuses `field`. The reason is a literal, so that no content can get into it.
     public static func invalid(field: UInt32, _ why: StaticString) -> WireError {
         WireError(.invalid("\(why)"), field: field)
     }
 
-    /// The error of a decoder that was at `field` and `offset` of a message of `type`; what a message inside that one
-    /// said of itself stays.
+    /// This error, located at `field` and `offset` of a message of `type`. A location that a nested message already set
+    /// is kept.
     @usableFromInline
     func located<M: Message>(in type: M.Type, field: UInt32, offset: Int) -> WireError {
         guard message.isEmpty else { return self }

@@ -29,10 +29,10 @@ extension Agent {
         finishAssignment(at: now, &effects)
     }
 
-    /// More changes than one assignment may have: beyond the limits of what one node can run.
+    /// The most changes that one assignment may have; more than any node can run.
     static let mostChanges = 65_536
 
-    /// A complete assignment says all there is: what it does not name goes.
+    /// Removes the tasks and configs that a complete assignment does not name.
     private mutating func removeAbsent(_ changes: [AssignmentChange], at now: Moment, _ effects: inout [Effect]) {
         var named: Set<TaskID> = []
         var namedConfigs: Set<ConfigID> = []
@@ -49,7 +49,7 @@ extension Agent {
         case .task(let task): take(task, at: now, &effects)
         case .removedTask(let removed): remove(removed.taskID, at: now, &effects)
         case .value(let value):
-            // Values are opened in no order: one that came before must not take the place of this one.
+            // Values are opened in any order: an earlier version must not replace this one.
             opening[OpeningKey(task: value.taskID, secret: value.secretID)] = value.version
             effects.append(.open(value))
         case .removedValue(let removed):
@@ -65,7 +65,7 @@ extension Agent {
                 tasks[id]?.isStale = true
             }
         case .removedConfig(let removed): configs[removed.configID] = nil
-        case nil: break  // A newer dispatcher's kind of thing, which this agent can't need.
+        case nil: break  // A kind of change from a newer dispatcher; this agent can't need it.
         }
     }
 
@@ -74,10 +74,10 @@ extension Agent {
         _ effects: inout [Effect]
     ) {
         let key = OpeningKey(task: id, secret: secret)
-        guard opening[key] == version else { return }  // Of a session that is over.
+        guard opening[key] == version else { return }  // The value belongs to a session that is over.
         opening[key] = nil
-        // A task that ended meanwhile needs it no more, and is wiped only once (W2). What it holds already stays as it is:
-        // held against the value, since a cluster that was restored gives a version's number a second time.
+        // A task that ended meanwhile no longer needs the value, and is wiped only once (W2). A value that it already
+        // holds is left alone. The bytes are compared too, since a restored cluster reuses version numbers.
         guard let task = tasks[id], task.mayHoldValues, !(value.map { task.holds(secret, version, $0) } ?? false) else {
             return finishAssignment(at: now, &effects)
         }
@@ -86,7 +86,7 @@ extension Agent {
         held.secretID = secret
         held.version = version
         if let value {
-            // The registry's credentials serve once.
+            // The registry's credentials are used only once.
             if task.isShown(secret) || task.phase == .accepted {
                 tasks[id]?.values.removeAll { $0.secretID == secret }
                 tasks[id]?.values.append(HeldValue(secretID: secret, version: version, value: value))
@@ -101,7 +101,7 @@ extension Agent {
         finishAssignment(at: now, &effects)
     }
 
-    /// Acknowledges the assignment once every value in it is open, and moves on the tasks that waited for one.
+    /// Acknowledges the assignment once every value in it is open, and advances the tasks that waited for a value.
     ///
     /// All values of one assignment become visible to a task together, in one generation.
     private mutating func finishAssignment(at now: Moment, _ effects: inout [Effect]) {
@@ -118,7 +118,7 @@ extension Agent {
         effects.append(.acknowledge(applied))
     }
 
-    /// The files of a task's next generation, or `nil` while something that it names is not held (W1).
+    /// The files of a task's next generation, or `nil` while a value or config that it names is missing (W1).
     func files(of held: HeldTask) -> [PublishedFile]? {
         var files: [PublishedFile] = []
         for reference in held.secrets {
@@ -134,7 +134,7 @@ extension Agent {
         return files
     }
 
-    /// A reference without a path of its own is seen under its object's name.
+    /// A file's target; a reference without a path of its own uses its object's name.
     private static func target(_ given: FileTarget?, named name: String) -> FileTarget {
         var target = given ?? FileTarget()
         if target.name.isEmpty { target.name = name }

@@ -1,9 +1,9 @@
 import Model
 
-// MARK: - Whether tasks are well
+// MARK: - Health checks
 
 extension Agent {
-    /// What was found out about a task before it starts. The credentials for its image have served.
+    /// Records the results of preparing a task, and drops the registry's credentials, which are no longer needed.
     mutating func learn(_ prepared: PreparedTask, of id: TaskID) {
         guard let held = tasks[id] else { return }
         tasks[id]?.status.containerID = prepared.containerID
@@ -14,7 +14,7 @@ extension Agent {
         tasks[id]?.task.spec?.program?.health = (held.task.spec?.program?.health ?? HealthCheck()).over(image)
     }
 
-    /// Its program runs. With a check of its health the task itself runs only once that has succeeded.
+    /// Records that a task's program runs. A task with a health check counts as running only once a check has passed.
     mutating func runs(_ id: TaskID, isHealthy: Bool, at now: Moment) {
         guard let check = tasks[id]?.task.spec?.program?.health, check.isOn else {
             return note(id, .running, "started")

@@ -17,8 +17,8 @@ extension Agent {
         register.previous = lastSession
         register.description = description
         register.sealKey = sealKey
-        // What does not fit, and what changes from here on, is reported in the new session.
-        // Live tasks go first: an assignment need not name a task that the dispatcher takes for new.
+        // Statuses that do not fit, and later changes, are reported in the new session.
+        // Live tasks go first: the dispatcher takes an unreported task for new, and may leave it out of the assignment.
         dirty = liveTasks + order.filter { tasks[$0]?.isLive == false }
         dirtyHeld = order.flatMap { tasks[$0]?.shown ?? [] }
         (register.tasks, register.held) = takeNews()
@@ -30,7 +30,7 @@ extension Agent {
         session = .active(answer.session)
         lastSession = answer.session
         backOff = Self.firstPause
-        // A new session begins with a complete assignment; nothing of the last one's numbers holds.
+        // A new session begins with a complete assignment; the last session's numbers no longer apply.
         applied = 0
         acknowledging = 0
         parts = []
@@ -45,7 +45,7 @@ extension Agent {
         guard session == .active(answer.session) else { return breach(at: now, &effects) }
         extendLease(milliseconds: answer.leaseMilliseconds)
         learn(answer.managers, &effects)
-        // What waited for the lease begins.
+        // Tasks that waited for the lease can start now.
         for id in order where tasks[id]?.phase == .ready { advance(id, at: now, &effects) }
     }
 
@@ -86,7 +86,7 @@ extension Agent {
         owesDescription = true
     }
 
-    /// Only `Register` carries a description, so a new session begins: on the same link, whose streams go on.
+    /// Registers again, since only `Register` carries a description. The new session keeps the link and its streams.
     ///
     /// An outstanding answer is awaited first, since the lease runs from the one request that is under way (D2).
     mutating func sendDescription(at now: Moment, _ effects: inout [Effect]) {
@@ -98,7 +98,7 @@ extension Agent {
         let target: ManagerAddress
         if let leader {
             target = leader
-            self.leader = nil  // Once; if it does not answer, the others are asked.
+            self.leader = nil  // Tried once; if it does not answer, the other managers are asked.
         } else if !managers.isEmpty {
             target = managers[candidate % managers.count]
             candidate = (candidate + 1) % managers.count
@@ -135,9 +135,9 @@ extension Agent {
     private mutating func extendLease(milliseconds: UInt64) {
         lease = .milliseconds(milliseconds)
         answerDue = nil
-        // From when it was asked for, not from when it was granted, or the two ends could believe different things.
+        // The lease runs from the request, not from the grant, or the two ends could disagree about it.
         lapse = asked + max(.zero, lease - Self.leaseMargin)
-        // A little earlier each time: agents that one moment set in step must not stay in it.
+        // Each heartbeat is early by a random amount, so that agents that registered together drift apart.
         let third = lease / 3
         let jitter = UInt64.random(in: 0...third.milliseconds / 10, using: &generator)
         nextHeartbeat = asked + (third - .milliseconds(jitter))

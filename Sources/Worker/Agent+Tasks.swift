@@ -21,7 +21,7 @@ extension Agent {
             held.phase = .starting
             held.wasHealthy = adopted.isHealthy
             tasks[id] = held
-            // One that ran is taken to run on: since when counts for its restarts.
+            // A task that was running is assumed to be still running: its start time matters for restarts.
             note(id, held.status.state == .running ? .running : .starting, "waiting for the container engine")
         case .running(let pid):
             held.phase = .running
@@ -33,7 +33,8 @@ extension Agent {
             tasks[id] = held
             ended(id, code: code, message: message, &effects)
         case .lost where held.status.state.rawValue < TaskState.running.rawValue:
-            // The daemon's end cut its start short. That is no failure of the service, and must not stop an update.
+            // The daemon stopped while the task was starting. That is not the service's fault, and must not stop an
+            // update.
             tasks[id] = held
             note(id, .shutdown, "the node's daemon stopped before the task started")
             clean(id, &effects)
@@ -55,7 +56,7 @@ extension Agent {
             tasks[task.id] = held
             note(task.id, .accepted, "accepted")
         } else if let known = tasks[task.id], task.desired.rawValue >= known.task.desired.rawValue {
-            // Desired states only grow; the status is this node's own to tell.
+            // Desired states only advance; the status is this node's to report, so the dispatcher's is ignored.
             tasks[task.id]?.task.desired = task.desired
             tasks[task.id]?.isRemoved = false
         }
@@ -68,7 +69,7 @@ extension Agent {
         if held.phase == .cleaned { forget(id, &effects) } else { end(id, at: now, &effects) }
     }
 
-    /// Moves a task on as far as what it waits for is there.
+    /// Moves a task to its next phase if that phase's prerequisites are met.
     mutating func advance(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
         guard let held = tasks[id], !held.isStopping else { return }
         switch held.phase {
@@ -82,18 +83,19 @@ extension Agent {
             note(id, .preparing, "preparing")
             effects.append(.prepare(held.task, files, credentials: credentials))
         case .ready:
-            // Without a lease, or before a new session has said what there is, the slot may be another node's by now: what
-            // runs goes on, and nothing new begins (D2).
+            // Without a lease, or before a new session's first assignment, the slot may have moved to another node:
+            // running tasks continue, but no new one starts (D2).
             guard held.task.desired.rawValue >= TaskState.running.rawValue, holdsLease(at: now), applied > 0,
                 opening.isEmpty
             else { return }
-            // What came while its image did: many programs read their secrets only once.
+            // Values that arrived during the image fetch are published first: many programs read their secrets only
+            // once.
             if held.isStale, let files = files(of: held) { publish(id, files, &effects) }
             tasks[id]?.phase = .starting
             note(id, .starting, "starting")
             effects.append(.start(id))
         case .running, .starting:
-            // All that one assignment changes is shown together.
+            // All changes of one assignment become visible together.
             guard applied > 0, opening.isEmpty, held.isStale, let files = files(of: held) else { return }
             publish(id, files, &effects)
         case .preparing, .cleaning, .cleaned: return
@@ -169,7 +171,7 @@ extension Agent {
         }
     }
 
-    /// The task's files now show the values held.
+    /// Records that the task's files now show the held values.
     private mutating func show(_ id: TaskID) {
         guard let held = tasks[id] else { return }
         var shown: [HeldVersion] = []
@@ -204,7 +206,7 @@ extension Agent {
 
     private mutating func fail(_ id: TaskID, _ state: TaskState, _ why: String, _ effects: inout [Effect]) {
         if tasks[id]?.isStopping == true {
-            // It was to end anyway; that it never ran is no failure of its own.
+            // The task was being stopped anyway, so it is not at fault for never running.
             note(id, .shutdown, "shutdown")
         } else {
             tasks[id]?.status.error = why.abridged
@@ -234,7 +236,7 @@ extension Agent {
         if !dirty.contains(id) { dirty.append(id) }
     }
 
-    /// One report is under way at a time; what changes meanwhile goes with the next one.
+    /// Sends the next report. Only one is under way at a time; changes in the meantime go with the next one.
     mutating func sendReport(_ effects: inout [Effect]) {
         guard case .active(let session) = session, reporting == 0, !dirty.isEmpty || !dirtyHeld.isEmpty else { return }
         reportNumber += 1
@@ -246,7 +248,7 @@ extension Agent {
         effects.append(.report(report))
     }
 
-    /// Removes and returns the oldest news of tasks and of values, as much as one message takes.
+    /// Removes and returns the oldest unreported task statuses and held versions, as many as fit into one message.
     mutating func takeNews() -> (tasks: [TaskReport], held: [HeldVersion]) {
         let reports = dirty.map { id in
             var report = TaskReport()

@@ -11,15 +11,16 @@ import Model
 ///
 /// A new description leads from active back to registering.
 ///
-/// A lost connection does not end the lease, and the lease's end does not end the tasks unless their service says
-/// so: a worker cut off goes on with what it holds. Whatever takes time (opening values, mounting, running, reading
-/// records) is an effect; its result comes back as an event.
+/// A lost connection does not end the lease, and the lease's end does not end the tasks unless their service says so: a
+/// worker that is cut off keeps its tasks and values. Slow work (opening values, mounting, running, reading records) is
+/// an effect; its result comes back as an event.
 ///
 /// Invariants: W1, a task is prepared only when every value and config it names is held; W2, its files are wiped
 /// only after it ended, and always then; D2, the lease runs from the moment the answered request was made.
 package struct Agent {
     package enum Event: Sendable {
-        /// The agent begins; `adopted` are the tasks that an earlier agent of this node left, by their records.
+        /// The agent starts; `adopted` are the tasks that an earlier agent of this node left, according to their
+        /// records.
         case started(adopted: [AdoptedTask], managers: [ManagerAddress])
         /// The channel that `dial` asked for is open, or is gone.
         case connected
@@ -35,7 +36,7 @@ package struct Agent {
         case runner(TaskID, RunnerEvent)
         /// The result of `check`, by its number.
         case checked(TaskID, number: UInt64, HealthWatch.Result)
-        /// What the node can do has changed.
+        /// The node's description has changed.
         case described(NodeDescription)
         case wake
         /// The node leaves the cluster: every task is stopped.
@@ -55,7 +56,7 @@ package struct Agent {
         case started(pid: UInt32)
         /// The program ended: its exit code, 128 + n after signal n; `message` says more, such as "out of memory".
         case exited(code: Int32, message: String)
-        /// It could not be prepared or started.
+        /// The task could not be prepared or started.
         case failed(String)
         /// The files of a generation are in place; the number is `publish`'s.
         case published(generation: UInt64)
@@ -75,14 +76,14 @@ package struct Agent {
         case open(AssignedValue)
         /// Writes the task's record, mounts its file system and writes `files` as the first generation.
         ///
-        /// The credentials for its image's registry are for this alone.
+        /// The registry's credentials are used for this effect alone.
         case prepare(StoredTask, [PublishedFile], credentials: SecretBox?)
         case start(TaskID)
         /// Shows another generation of the same task's files.
         case publish(TaskID, generation: UInt64, [PublishedFile])
-        /// Looks whether a running task is well.
+        /// Runs a health check of a running task.
         case check(TaskID, number: UInt64, HealthCheck)
-        /// Ends the program: its stop signal, after the grace period KILL.
+        /// Ends the program: sends its stop signal, then KILL after the grace period.
         case stop(TaskID, graceMilliseconds: UInt64)
         /// Overwrites and unmounts the task's files and removes what is left of it, keeping the record.
         case cleanUp(TaskID)
@@ -107,7 +108,7 @@ package struct Agent {
         case active(SessionID)
     }
 
-    /// Events so far: while there is no other, nothing here has changed.
+    /// The number of events so far: as long as it stays the same, the agent's state has not changed.
     package private(set) var events: UInt64 = 0
     var description: NodeDescription
     let sealKey: Bytes
@@ -139,11 +140,11 @@ package struct Agent {
     var acknowledging: UInt64 = 0
     var heldChanges: [HeldVersion] = []
 
-    // Tasks and what they need; dictionaries are never walked but in the order of `order`.
+    // Tasks and their configs; the dictionaries are iterated only in the order of `order`.
     var order: [TaskID] = []
     var tasks: [TaskID: HeldTask] = [:]
     var configs: [ConfigID: HeldConfig] = [:]
-    /// The running tasks with a check of their health, in the order in which they began to run.
+    /// The running tasks that have a health check, in the order in which they started.
     var watched: [TaskID] = []
 
     // Reports.
@@ -195,7 +196,7 @@ package struct Agent {
     }
 }
 
-// MARK: - What others may ask
+// MARK: - Queries
 
 extension Agent {
     package var isActive: Bool { if case .active = session { true } else { false } }
@@ -203,7 +204,7 @@ extension Agent {
     /// Whether the lease is believed to hold at `now`.
     package func holdsLease(at now: Moment) -> Bool { lapse.map { now < $0 } ?? false }
 
-    /// How the session fares, in words, for `status`.
+    /// The session's state in words, for `status`.
     package var sessionText: String {
         switch session {
         case .idle, .dialling: "looking for the leader"
@@ -215,12 +216,12 @@ extension Agent {
     /// The tasks on this node that have not ended, in the order in which they came.
     package var liveTasks: [TaskID] { order.filter { tasks[$0]?.isLive ?? false } }
 
-    /// The tasks of which something is left on this node beside the record, in the same order.
+    /// The tasks that still have more than their record on this node, in the same order.
     package var unfinishedTasks: [TaskID] { order.filter { tasks[$0]?.phase != .cleaned } }
 
     package func task(_ id: TaskID) -> HeldTask? { tasks[id] }
 
-    /// - Parameter concerned: the tasks to look at; a look at all for each of thousands of values would cost the lease.
+    /// - Parameter concerned: the tasks to check; checking all for each of thousands of values would outlast the lease.
     func checkInvariants(of concerned: [TaskID]) {
         for id in concerned {
             guard let task = tasks[id] else {
@@ -241,7 +242,7 @@ extension Agent {
     /// The first pause before dialling again, doubling up to `longestPause`; a whole cluster must not dial in step.
     static let firstPause: UInt64 = 50
     static let longestPause: UInt64 = 5_000
-    /// Each of the two lists of a message to the dispatcher; the driver's time stamps fit into the rest.
+    /// The size of each of the two lists in a message to the dispatcher; the driver's timestamps fit into the rest.
     static let listBytes = 1 << 19
     /// How much earlier than the dispatcher the agent believes its lease to end (D2): clocks may drift.
     static let leaseMargin = Duration.milliseconds(200)

@@ -1,6 +1,6 @@
 import Model
 
-/// How well a running task is, by checks that somebody else carries out.
+/// A running task's health, judged from checks that the driver carries out.
 ///
 ///     starting ──success──▶ healthy ──failures in a row──▶ unhealthy
 ///         └──failures in a row, past the start period──────────▲
@@ -10,9 +10,9 @@ import Model
 package struct HealthWatch: Sendable {
     package enum Result: Equatable, Sendable {
         case passed
-        /// Why not, in a line.
+        /// The reason for the failure, in one line.
         case failed(String)
-        /// It could not be carried out, which is no fault of the task's.
+        /// The check could not be carried out, which is not the task's fault.
         case unknown
     }
 
@@ -23,7 +23,7 @@ package struct HealthWatch: Sendable {
     }
 
     let check: HealthCheck
-    /// Until then failures do not count.
+    /// The end of the start period, during which failures do not count.
     private let startEnds: Moment
     private(set) var isHealthy: Bool
     /// When the next check is due; `nil`: one is under way.
@@ -36,7 +36,7 @@ package struct HealthWatch: Sendable {
     private static let usualRetries: UInt32 = 3
     package static let usualTimeout: UInt64 = 30_000
 
-    /// - Parameter isHealthy: whether it was found healthy before, by an earlier agent.
+    /// - Parameter isHealthy: whether an earlier agent found the task healthy.
     init(_ check: HealthCheck, started: Moment, isHealthy: Bool = false) {
         self.check = check
         self.isHealthy = isHealthy
@@ -47,7 +47,7 @@ package struct HealthWatch: Sendable {
 
     /// Begins the check that is due.
     ///
-    /// - Returns: its number; `nil`: none is due.
+    /// - Returns: the check's number; `nil`: no check is due.
     mutating func begin(at now: Moment) -> UInt64? {
         guard let due, due <= now else { return nil }
         self.due = nil

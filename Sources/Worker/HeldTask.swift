@@ -3,16 +3,16 @@ import Model
 
 /// A task on this node, and the values that it needs.
 package struct HeldTask: Sendable {
-    /// How far this node has come with it.
+    /// The task's progress on this node.
     package enum Phase: Equatable, Sendable {
-        /// Waits for its values.
+        /// The task waits for its values.
         case accepted
         /// Its file system is being made.
         case preparing
         case ready
         case starting
         case running
-        /// Has ended; its files are being wiped.
+        /// The task has ended; its files are being wiped.
         case cleaning
         /// Nothing is left but the record.
         case cleaned
@@ -21,24 +21,24 @@ package struct HeldTask: Sendable {
     package var task: StoredTask
     package var phase = Phase.accepted
     package var status = TaskStatus()
-    /// By secret, in the order of the task's references; only while the task needs them.
+    /// The values, one per secret, in the order of the task's references; held only while the task needs them.
     package var values: [HeldValue] = []
-    /// What the files show: secret and version, in the order of the task's references.
+    /// The secrets and versions that the files show, in the order of the task's references.
     package var shown: [HeldVersion] = []
     /// The last generation asked for.
     var generation: UInt64 = 0
-    /// Whether values came since the last generation.
+    /// Whether values arrived since the last generation.
     var isStale = false
     var isStopping = false
-    /// `nil`: its health is not checked.
+    /// `nil`: the task has no health check.
     var health: HealthWatch?
-    /// Why it is being ended though it should run: it is not well.
+    /// The reason why the task is being stopped although it should run: it is unhealthy.
     var complaint: String?
-    /// Whether an agent before this one found it healthy; its engine has not said yet that it runs.
+    /// Whether an earlier agent found the task healthy; used until its engine confirms that it runs.
     var wasHealthy = false
-    /// Whether it was found healthy, for the agent after this one.
+    /// Whether the task was found healthy; recorded for the next agent.
     package var isHealthy: Bool { health?.isHealthy ?? wasHealthy }
-    /// Whether the manager has removed it: to be forgotten once it is cleaned.
+    /// Whether the manager has removed the task, which is then forgotten once it is cleaned.
     var isRemoved = false
 
     init(_ task: StoredTask) {
@@ -46,7 +46,7 @@ package struct HeldTask: Sendable {
         status = task.status ?? TaskStatus()
     }
 
-    /// Whether a program of it may be alive.
+    /// Whether the task's program may be alive.
     package var isLive: Bool {
         switch phase {
         case .starting, .running: true
@@ -54,12 +54,12 @@ package struct HeldTask: Sendable {
         }
     }
 
-    /// Whether it has not ended: nothing wipes what comes later.
+    /// Whether the task has not ended: nothing would wipe a value that arrived later.
     var mayHoldValues: Bool { phase != .cleaning && phase != .cleaned }
 
-    /// Those that the task sees.
+    /// The secrets that the task sees.
     package var secrets: [SecretReference] { task.spec?.program?.secrets ?? [] }
-    /// The credentials for its image's registry, which it does not see.
+    /// The credentials for the image's registry, which the task does not see.
     var registry: SecretReference? { task.spec?.container?.registry }
     func isShown(_ secret: SecretID) -> Bool { secrets.contains { $0.secretID == secret } }
     package var configs: [ConfigReference] { task.spec?.program?.configs ?? [] }
@@ -101,24 +101,24 @@ package struct PublishedFile: Sendable {
     package var isSecret: Bool { if case .secret = content { true } else { false } }
 }
 
-/// A task that an earlier agent of this node left behind, from its record and the runner's look at it.
+/// A task that an earlier agent of this node left behind, according to its record and the runner's inspection.
 package struct AdoptedTask: Sendable {
     package enum Found: Equatable, Sendable {
         case running(pid: UInt32)
         case exited(code: Int32, message: String)
-        /// Its engine has not answered; what it says later counts.
+        /// The task's engine has not answered yet; its later answer decides.
         case unknown
-        /// It was never started, or nothing is known of it.
+        /// The task was never started, or nothing is known about it.
         case lost(String)
-        /// It had ended before, as its recorded status tells; it may not be cleaned up yet.
+        /// The task had already ended, according to its recorded status; it may not be cleaned up yet.
         case over
     }
 
     package var task: StoredTask
     package var found: Found
-    /// What its files show.
+    /// The versions that the task's files show.
     package var shown: [HeldVersion]
-    /// Whether it was found healthy.
+    /// Whether the task was found healthy.
     package var isHealthy: Bool
 
     package init(task: StoredTask, found: Found, shown: [HeldVersion], isHealthy: Bool = false) {

@@ -1,12 +1,12 @@
 import Model
 
-/// Decides when a node says that it has no leader: after a few seconds, then at doubling intervals, and once more when
-/// the leader is back. An ordinary election passes without a word.
+/// Decides when a node reports that it has no leader: after a few seconds, then at doubling intervals, and once more
+/// when the leader is back. An ordinary election is not reported.
 package struct LeaderWatch {
     package enum News: Equatable {
-        /// The node has had no session for so long.
+        /// The node has had no session for this long.
         case missing(Duration)
-        /// The node has a session again, after so long without one.
+        /// The node has a session again, after this long without one.
         case back(Duration)
     }
 
@@ -19,7 +19,7 @@ package struct LeaderWatch {
 
     package init() {}
 
-    /// Takes one look at the session, at `now`, which never goes back.
+    /// Records whether there is a session at `now`, which never goes back, and returns the news to report, if any.
     package mutating func look(hasSession: Bool, at now: Moment) -> News? {
         let since = missingSince ?? now
         guard !hasSession else {

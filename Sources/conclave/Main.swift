@@ -6,7 +6,7 @@ import Model
 @main
 struct Main {
     static func main() {
-        // Values that are read or shown leave nothing behind; where it can't be, the command is worth more.
+        // Keeps values out of core files and crash reports; if that fails, running the command matters more.
         try? leaveNoTraces()
         exit(run(programArguments()))
     }

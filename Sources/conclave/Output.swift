@@ -5,18 +5,18 @@ import Model
 import Seams
 import Text
 
-/// Writes text to a descriptor, whole.
+/// Writes all of a text to a descriptor.
 enum Output {
     static func write(_ text: String, to descriptor: Int32) {
         do throws(SystemError) {
             try StandardOutput.write(Bytes(utf8: text), to: descriptor)
         } catch {
-            // Nobody reads it any more, or the disk is full. For data that is a failure of the whole command.
+            // The reader is gone, or the disk is full. On standard output that fails the whole command.
             if descriptor == STDOUT_FILENO { exit(1) }
         }
     }
 
-    /// What happened, why, and what to do now.
+    /// Prints a failure: what happened, why, and what to do now.
     static func report(_ failure: Failure) {
         var text = "conclave: \(failure.message.escapedLines)\n"
         if !failure.why.isEmpty { text += "    why: \(failure.why.escapedLines)\n" }
@@ -24,7 +24,7 @@ enum Output {
         write(text, to: STDERR_FILENO)
     }
 
-    /// Lets Ctrl-C end this command with exit code 130 and a note: what the daemon was asked for goes on.
+    /// Lets Ctrl-C end this command with exit code 130 and a note; the daemon continues with the request.
     static func leaveOnInterrupt(saying note: StaticString) {
         unsafe interruption = note
         signal(SIGINT) { _ in
@@ -36,18 +36,18 @@ enum Output {
     /// Set before the handler that reads it.
     private static nonisolated(unsafe) var interruption: StaticString = ""
 
-    /// Text that standard output is to have as it is, unless that is a terminal, which it could move about.
+    /// Text for standard output: unchanged, but escaped for a terminal, whose cursor it could move.
     static func shown(_ text: String) -> String { isTerminal(STDOUT_FILENO) ? text.printableText : text }
 
     static func isTerminal(_ descriptor: Int32) -> Bool { TerminalMode.isTerminal(descriptor) }
 
-    /// Whether the terminal that this user says to have understands more than lines.
+    /// Whether the terminal named by `TERM` understands escape sequences.
     static var canDraw: Bool { unsafe getenv("TERM").map { unsafe String(cString: $0) } != "dumb" }
 
-    /// Columns for running text: those of the terminal, within what can be read; 80 when there is none.
+    /// The width for prose: the terminal's, clamped to a readable range; 80 without a terminal.
     static var width: Int { min(max(terminal(STDOUT_FILENO)?.columns ?? 80, 60), 120) }
 
-    /// The terminal's size as it is now; `nil`: it is none.
+    /// The terminal's current size; `nil`: the descriptor is not a terminal.
     static func terminal(_ descriptor: Int32) -> Terminal? {
         guard isTerminal(descriptor) else { return nil }
         guard let size = TerminalMode.windowSize(descriptor) else { return Terminal(columns: 80, rows: 24) }
@@ -62,7 +62,7 @@ struct Terminal: Equatable {
 }
 
 extension String {
-    /// Printable, but for its line ends, after which it is indented.
+    /// The text with control characters escaped, except for newlines, which are followed by an indent.
     fileprivate var escapedLines: String {
         split(separator: "\n", omittingEmptySubsequences: false).map { String($0).printable }
             .joined(separator: "\n    ")

@@ -3,7 +3,7 @@ import Glibc
 import Model
 import Text
 
-/// One run of the program: what was asked, the daemon, and where output goes.
+/// One run of the program: its parsed command line, its connection to the daemon, and its output.
 ///
 /// Data goes to standard output, notes and progress to standard error.
 final class Session {
@@ -41,23 +41,23 @@ final class Session {
 
     // MARK: - Output
 
-    /// A line of data.
+    /// Prints a line of data.
     func print(_ line: String) { Output.write(Output.shown(line) + "\n", to: STDOUT_FILENO) }
 
-    /// Data that ends its own lines.
+    /// Prints data that has its own newlines.
     func put(_ text: String) { Output.write(text, to: STDOUT_FILENO) }
 
-    /// A line for the person in front of the screen.
+    /// Prints a line for the user on standard error.
     func note(_ line: String) { Output.write(line.printableText + "\n", to: STDERR_FILENO) }
 
-    /// A note about something that succeeded and may be a mistake; nothing for an empty text.
+    /// Prints a warning about something that succeeded but may be a mistake; nothing for an empty text.
     func warn(_ text: String) { if !text.isEmpty { note("warning: \(text)") } }
 
     func report(_ failure: Failure) { Output.report(failure) }
 
     // MARK: - Several arguments
 
-    /// Tries each argument; every failure is shown, and the first one counts.
+    /// Runs `body` for each item; every failure is shown, and the first one decides the exit code.
     func each<Item>(_ items: [Item], _ body: (Item) throws(Failure) -> Void) -> Int32 {
         var code: Int32 = 0
         for item in items {
@@ -73,7 +73,7 @@ final class Session {
 
     // MARK: - Values of options
 
-    /// The duration of an option; `nil`: not said.
+    /// The duration of an option; `nil`: not given.
     func duration(_ name: String) throws(Failure) -> Duration? {
         try milliseconds(name).map { .milliseconds($0) }
     }
@@ -87,7 +87,7 @@ final class Session {
         return (UInt64(nanoseconds) + 999_999) / 1_000_000
     }
 
-    /// The time of an option: as such, or as how long ago; `nil`: not said.
+    /// The time of an option, given as a timestamp or an age; `nil`: not given.
     func moment(_ name: String) throws(Failure) -> Timestamp? {
         guard let text = parsed.text(name), !text.isEmpty else { return nil }
         if let ago = try? Moments.read(duration: text) { return Timestamp(rawValue: UInt64(clamping: now - ago)) }
@@ -97,7 +97,7 @@ final class Session {
         throw invalid(text, name, "give a time (2026-11-23T18:53:07Z) or an age (10m)")
     }
 
-    /// The failure for the value of an option.
+    /// The failure for an option's invalid value.
     func invalid(_ value: String, _ flag: String, _ reason: String) -> Failure {
         Failure(.invalid, "invalid argument \"\(value.printable)\" for \"--\(flag)\" flag: \(reason)")
     }

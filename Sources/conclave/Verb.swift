@@ -2,13 +2,13 @@ import CommandLine
 
 import struct Model.Failure
 
-/// What carries out a command.
+/// The code that carries out a command.
 struct Handler: Sendable {
     /// Returns the exit code.
     let run: @Sendable (Session) throws(Failure) -> Int32
 }
 
-/// A command of this program. `Command` alone would be the log's, of `Model`.
+/// A command of this program. The name `Command` is taken by the log's commands in `Model`.
 typealias Verb = Command<Handler>
 
 extension Command where Action == Handler {

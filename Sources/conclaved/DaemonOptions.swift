@@ -6,38 +6,38 @@ import Text
 import struct Model.BackupRecipient
 import struct Model.Failure
 
-/// What the command line of `conclaved` says.
+/// The options on the command line of `conclaved`.
 struct DaemonOptions: Equatable, Sendable {
     /// `host:port` of cluster traffic.
     var listen = "0.0.0.0:7377"
-    /// `host` or `host:port` that other nodes are told; empty: the one address that is not loopback.
+    /// `host` or `host:port` at which other nodes reach this one; empty: the daemon picks an address of this host.
     var advertise = ""
     var socket = "/run/conclave/control.sock"
     /// Group that may use the socket, which makes it a cluster administrator; empty: root only.
     var socketGroup = ""
     var stateDirectory = "/var/lib/conclave"
     var runDirectory = "/run/conclave"
-    /// Of the node; empty: the host name.
+    /// The node's name; empty: the host name.
     var name = ""
     var taskUsers = TaskUsers()
-    /// Socket of the container engine, or `none`; empty: looked for where Docker and Podman have theirs.
+    /// Socket of the container engine, or `none`; empty: Docker's and Podman's default sockets are tried.
     var engine = ""
     /// `debug`, `info`, `warning` or `error`.
     var logLevel = "info"
-    /// `nil`: a manager stores no backups by itself.
+    /// The schedule for a manager's backups; `nil`: no scheduled backups.
     var backups: BackupPlan?
 
-    /// What a command line asks for.
+    /// The action that a command line asks for.
     enum Outcome {
         case run(DaemonOptions)
-        /// Another command than the daemon.
+        /// A command other than the daemon.
         case tool(@Sendable (Parsed<Work>) throws(Failure) -> Int32, Parsed<Work>)
         /// The text of `--help`, or of `--version`.
         case text(String)
     }
 
     /// - Parameter arguments: without the program's name.
-    /// - Throws: `UsageError`; it ends with exit code 2.
+    /// - Throws: `UsageError`, which leads to exit code 2.
     static func parse(
         _ arguments: [String], environment: (String) -> String? = { _ in nil }, version: String = "0.1.0"
     ) throws(UsageError) -> Outcome {
@@ -130,7 +130,7 @@ extension DaemonOptions {
         }
         let recipient: BackupRecipient
         do throws(BackupError) { recipient = BackupRecipient(try BackupKey.readPublic(text)) } catch {
-            // Not shown: it may be the private one.
+            // The argument is not shown: it may be the private key.
             throw parsed.failure("invalid argument for \"--backup-key\" flag: \(Failure(error, "").why)")
         }
         let every = parsed.text("backup-every") ?? ""
@@ -151,7 +151,7 @@ extension DaemonOptions {
         return path
     }
 
-    /// An engine is reached over a unix socket alone: its containers must be this host's.
+    /// An engine is reached only over a Unix socket: its containers must be on this host.
     private static func engine(_ parsed: Parsed<Work>) throws(UsageError) -> String {
         let text = parsed.text("engine") ?? ""
         guard text.isEmpty || text == "none" || text.hasPrefix("unix:///") || text.hasPrefix("/") else {
@@ -165,7 +165,7 @@ extension DaemonOptions {
     ) throws(UsageError) -> String {
         let text = parsed.text(flag) ?? ""
         if text.isEmpty, !needsPort { return text }
-        // Of an IPv6 address in brackets only what follows them is a port.
+        // With an IPv6 address, a port can only follow the closing bracket.
         let colon = text.lastIndex(of: ":")
         let isBracketed = text.hasPrefix("[")
         let isBare = !isBracketed && text.count { $0 == ":" } > 1

@@ -9,7 +9,7 @@ import struct Model.Failure
 import struct Model.FailureCode
 import struct Model.HardState
 
-/// `conclaved log`: what a stopped manager's log holds and whether it is whole. Sizes and places, never content.
+/// `conclaved log`: describes and verifies a stopped manager's log. Shows sizes and offsets, never content.
 enum LogCommands {
     static let group = Tool(
         "log", "Examine the log of a stopped manager",
@@ -183,7 +183,7 @@ enum LogCommands {
         return output.damages == 0 ? 0 : FailureCode.integrity.exitCode
     }
 
-    /// Lines on their way out, many at a time.
+    /// A buffer of output lines, which are written in batches.
     private final class Lines {
         var damages = 0
         private var text = ""

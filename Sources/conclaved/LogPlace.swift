@@ -6,14 +6,14 @@ import Storage
 
 import struct Model.Failure
 
-/// What `conclaved log` is pointed at: a node's state directory or the folder `log` in it, of a node that does not run.
+/// The argument of `conclaved log`: a stopped node's state directory, or the folder `log` in it.
 struct LogPlace {
     let log: ReadOnlyFolder
     /// `nil`: there is no such folder beside the log.
     let snapshots: ReadOnlyFolder?
-    /// `nil`: keyring or unlock key are not here, or not readable.
+    /// `nil`: the keyring or the unlock key is missing or unreadable.
     let keys: LogKeys?
-    /// Held for as long as this is looked at, so that no daemon changes it meanwhile.
+    /// Held while the log is examined, so that no daemon changes it meanwhile.
     private let lock: Lock?
 
     private final class Lock {
@@ -66,7 +66,7 @@ struct LogPlace {
     }
 
     private static func keys(_ state: ReadOnlyFolder) -> LogKeys? {
-        // There are two files of each.
+        // The unlock key and the keyring are each stored twice.
         for name in ["unlock", "unlock.copy"] {
             guard let unlock = try? state.read(name, at: 0, count: 33) else { continue }
             defer { unlock.wipe() }

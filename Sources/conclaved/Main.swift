@@ -47,13 +47,13 @@ struct Main {
         exit(0)
     }
 
-    /// Says why, and ends.
+    /// Reports the failure and exits.
     static func quit(_ failure: Failure, _ logger: Logger) -> Never {
         report(failure)
         exit(failure.code.exitCode)
     }
 
-    /// What happened, why, and what to do now.
+    /// Prints a failure: what happened, why, and what to do now.
     static func report(_ failure: Failure) {
         var text = "conclaved: \(failure.message)\n"
         if !failure.why.isEmpty { text += "    why: \(failure.why)\n" }
@@ -62,7 +62,7 @@ struct Main {
     }
 }
 
-/// The daemon with the real world around it.
+/// The daemon in its real Linux environment.
 private final class Running {
     let environment = LinuxEnvironment()
     private let options: DaemonOptions
@@ -113,7 +113,7 @@ private final class Running {
     private func stop() {
         logger.info("stopping; tasks keep running")
         daemon?.stop { [self] in
-            // Stays while a task of ours goes on, for the next daemon to find.
+            // The folder stays while one of our tasks still runs, for the next daemon to find.
             TasksFolder.close("\(options.runDirectory)/tasks")
             if let registered { registry.withdraw(registered) }
             crashes.clear()
@@ -138,9 +138,9 @@ private final class Running {
         try environment.files.makeDirectory(path, mode: mode)
     }
 
-    /// Every daemon of this host hides the others' directories from its tasks.
+    /// Registers this daemon's directories, so that the host's other daemons hide them from their tasks.
     private func announce() throws(Failure) {
-        // Of any length, and never another directory's.
+        // A hash works for a path of any length, and is unique to the directory.
         let name = Hex.text(BLAKE2b.digest(Bytes(utf8: options.stateDirectory)).bytes)
         do throws(RunnerError) {
             try registry.announce(name, [options.stateDirectory, options.runDirectory] + socketFolder)
@@ -151,8 +151,8 @@ private final class Running {
         }
     }
 
-    /// The control socket's folder, when it can be hidden: a task of user 0 that reached the socket would be an
-    /// administrator. `/run` and `/tmp` are a task's own anyway; any other folder at the top is needed by tasks.
+    /// The control socket's folder, if it can be hidden: a task of user 0 that reached the socket would be an
+    /// administrator. A task has its own `/run` and `/tmp` anyway, and needs every other top-level folder.
     private var socketFolder: [String] {
         let parts = options.socket.split(separator: "/").dropLast()
         let folder = "/" + parts.joined(separator: "/")

@@ -2,10 +2,10 @@ import Bytes
 import Glibc
 import Segments
 
-/// A folder of log files that is only looked at: nothing here can change it, also on a disk that can't be written.
+/// A read-only view of a folder of log files: it can't change them, and also works on a read-only disk.
 final class ReadOnlyFolder: SegmentFiles {
     private let path: String
-    /// The file that was asked last, since they are read one after the other.
+    /// The most recently used file, kept open since files are read one after the other.
     private var open: (name: String, descriptor: Int32)?
 
     init(_ path: String) { self.path = path }
@@ -20,7 +20,7 @@ final class ReadOnlyFolder: SegmentFiles {
     private func descriptor(_ name: String) throws(FileError) -> Int32 {
         if let open, open.name == name { return open.descriptor }
         shut()
-        // A pipe by that name is no file, and nobody waits for it.
+        // `O_NONBLOCK`, so that opening does not hang if the name is a pipe.
         let descriptor = unsafe Glibc.open("\(path)/\(name)", O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw Self.error() }
         open = (name, descriptor)
@@ -72,7 +72,7 @@ final class ReadOnlyFolder: SegmentFiles {
         return Bytes(array)
     }
 
-    // MARK: - What is refused
+    // MARK: - Refused writes
 
     func create(_ name: String, bytes: Int) throws(FileError) { throw .failed(code: EROFS) }
     func write(_ name: String, at offset: Int, _ data: UnsafeRawBufferPointer) throws(FileError) {

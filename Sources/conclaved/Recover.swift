@@ -5,7 +5,7 @@ import Linux
 
 import struct Model.Failure
 
-/// `conclaved recover`: what is done to the state of a manager whose daemon does not run, when its cluster can't help it.
+/// `conclaved recover`: repairs the state of a stopped manager when the rest of its cluster can't.
 enum Recover {
     static let command = Command<Work>(
         "recover", "Recover a cluster from the state of a single manager",
@@ -102,7 +102,7 @@ enum Recover {
         return found
     }
 
-    /// What is damaged, and what that costs; a line, or nothing.
+    /// A line that describes the damage and the resulting loss; empty without damage.
     private static func damage(_ found: Recovery.Found) -> String {
         guard let damage = found.damage else { return "" }
         let lost =

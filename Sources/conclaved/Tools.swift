@@ -7,9 +7,9 @@ import Seams
 import struct Model.Failure
 import struct Model.FailureCode
 
-/// What a command line of `conclaved` starts.
+/// The work that a command line of `conclaved` starts.
 enum Work: Sendable {
-    /// The daemon: what the program does by itself.
+    /// The daemon, which runs when no command is given.
     case daemon
     /// A tool for the folder of a node whose daemon does not run; returns the exit code.
     case tool(@Sendable (Parsed<Work>) throws(Failure) -> Int32)
@@ -17,13 +17,13 @@ enum Work: Sendable {
 
 typealias Tool = Command<Work>
 
-/// The commands beside the daemon.
+/// The commands other than the daemon.
 enum Tools {
     static let all: [Tool] = [LogCommands.group, Recover.command]
 
     /// Carries out `tool`, with its failure on standard error, and ends the process.
     static func run(_ tool: (Parsed<Work>) throws(Failure) -> Int32, _ parsed: Parsed<Work>) -> Never {
-        // Before any key is in memory; where it can't be, what the tool can save is worth more.
+        // Before any key is in memory. If hardening fails, running the tool matters more.
         try? leaveNoTraces()
         try? hardenProcess()
         do throws(Failure) {
@@ -34,12 +34,12 @@ enum Tools {
         }
     }
 
-    /// Data, for standard output.
+    /// Writes data to standard output.
     static func put(_ text: String) {
         do throws(SystemError) {
             try StandardOutput.write(.init(utf8: text))
         } catch {
-            // Nobody reads it any more, or the disk is full.
+            // The reader is gone, or the disk is full.
             exit(FailureCode.unspecified.exitCode)
         }
     }

@@ -2,7 +2,7 @@ import Bytes
 import Testing
 
 @Suite struct BytesTests {
-    @Test func `a slice of a slice counts from its own start, and equals bytes of its own`() {
+    @Test func `a slice of a slice counts from its own start, and equals a copy of its bytes`() {
         let whole = Bytes([UInt8](0..<20))
         let slice = whole.slice(5..<15).slice(2..<4)
         #expect(slice.array == [7, 8])
@@ -32,7 +32,7 @@ import Testing
         #expect(Bytes(utf8: "é").slice(0..<1).text == nil)
     }
 
-    @Test func `hexadecimal there and back`() {
+    @Test func `hexadecimal survives a round trip`() {
         let all = [UInt8](0...255)
         #expect(Hex.bytes(Hex.text(all)) == all)
         #expect(Hex.text([0, 0xab]) == "00ab")

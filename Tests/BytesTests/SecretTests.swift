@@ -2,6 +2,12 @@ import Bytes
 import Glibc
 import Testing
 
+/// Whether the arena could lock its memory; it knows only after its first allocation.
+private func hostLocksMemory() -> Bool {
+    let secret = SecretBytes(copying: Bytes(utf8: "a"))
+    return secret.count == 1 && SecretArena.shared.isLocked
+}
+
 @Suite(.serialized) struct SecretTests {
     private static let text = "a value that leaves no trace"
 
@@ -11,7 +17,7 @@ import Testing
         }
     }
 
-    /// What this process has at `address`, read as a debugger would; `nil`: nothing is mapped there.
+    /// This process's memory at `address`, read as a debugger would; `nil`: nothing is mapped there.
     private static func memory(at address: UInt, _ count: Int) -> [UInt8]? {
         let file = unsafe open("/proc/self/mem", O_RDONLY)
         defer { close(file) }
@@ -33,17 +39,17 @@ import Testing
             #expect(Self.memory(at: address, count)?.first == 1)
         }
         if let left = Self.memory(at: address, count) {
-            // Released with no other secret made since.
+            // No other secret has been allocated since the release.
             #expect(left.allSatisfy { $0 == 0 })
         } else {
             #expect(count > 256, "the memory of small secrets stays mapped")
         }
     }
 
-    @Test func `a secret's memory is locked`() throws {
+    @Test(.enabled(if: hostLocksMemory(), "this host allows no locked memory"))
+    func `a secret's memory is locked`() throws {
         let secret = Self.secret(32)
         let address = Self.address(secret)
-        guard SecretArena.shared.isLocked else { return }  // This host allows no locked memory.
         let file = unsafe fopen("/proc/self/smaps", "r")
         defer { unsafe fclose(file) }
         var line = [CChar](repeating: 0, count: 4096)
@@ -67,7 +73,7 @@ import Testing
         #expect(SecretBox(Self.secret(40)).lend { $0.count } == 40)
     }
 
-    @Test func `nothing can be kept, too`() {
+    @Test func `a secret may be empty`() {
         let nothing = SecretBytes(copying: Bytes())
         let isSame = nothing.equals(SecretBytes(copying: Bytes()))
         #expect(nothing.count == 0 && isSame)

@@ -1,7 +1,7 @@
-"""Has Python's own protobuf judge the golden vectors: check_vectors.py FOLDER
+"""Checks the golden vectors with Python's own protobuf: check_vectors.py FOLDER
 
-Each vector's bytes must parse, be written again to the same bytes, and be the message that its text says, with no field
-that proto/ does not declare but those from 19000 on, which stand for a later version's.
+Each vector's bytes must parse, encode to the same bytes again, and match the vector's text. Every field must be
+declared in proto/, except those from 19000 on, which stand for a later version's.
 """
 
 import pathlib
@@ -25,7 +25,7 @@ def vectors(file):
 
 
 def undeclared(message):
-    """Numbers of unknown fields, at whatever depth."""
+    """The numbers of unknown fields, at any depth."""
     numbers = {field.field_number for field in UnknownFieldSet(message)}
     for field, value in message.ListFields():
         if field.message_type is None or field.message_type.GetOptions().map_entry:
@@ -36,7 +36,7 @@ def undeclared(message):
 
 
 def complaint(kind, encoded, text):
-    """Why a vector is not what it says; None: it is."""
+    """The reason why a vector is wrong; None if it is right."""
     message = kind()
     message.ParseFromString(encoded)
     if message.SerializeToString(deterministic=True) != encoded:

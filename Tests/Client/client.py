@@ -5,9 +5,9 @@
     client.py wrong --address HOST:PORT --identity FILE --others TASK --socket PATH   the token comes on standard input
 
 `work` registers, waits for one task with one secret, whose expected value comes on standard input, reports the task's
-states, prints `preparing`, waits until the file of `--go` is there, goes on until the task runs, prints `running`, and
-waits until the task is removed; then it prints `ended`. `wrong` makes one wrong move after another and holds what comes
-back against section 10 of proto/README.md.
+states, prints `preparing`, waits until the file of `--go` exists, continues until the task runs, prints `running`, and
+waits until the task is removed; then it prints `ended`. `wrong` makes one wrong move after another and checks each
+response against section 10 of proto/README.md.
 """
 
 import argparse
@@ -35,7 +35,7 @@ def work(options):
     worker.wait(lambda: worker.tasks)
     (task,) = worker.tasks
     (((holder, _), (version, value)),) = worker.values.items()
-    # Never the values themselves, which would be shown.
+    # The messages never include the values, since they would be printed.
     keys.demand(holder == task and version == 1, "the value is of another task or version")
     keys.demand(value == expected, "the value is not what was created")
     keys.demand(worker.tasks[task].spec.program.command, "the task has no command")

@@ -5,7 +5,7 @@ import Wire
 
 @testable import ClientAPI
 
-/// A store with what requests made of it, as the gateway sees it; commands are applied as the leader would.
+/// A store built by requests, as the gateway sees it; commands are applied as the leader would apply them.
 struct Desk {
     var store = ReplicatedStore()
     var generator = SplitMix(seed: 1)
@@ -43,7 +43,7 @@ struct Desk {
         do { return try store.apply(entry).outcome } catch { fatalError("\(error)") }
     }
 
-    /// What the request is planned as.
+    /// The plan for a request.
     mutating func plan(_ operation: Operation) throws(Failure) -> Gateway.Planned {
         var request = Request()
         request.operation = operation
@@ -59,7 +59,7 @@ struct Desk {
         return outcome
     }
 
-    /// How the request is refused; `nil`: it is not.
+    /// The failure that refuses the request; `nil`: the request is accepted.
     mutating func refusal(_ operation: Operation) -> Failure? {
         do throws(Failure) {
             _ = try plan(operation)
@@ -120,7 +120,7 @@ extension DeleteObject {
 }
 
 extension ServiceSpec {
-    /// A service whose references give names alone, as a client sends them.
+    /// A service whose references give only names, as a client sends them.
     static func running(_ name: String, secrets: [String] = [], configs: [String] = []) -> ServiceSpec {
         var program = ProgramSpec()
         program.command = ["/bin/sleep", "1"]

@@ -7,9 +7,9 @@ import Wire
 @testable import ClientAPI
 
 @Suite struct GatewayTests {
-    // MARK: Who answers
+    // MARK: Routing
 
-    @Test func `what changes something, or only the leader observes, is the leader's to answer`() {
+    @Test func `the leader answers changes, and reads that need its observations`() {
         func place(_ operation: Operation?, stale: Bool = false) -> Gateway.Place {
             var request = Request()
             request.operation = operation
@@ -44,7 +44,7 @@ import Wire
 
     // MARK: Secrets and configs
 
-    @Test func `a new secret gets an ID of chance, and its value stays beside the command`() throws {
+    @Test func `a new secret gets a random ID, and its value stays outside the command`() throws {
         var desk = Desk()
         let plan = try desk.plan(.putSecret("db"))
         guard case .createSecret(let command) = plan.command else { throw Failure(.unspecified, "no secret") }
@@ -56,7 +56,7 @@ import Wire
     }
 
     @Test(arguments: [(0, false), (1, true), (511_999, true), (512_000, false)])
-    func `a value's size is bounded from both sides`(bytes: Int, isTaken: Bool) throws {
+    func `a value's size has a lower and an upper bound`(bytes: Int, isTaken: Bool) throws {
         var desk = Desk()
         let refusal = desk.refusal(.putSecret("db", bytes: bytes))
         let expected = Failure(.invalid, "secret data must be larger than 0 and less than 512000 bytes")
@@ -69,7 +69,7 @@ import Wire
     }
 
     @Test(arguments: [(0, false), (1, true), (1_023_999, true), (1_024_000, false)])
-    func `a config's size is bounded from both sides`(bytes: Int, isTaken: Bool) {
+    func `a config's size has a lower and an upper bound`(bytes: Int, isTaken: Bool) {
         var desk = Desk()
         let refusal = desk.refusal(.putConfig("settings", bytes: bytes))
         #expect(
@@ -89,7 +89,7 @@ import Wire
         #expect(refusal?.advice == "give a new value, or labels to add or remove")
     }
 
-    @Test func `labels are added to those that are there, bound to the revision that was read`() throws {
+    @Test func `labels are added to the existing ones, bound to the revision that was read`() throws {
         var desk = Desk()
         try desk.run(.putSecret("db"))
         var replace = ReplaceSecret()
@@ -110,7 +110,7 @@ import Wire
             desk.refusal(.replaceSecret(replace)) == Failure(.invalid, "key absent doesn't exist in secret's labels"))
     }
 
-    @Test func `what is named and is not there is not found, in Swarm's words`() {
+    @Test func `a reference to a missing object is not found, in Swarm's words`() {
         var desk = Desk()
         var secret = ReplaceSecret()
         secret.reference = "no"
@@ -149,7 +149,7 @@ import Wire
             command.spec?.task?.program?.configs.first?.configID == (try desk.store.findConfig("settings").id))
     }
 
-    @Test func `all that is missing is named at once`() {
+    @Test func `all missing references are named at once`() {
         var desk = Desk()
         #expect(
             desk.refusal(.putService("web", secrets: ["a"]))
@@ -159,14 +159,14 @@ import Wire
         #expect(desk.refusal(.putService("web", configs: ["c"]))?.message == "config not found: c")
     }
 
-    @Test func `a service without a program is refused with the way to give one`() {
+    @Test func `a service without a program is refused with advice on how to give one`() {
         var desk = Desk()
         let refusal = desk.refusal(.putService(PutService()))
         #expect(refusal?.code == .invalid)
         #expect(refusal?.advice.contains("--process") == true)
     }
 
-    @Test func `a scaling changes the number alone, bound to the spec that was read`() throws {
+    @Test func `scaling changes only the replica count, bound to the spec that was read`() throws {
         var desk = Desk()
         try desk.run(.putService("web"))
         var scale = ReplaceService()
@@ -183,7 +183,7 @@ import Wire
 
     // MARK: Nodes
 
-    @Test func `a node's availability and labels change, its role does not`() throws {
+    @Test func `a node's availability and labels can change, but its role can't`() throws {
         var desk = Desk()
         var change = ChangeNode()
         change.reference = "w2"
@@ -201,9 +201,9 @@ import Wire
         #expect(desk.refusal(.changeNode(change))?.message == "key rack doesn't exist in node's labels")
     }
 
-    // MARK: Not its own
+    // MARK: Unsupported requests
 
-    @Test func `what is no change is no command, and what is no list is no answer`() {
+    @Test func `a read can't be planned as a command, and a change can't be read as a list`() {
         var desk = Desk()
         #expect(desk.refusal(.getStatus(GetStatus()))?.code == .unimplemented)
         #expect(desk.refusal(.listSecrets(ListObjects()))?.code == .unimplemented)

@@ -27,30 +27,36 @@ import Wire
         return list
     }
 
-    @Test func `names sort with their numbers, and without regard to case`() {
+    @Test func `names sort numbers by value, and ignore case`() {
         let names = ["web.10", "web.2", "Web", "a1b", "a01b", "web.1"]
         #expect(names.sorted { $0.precedesNaturally($1) } == ["a01b", "a1b", "Web", "web.1", "web.2", "web.10"])
     }
 
-    @Test func `a list of secrets shows no ciphertext, and who uses each`() throws {
+    @Test func `a list of secrets shows each secret's users and no ciphertext`() throws {
         var desk = Desk()
         for name in ["db.10", "db.2"] { try desk.run(.putSecret(name)) }
         try desk.run(.putService("web", secrets: ["db.2"]))
         let answer = try desk.read(.listSecrets(ListObjects()))
         #expect(names(answer) == ["db.2", "db.10"])
-        guard case .secrets(let list) = answer else { return }
+        guard case .secrets(let list) = answer else {
+            Issue.record("the answer is not a list of secrets")
+            return
+        }
         #expect(list.secrets.allSatisfy { $0.secret?.versions.allSatisfy(\.sealed.isEmpty) == true })
         #expect(list.secrets.map(\.services) == [["web"], []])
         #expect(list.secrets.map(\.current) == [1, 1])
     }
 
-    @Test func `a list of configs is without data, and one that is named has it`() throws {
+    @Test func `a list of configs includes data only for configs requested by name`() throws {
         var desk = Desk()
         try desk.run(.putConfig("page"))
         var named = ListObjects()
         named.references = ["page"]
         for (list, isShown) in [(ListObjects(), false), (list("name", "page"), false), (named, true)] {
-            guard case .configs(let answer) = try desk.read(.listConfigs(list)) else { continue }
+            guard case .configs(let answer) = try desk.read(.listConfigs(list)) else {
+                Issue.record("the answer is not a list of configs")
+                continue
+            }
             #expect(answer.configs.map { $0.config?.data.isEmpty } == [!isShown])
         }
     }
@@ -80,12 +86,15 @@ import Wire
         #expect(try names(desk.read(.listSecrets(list("label", "team=other")))) == [])
     }
 
-    @Test func `nodes show who leads, who is reached and who was asked`() throws {
+    @Test func `a list of nodes shows the leader, the reachable nodes and the node that was asked`() throws {
         let desk = Desk()
         var observed = Observations()
         observed.leader = NodeID(high: 1, low: 0)
         observed.reachable = [observed.leader]
-        guard case .nodes(let answer) = try desk.read(.listNodes(ListObjects()), observed) else { return }
+        guard case .nodes(let answer) = try desk.read(.listNodes(ListObjects()), observed) else {
+            Issue.record("the answer is not a list of nodes")
+            return
+        }
         #expect(answer.nodes.map { $0.node?.name } == ["m1", "w2", "w3"])
         #expect(answer.nodes.map(\.leader) == [true, false, false])
         #expect(answer.nodes.map(\.reachable) == [true, false, false])
@@ -93,7 +102,7 @@ import Wire
         #expect(try names(desk.read(.listNodes(list("role", "manager")))) == ["m1"])
     }
 
-    @Test func `what is listed by name must be there`() throws {
+    @Test func `an object that is listed by name must exist`() throws {
         var desk = Desk()
         try desk.run(.putSecret("db"))
         var some = ListObjects()
@@ -125,11 +134,17 @@ import Wire
         var running = TaskStatus()
         running.state = .running
         observed.tasks[TaskID(high: 1, low: 2)] = running
-        guard case .tasks(let tasks) = try desk.read(.listTasks(ListTasks()), observed) else { return }
+        guard case .tasks(let tasks) = try desk.read(.listTasks(ListTasks()), observed) else {
+            Issue.record("the answer is not a list of tasks")
+            return
+        }
         #expect(tasks.tasks.map { $0.task?.slot } == [1, 2])
         #expect(tasks.tasks.map { $0.task?.status?.state } == [.assigned, .running])
         #expect(tasks.tasks.map(\.nodeName) == ["w2", "w2"])
-        guard case .services(let services) = try desk.read(.listServices(ListObjects()), observed) else { return }
+        guard case .services(let services) = try desk.read(.listServices(ListObjects()), observed) else {
+            Issue.record("the answer is not a list of services")
+            return
+        }
         #expect(services.services.map(\.running) == [1])
         #expect(services.services.map(\.desired) == [2])
     }
@@ -158,7 +173,7 @@ import Wire
         return desk
     }
 
-    @Test func `pages are cut by size, and joined are in the order of names or of references`() throws {
+    @Test func `pages are cut by size, and merge in the order of names or of references`() throws {
         let desk = try heavyDesk()
         let all = (5..<15).map { "x\($0)" }
         var named = ListObjects()
@@ -176,7 +191,7 @@ import Wire
         }
     }
 
-    @Test func `a list goes on when the object that its next page begins with is removed`() throws {
+    @Test func `a list continues when the first object of its next page is removed`() throws {
         var desk = try heavyDesk()
         let byID = desk.store.allSecrets.map(\.name)
         let next = try desk.page(.first, of: .listSecrets(ListObjects())).nextPage

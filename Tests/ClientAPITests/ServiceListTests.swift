@@ -37,7 +37,7 @@ extension Desk {
         return desk
     }
 
-    /// A task of a service on a node; it runs, as the observations say that come back.
+    /// Creates a task of a service on a node and returns its ID.
     fileprivate mutating func task(of name: String, slot: UInt64 = 0, on node: UInt64) throws(Failure) -> TaskID {
         let service = try store.findService(name)
         var change = TaskChange()
@@ -69,7 +69,7 @@ extension Desk {
     }
 }
 
-@Test func `a service is listed with what runs and what should: replicas, or nodes that take its tasks`() throws {
+@Test func `a service is listed with its running and desired counts: replicas, or eligible nodes`() throws {
     var desk = try Desk.withServices()
     var observed = Observations()
     for task in [try desk.task(of: "web", slot: 1, on: 1), try desk.task(of: "every", on: 2)] {

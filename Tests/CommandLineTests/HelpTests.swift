@@ -57,13 +57,13 @@ private func help(_ line: String) throws -> String {
     }
 }
 
-@Test func `help names aliases and words`() throws {
+@Test func `help lists aliases and choices`() throws {
     let text = try help("secret ls --help")
     #expect(text.contains("Aliases:\n  tool secret ls, tool secret list\n"))
     #expect(text.contains("--sort string   Order (\"name\", \"age\")\n"))
 }
 
-@Test func `the manual page knows every command and option`() {
+@Test func `the manual page covers every command and option`() {
     let page = program.manualPage(version: "1.0")
     #expect(page.hasPrefix(".TH TOOL 1 \"\" \"tool 1.0\"\n"))
     #expect(page.contains(".SS tool secret create [OPTIONS] SECRET [FILE|\\-]\n"))

@@ -79,7 +79,7 @@ func complaint(_ line: String) -> UsageError {
     #expect(try parse("secret ls -H z", environment: ["TOOL_HOST": "y"]).text("host") == "z")
 }
 
-@Test func `what follows the first argument of a command that hands on is handed on`() throws {
+@Test func `a pass-through command treats everything after its first argument as arguments`() throws {
     let parsed = try parse("exec -it -e A=1 web.1 ls -l --host x")
     #expect(parsed.has("interactive") && parsed.has("tty"))
     #expect(parsed.list("env") == ["A=1"])
@@ -88,7 +88,7 @@ func complaint(_ line: String) -> UsageError {
     #expect(try parse("exec -- web.1 ls -l").arguments == ["web.1", "ls", "-l"])
 }
 
-@Test func `a truth can be denied`() throws {
+@Test func `a Boolean option can be set to false`() throws {
     #expect(!(try parse("secret ls --quiet=false").has("quiet")))
     #expect(try parse("secret ls -q").has("quiet"))
     #expect(!(try parse("secret ls -q --quiet=0").has("quiet")))
@@ -123,13 +123,13 @@ func complaint(_ line: String) -> UsageError {
         ""
     ),
 ])
-func `a line that is wrong is refused in Docker's words`(line: String, message: String, advice: String) {
+func `an invalid line is refused in Docker's words`(line: String, message: String, advice: String) {
     let error = complaint(line)
     #expect(error.message == message)
     #expect(error.advice == advice)
 }
 
-@Test func `a refusal says how it is written`() {
+@Test func `a usage error shows the usage line`() {
     #expect(
         complaint("secret rm").text(program: "tool") == """
             tool: 'tool secret rm' requires at least 1 argument
@@ -141,8 +141,8 @@ func `a line that is wrong is refused in Docker's words`(line: String, message: 
             """)
 }
 
-@Test func `a variable with a wrong value is named`() {
-    #expect(throws: UsageError.self) {
+@Test func `the error for an invalid environment variable names the variable`() {
+    let error = #expect(throws: UsageError.self) {
         let bad = Command<String>(
             "x", "", flags: [], arguments: [], action: "")
         var flagged = bad
@@ -151,9 +151,10 @@ func `a line that is wrong is refused in Docker's words`(line: String, message: 
         flagged.flags = [flag]
         _ = try flagged.parse([], environment: { _ in "many" })
     }
+    #expect(error?.message == "invalid value \"many\" of the variable COUNT: give a whole number, 0 or more")
 }
 
-@Test func `an option that can't be had here is refused with the reason, and is none to help`() throws {
+@Test func `an unsupported option is refused with the reason, and is absent from help`() throws {
     #expect(complaint("secret rm --force a").message == "--force is not supported: what is in use stays")
     #expect(complaint("secret rm --force=x a").message == "--force is not supported: what is in use stays")
     #expect(complaint("secret rm -f a").message == "-f is not supported: what is in use stays")

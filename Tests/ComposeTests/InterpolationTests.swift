@@ -1,7 +1,7 @@
 import Compose
 import Testing
 
-/// A value that is not a text with variables, and what is said of it; `hunter2` stands for a password.
+/// Invalid interpolations, each with the expected reason; `hunter2` stands for a password.
 private let wrong = [
     ("hunter2$", "a '$' without a name"), ("hunter2$ A", "a '$' without a name"),
     ("hunter2${", "a '${' without a name"),
@@ -13,14 +13,14 @@ private let wrong = [
 ]
 
 @Test(arguments: wrong)
-func `a text whose variables can't be read is refused, and not shown`(text: String, reason: String) throws {
+func `an invalid interpolation is refused without quoting the text`(text: String, reason: String) throws {
     #expect(
         said("services: {web: {image: '\(text)'}}") == [
             "f:1:25: invalid interpolation format: \(reason); write $$ for a dollar sign"
         ])
 }
 
-@Test func `variables make no more text than is read`() {
+@Test func `substituted variables can't exceed the text limit`() {
     let text = String(repeating: "$LONG", count: 200)
     let file = "services: {web: {image: '\(text)'}}"
     #expect(

@@ -1,7 +1,7 @@
 import Compose
 import Testing
 
-/// The keys of the compose specification, by where they stand; `[]` is an item of a list.
+/// The keys of the compose specification, by path; `[]` is an item of a list.
 private let specification: [(place: String, keys: String)] = [
     ("", "version name include models networks volumes secrets configs services"),
     (
@@ -49,7 +49,7 @@ private let specification: [(place: String, keys: String)] = [
     ("configs.site", "content environment external file labels name template_driver"),
 ]
 
-/// A stack file with one key at a place, and where the key stands.
+/// A stack file with one key at a given path, and the key's position.
 private struct OneKey {
     private(set) var text = ""
     private var line = 1
@@ -69,7 +69,7 @@ private struct OneKey {
         text += String(repeating: " ", count: indent) + dash + key + ":\n"
     }
 
-    /// What the reader says of it, by its place.
+    /// The reader's messages about the file; errors include their position.
     var said: [String] {
         var reader = StackReader(
             StackContext(stack: "shop", variables: [:], folder: "/srv") { _ in
@@ -82,14 +82,14 @@ private struct OneKey {
         }
     }
 
-    /// What must be said of a key that nobody knows.
+    /// The beginning and end of the expected error for an unknown key.
     func unknown(_ key: String) -> (place: String, end: String) {
         ("f:\(line):\(column): ", "has an unknown key '\(key)'")
     }
 }
 
 @Test(arguments: specification.map(\.place))
-func `every key of the specification is known, and any other is named with its place`(place: String) throws {
+func `every key of the specification is known, and any other is reported with its position`(place: String) throws {
     let keys = try #require(specification.first { $0.place == place }?.keys)
     for key in keys.split(separator: " ").map(String.init) {
         let said = OneKey(key, at: place).said

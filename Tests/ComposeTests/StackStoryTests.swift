@@ -17,19 +17,19 @@ private let stories = [
     "wrong-mounts",
 ]
 
-/// A story is files, the plan or the problems that they make, and what they are read with.
+/// A story holds stack files, the settings for reading them, and the expected plan or problems.
 @Test(arguments: stories)
-func `a stack file means what its story tells`(name: String) throws {
+func `each stack story produces its recorded plan or problems`(name: String) throws {
     let story = try Story(name, in: "Tests/ComposeTests/Stacks")
     #expect(try story.departure(of: StackStory(story.told).played) == nil)
 }
 
-/// Lines that begin with `=` are answers, `#` begins a remark, `|` a line of the file; the others say how to read.
+/// Lines that begin with `=` are answers, `#` begins a comment, `|` a line of the file; other lines are settings.
 private struct StackStory {
     private var question: [String] = []
     private var files: [StackReader.File] = []
     private var variables: [String: String] = [:]
-    /// Files of variables, by their paths from the root.
+    /// Variable files, by absolute path.
     private var texts: [String: [UInt8]] = [:]
     private var ignores = false
 
@@ -72,7 +72,7 @@ private struct StackStory {
             let definition = try reader.define(merged, files)
             answers = definition.warnings.map(Self.line) + Self.plan(definition)
             if try Self.plan(again(reader.whole(merged).yaml)) != Self.plan(definition) {
-                answers.append("what stack config shows means something else")
+                answers.append("the output of stack config defines a different stack")
             }
         } catch {
             answers = error.problems.map(Self.line)
@@ -87,7 +87,7 @@ private struct StackStory {
             })
     }
 
-    /// What a file that was written means, read somewhere else.
+    /// Reads the written file again, from a different folder.
     private func again(_ text: String) throws(StackProblems) -> StackDefinition {
         var context = reader.context
         context.folder = "/elsewhere"

@@ -10,7 +10,7 @@ private func problem(_ text: [UInt8]) -> String? {
     return nil
 }
 
-@Test func `the mark of an encoding and lines that end with two bytes change nothing`() throws {
+@Test func `a byte order mark and CRLF line endings change nothing`() throws {
     let plain = try tree("a: [b]\nc: |\n  d\n  e\n")
     #expect(try tree("\u{feff}a: [b]\r\nc: |\r\n  d\r\n  e\r\n") == plain)
     #expect(try tree("# remark\n---\na: [b]\nc: |\n  d\n  e\n...\n---\n") == plain)
@@ -18,12 +18,12 @@ private func problem(_ text: [UInt8]) -> String? {
     #expect(try YAMLNode.read(Array("# nothing\n".utf8), file: "f") == nil)
 }
 
-@Test func `what is no text is named with its place`() {
+@Test func `invalid text is reported with its position`() {
     #expect(problem(Array("a: b\nc: ".utf8) + [0xc3, 0x28]) == "f:2:5: not YAML: invalid trailing UTF-8 octet")
     #expect(problem(Array("a: b\nc: d\0".utf8)) == "f:2:5: not YAML: control characters are not allowed")
 }
 
-@Test func `levels are counted through aliases, and a text once more for each`() {
+@Test func `the nesting and text limits count every expansion of an alias`() {
     let levels = { (count: Int, inner: String) in
         String(repeating: "[", count: count) + inner + String(repeating: "]", count: count)
     }
@@ -42,7 +42,7 @@ private func problem(_ text: [UInt8]) -> String? {
     "a: \"  leading\\n trailing  \"\n", "a: \"\\t\\u0007\\u2028\\U0001F600\"\n", "\"a: b\": \"# c\"\n\"\": [[], {}]\n",
     "a: '- b'\n\"[\": \"*x\"\n", "a: >\n  folded\n  twice\n\n  more\n",
 ])
-func `what is written is read as the same`(text: String) throws {
+func `a written tree is read back unchanged`(text: String) throws {
     let read = try tree(text)
     #expect(try tree(read.yaml) == read)
 }

@@ -17,23 +17,59 @@ private func text(_ count: Int) -> Bytes {
     Bytes((0..<count).map { UInt8(truncatingIfNeeded: $0 / 7 % 13) })
 }
 
+/// Checks that bombs, random bytes and valid input with a random tail never decompress to more than the limit.
+private func expectBounded(
+    compress: @escaping (Bytes) -> Bytes?,
+    decompress: @escaping (_ input: Bytes, _ length: Int, _ limit: Int) throws -> Bytes
+) throws {
+    let limit = 4096
+    let compressed = compress(text(limit))
+    let valid = try #require(compressed)
+    let restored = try decompress(valid, limit, limit)
+    #expect(restored == text(limit))
+
+    let lengths = [1, 64, limit - 1, limit, limit + 1, 1 << 20, Int.max]
+    // A bomb is refused whether it states its real length or a smaller one.
+    for count in [limit + 1, 1 << 20] {
+        let zeros = compress(Bytes([UInt8](repeating: 0, count: count)))
+        let bomb = try #require(zeros)
+        for length in lengths {
+            #expect(throws: CompressionError.self, "\(count) bytes stated as \(length)") {
+                try decompress(bomb, length, limit)
+            }
+        }
+    }
+    for seed in 1...200 {
+        let random = noise(seed, seed: UInt64(seed))
+        let mixed = Bytes(valid.slice(0..<seed % valid.count).array + random.array)
+        for input in [random, mixed] {
+            for length in lengths {
+                let count = (try? decompress(input, length, limit))?.count ?? 0
+                #expect(count <= min(length, limit), "seed \(seed), stated as \(length)")
+            }
+        }
+    }
+}
+
 struct LZ4Tests {
     @Test(arguments: [64, 200, 4096, 65_537, 1_500_000])
-    func `a block gives back what went in`(count: Int) throws {
+    func `a block decompresses to its input`(count: Int) throws {
         let block = try #require(LZ4.compress(text(count)))
         #expect(block.count <= count - count / 16)
         #expect(try LZ4.decompress(block, length: count, limit: count) == text(count))
     }
 
     @Test(arguments: [0, 1, 15, 16, 200, 4096])
-    func `what saves less than a sixteenth is not kept`(count: Int) {
+    func `a block that saves less than a sixteenth is not kept`(count: Int) {
         #expect(LZ4.compress(noise(count)) == nil)
     }
 
-    @Test func `no input passes the bound`() {
+    @Test func `no input decompresses to more than the limit`() throws {
+        try expectBounded(
+            compress: { LZ4.compress($0) }, decompress: { try LZ4.decompress($0, length: $1, limit: $2) })
     }
 
-    @Test func `a stated length over the limit or the format's ratio is refused before memory is taken`() throws {
+    @Test func `a stated length over the limit or the format's ratio is refused before any allocation`() throws {
         let block = try #require(LZ4.compress(text(4096)))
         #expect(throws: CompressionError.tooLarge(stated: 4096)) {
             try LZ4.decompress(block, length: 4096, limit: 4095)
@@ -45,7 +81,7 @@ struct LZ4Tests {
         #expect(throws: CompressionError.tooLarge(stated: -1)) { try LZ4.decompress(block, length: -1, limit: 10) }
     }
 
-    @Test func `another length, every prefix and every flipped bit is refused or stays in bounds`() throws {
+    @Test func `a wrong length, every prefix and every flipped bit is refused or stays in bounds`() throws {
         let block = try #require(LZ4.compress(text(300)))
         for length in [299, 301] {
             #expect(throws: CompressionError.malformed) { try LZ4.decompress(block, length: length, limit: 1000) }
@@ -64,7 +100,7 @@ struct LZ4Tests {
 }
 
 struct ZlibTests {
-    @Test func `a kept stream gives back what went in, chunk by chunk`() throws {
+    @Test func `a reused deflater and inflater restore every chunk`() throws {
         let deflater = Deflater()
         let inflater = Inflater()
         for input in [text(1), text(65_536), noise(65_536), text(300_000), noise(1)] {
@@ -73,6 +109,13 @@ struct ZlibTests {
             #expect(try inflater.inflate(chunk, length: input.count, limit: input.count) == input)
             #expect(deflater.deflate(input) == chunk)
         }
+    }
+
+    @Test func `no input inflates to more than the limit`() throws {
+        let deflater = Deflater()
+        let inflater = Inflater()
+        try expectBounded(
+            compress: { deflater.deflate($0) }, decompress: { try inflater.inflate($0, length: $1, limit: $2) })
     }
 
     @Test func `a bomb is refused before it unpacks`() {
@@ -84,11 +127,11 @@ struct ZlibTests {
         #expect(throws: CompressionError.tooLarge(stated: 1 << 30)) {
             try inflater.inflate(bomb, length: 1 << 30, limit: 1 << 30)
         }
-        // It states less than it holds: no byte is written past what was stated.
+        // The stated length is less than the real one: no byte is written past the stated length.
         #expect(throws: CompressionError.malformed) { try inflater.inflate(bomb, length: 65_536, limit: 65_536) }
     }
 
-    @Test func `every prefix, every flipped bit and anything behind the end is refused`() throws {
+    @Test func `every prefix, every flipped bit and any trailing byte is refused`() throws {
         let input = text(500)
         let chunk = Deflater().deflate(input)
         let inflater = Inflater()

@@ -1,9 +1,9 @@
 import Wire
 
 extension Coder {
-    /// A message inside one of its own kind, which a struct can't hold in place: an array of one or none.
+    /// A recursive message field, which a struct can't hold inline: an array of zero or one element.
     ///
-    /// Only a coder that fills messages may store: the others walk over memory that is not theirs to write.
+    /// Only a coder that fills messages may store: the others walk over read-only, borrowed memory.
     package mutating func boxed<M: Message>(
         _ number: UInt32, _ name: StaticString, _ value: inout [M]
     ) throws(WireError) {

@@ -1,7 +1,7 @@
 import Bytes
 import Wire
 
-// What the runner of the public conformance suite and a program under test say to each other: `conformance.proto`.
+// The messages between the public conformance suite's runner and a program under test: `conformance.proto`.
 
 /// One case. `ConformanceRequest`.
 package struct ConformanceRequest: Message {
@@ -17,7 +17,7 @@ package struct ConformanceRequest: Message {
     package init() {}
 
     package mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        // The numbers of the payload lie around the others: the walk goes as if the lowest were all.
+        // The payload's field numbers lie on both sides of the others; the walk visits it at its lowest number.
         try coder.oneof("payload", &payload)
         try coder.int32(3, "requested_output_format", &outputFormat)
         try coder.string(4, "message_type", &messageType)
@@ -62,13 +62,13 @@ package struct ConformanceResponse: Message {
     }
 
     package enum Result: OneOf {
-        /// The payload can't be decoded, as it should be for some.
+        /// The payload can't be decoded, which some cases expect.
         case parseError(String)
-        /// The program itself went wrong.
+        /// The program itself failed.
         case runtimeError(String)
         case protobuf(Bytes)
         case json(String)
-        /// What is asked for is nothing that the program does.
+        /// The program does not support the request.
         case skipped(String)
         case serializeError(String)
 
@@ -96,7 +96,7 @@ package struct ConformanceResponse: Message {
 }
 
 extension ConformanceResponse {
-    /// What this codec makes of a case.
+    /// This codec's response to a case.
     package init(to request: ConformanceRequest) {
         if request.messageType == "conformance.FailureSet" {
             // The runner asks for the list of cases that are known to fail: there are none.

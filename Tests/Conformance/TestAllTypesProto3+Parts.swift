@@ -50,7 +50,7 @@ extension TestAllTypesProto3 {
 
     package struct NestedMessage: Message {
         package var a = Int32(0)
-        /// One or none.
+        /// Zero or one element.
         package var corecursive: [TestAllTypesProto3] = []
         package var unknown = UnknownFields()
 
@@ -72,7 +72,7 @@ extension TestAllTypesProto3 {
         package static var enumName: String { TestAllTypesProto3.messageName + ".NestedEnum" }
     }
 
-    /// Several names of one number are one value: only its first name counts.
+    /// Aliases of one number are one value: only the first name is listed.
     package struct AliasedEnum: WireEnum {
         package var rawValue: Int32
         package init(rawValue: Int32) { self.rawValue = rawValue }

@@ -1,9 +1,9 @@
 import Bytes
 import Wire
 
-/// What the public conformance suite sends: every scalar type in every position. From `test_messages_proto3.proto`.
+/// The message of the public conformance suite: every scalar type in every position. From `test_messages_proto3.proto`.
 ///
-/// A message of its suite keeps what it does not know.
+/// Every message of the suite keeps unknown fields.
 package struct TestAllTypesProto3: Message {
     package var optionalInt32 = Int32(0)
     package var optionalInt64 = Int64(0)
@@ -27,7 +27,7 @@ package struct TestAllTypesProto3: Message {
     package var optionalAliasedEnum = AliasedEnum(rawValue: 0)
     package var optionalStringPiece = ""
     package var optionalCord = ""
-    /// One or none.
+    /// Zero or one element.
     package var recursiveMessage: [TestAllTypesProto3] = []
     package var repeatedInt32: [Int32] = []
     package var repeatedInt64: [Int64] = []

@@ -175,7 +175,7 @@ package struct FieldMask: Message {
     }
 }
 
-/// `Any`, which is a word of Swift.
+/// `Any`, renamed because that is a Swift keyword.
 package struct AnyMessage: Message {
     package var typeUrl = ""
     package var value = Bytes()

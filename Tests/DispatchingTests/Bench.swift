@@ -7,7 +7,7 @@ import Testing
 
 /// A dispatcher over a store that is changed by hand, and the clock.
 struct Bench {
-    /// Changed by hand, object by object: what commands make of it is the store's to test.
+    /// Changed by hand, object by object: the effects of commands are covered by the store's tests.
     var store = ReplicatedStore()
     private let place = Circumstances(index: Index(1), time: Timestamp(seconds: 1), sealed: Bytes())
     var dispatcher: Dispatcher
@@ -36,7 +36,7 @@ struct Bench {
         dispatcher = Dispatcher(lease: .seconds(3), store: store, at: now, generator: SplitMix(seed: 3))
     }
 
-    /// That of a new leader.
+    /// The dispatcher of a new leader.
     func another() -> Dispatcher {
         Dispatcher(lease: .seconds(3), store: store, at: now, generator: SplitMix(seed: 4))
     }
@@ -80,7 +80,7 @@ struct Bench {
         store.put(row, place, spec: true)
     }
 
-    /// What `observe` asked for is applied.
+    /// Applies a node's state, as the commit of `observe` would.
     mutating func mark(_ node: NodeID, _ state: NodeState) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }
         row.status?.state = state
@@ -111,7 +111,7 @@ struct Bench {
         store.put(row, place, spec: false)
     }
 
-    /// A second version of the secret.
+    /// Adds a second version of the secret.
     mutating func updateSecret(bytes: Int = 1) {
         guard var changed = store.secret(secret) else { preconditionFailure("no secret") }
         var version = SecretVersion()
@@ -125,7 +125,7 @@ struct Bench {
         dispatcher.step(event, store: store, at: now, time: time)
     }
 
-    /// Lets the rest pass that follows a turn with many new tasks, and returns what the dispatcher does then.
+    /// Skips the rest period that follows a turn with many new tasks, and returns the dispatcher's effects.
     mutating func rest() -> [Dispatcher.Effect] {
         [Duration.milliseconds(1), Pacing.rest].flatMap { pause in
             now = now + pause
@@ -133,7 +133,7 @@ struct Bench {
         }
     }
 
-    /// Registers `node` on `channel` and returns its session and what followed.
+    /// Registers `node` on `channel` and returns its session and the effects.
     mutating func register(
         _ node: NodeID, _ channel: UInt64, _ tasks: [TaskReport] = []
     ) -> (SessionID, [Dispatcher.Effect]) {
@@ -145,7 +145,7 @@ struct Bench {
         return (.none, effects)
     }
 
-    /// What a node reports of one task.
+    /// A node's report of one task.
     static func report(
         _ task: TaskID, _ state: TaskState, session: SessionID, number: UInt64 = 1, since: UInt64 = 0
     ) -> ReportTasks {

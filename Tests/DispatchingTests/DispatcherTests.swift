@@ -38,7 +38,7 @@ import Wire
         #expect(bench.dispatcher.trace.deliveries.isEmpty)
     }
 
-    @Test func `a new version goes to every task that follows the secret, and only the value`() {
+    @Test func `a new version is sent to every task that follows the secret, without resending the task`() {
         var bench = Bench()
         _ = bench.addTask(1, on: bench.one)
         let (_, effects) = bench.register(bench.one, 1)
@@ -102,7 +102,7 @@ import Wire
         #expect(bench.step(.wake).observations.count == 2)
     }
 
-    @Test func `where a cluster has begun anew its nodes have a minute to find it`() {
+    @Test func `the nodes of a restored cluster have a minute to find it`() {
         var bench = Bench(ready: true)
         bench.store.index = Index(3_000_000_002)
         bench.dispatcher = bench.another()
@@ -112,7 +112,7 @@ import Wire
         #expect(bench.step(.wake).observations.count == 2)
     }
 
-    @Test func `what a worker says of another's task is left out`() {
+    @Test func `a worker's report of another node's task is ignored`() {
         var bench = Bench()
         let theirs = bench.addTask(1, on: bench.two, uses: false)
         let (session, _) = bench.register(bench.one, 1)
@@ -121,7 +121,7 @@ import Wire
         #expect(bench.dispatcher.observed[theirs] == nil)
     }
 
-    @Test func `a worker can't fill the leader's tables with what it says of its tasks`() {
+    @Test func `a worker can't fill the leader's tables with oversized reports`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one)
         let (session, _) = bench.register(bench.one, 1)
@@ -137,7 +137,7 @@ import Wire
             report.held.append(held)
         }
         _ = bench.step(.reported(bench.one, 1, report))
-        // Of all that was named, the task is given one.
+        // The task uses only one of the reported secrets.
         let held = bench.dispatcher.held[task] ?? []
         #expect(held.map(\.secretID) == [bench.secret])
         let status = bench.dispatcher.observed[task]
@@ -146,7 +146,7 @@ import Wire
         }
     }
 
-    @Test func `a state never goes back within a session, and one that is no node's to tell is left out`() {
+    @Test func `a state never goes back within a session, and states that a node may not report are ignored`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
         let (session, _) = bench.register(bench.one, 1)
@@ -155,13 +155,12 @@ import Wire
             #expect(effects.commits.isEmpty)
             #expect(bench.dispatcher.observed[task]?.state == .running, "\(state)")
         }
-        // A new session begins with what the agent says then.
+        // A new session starts from the states in its registration.
         _ = bench.register(bench.one, 2)
         #expect(bench.dispatcher.observed[task] == nil)
     }
 
-    @Test func `a report of many tasks is committed in parts that an entry has room for, and answered after the last`()
-    {
+    @Test func `a report of many tasks is committed in parts that fit into an entry, and answered after the last`() {
         var bench = Bench()
         let (session, _) = bench.register(bench.one, 1)
         var report = ReportTasks()
@@ -191,14 +190,14 @@ import Wire
         }
     }
 
-    @Test func `what could not be committed is told again, in a new session`() {
+    @Test func `a failed commit closes the channel, so that the agent reports again in a new session`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
         let (session, _) = bench.register(bench.one, 1)
         _ = bench.step(.reported(bench.one, 1, Bench.report(task, .failed, session: session)))
         #expect(!bench.step(.notCommitted(bench.one, SessionID(high: 9, low: 9))).close(1))
         #expect(bench.step(.notCommitted(bench.one, session)).close(1))
-        // The lease goes on meanwhile, and nothing more is said on that channel.
+        // The lease continues meanwhile, and nothing more is sent on that channel.
         #expect(bench.dispatcher.sessions[bench.one] != nil && bench.dispatcher.channel(of: bench.one) == nil)
         #expect(!bench.step(.notCommitted(bench.one, session)).close(1))
     }
@@ -237,14 +236,14 @@ import Wire
     }
 }
 
-/// What the leader makes of when agents say that something happened.
+/// How the leader timestamps the states that agents report.
 @Suite struct StampTests {
     private var bench = Bench()
     private let task: TaskID
 
     init() { task = bench.addTask(1, on: bench.one, uses: false) }
 
-    /// What a report makes of the task: an observation, or a change to be committed.
+    /// Reports a state and returns the resulting status: an observation, or a change to be committed.
     private mutating func report(
         _ state: TaskState, _ session: SessionID, at seconds: UInt64, agent: UInt64, number: UInt64 = 1
     ) -> TaskStatus? {
@@ -254,7 +253,7 @@ import Wire
         return effects.commits.first?.status ?? bench.dispatcher.observed[task]
     }
 
-    /// The same of a registration.
+    /// Like `report`, for a state in a registration.
     private mutating func register(
         _ state: TaskState, at seconds: UInt64, since: UInt64, started: UInt64 = 0
     ) -> TaskStatus? {
@@ -265,18 +264,18 @@ import Wire
         return effects.commits.first?.status ?? bench.dispatcher.observed[task]
     }
 
-    @Test mutating func `what is reported as it happens begins now, whatever the agent's clock says`() {
+    @Test mutating func `a state in a report begins now, whatever the agent's clock says`() {
         let (session, _) = bench.register(bench.one, 1)
         #expect(report(.starting, session, at: 1000, agent: 100)?.since == Timestamp(seconds: 1000))
         #expect(report(.running, session, at: 1001, agent: 9000)?.since == Timestamp(seconds: 1001))
-        // The same again does not make the task younger.
+        // Reporting the same state again does not move its start.
         #expect(report(.running, session, at: 1009, agent: 100)?.since == Timestamp(seconds: 1001))
         let ended = report(.failed, session, at: 1011, agent: 100)
         #expect(ended?.since == Timestamp(seconds: 1011))
         #expect(ended?.started == Timestamp(seconds: 1001))
     }
 
-    @Test mutating func `a registration tells since when a task runs, but nothing that is ahead or before the task`() {
+    @Test mutating func `a registration's start time is clamped between the task's assignment and now`() {
         bench.change(task) { task in
             task.status = TaskStatus()
             task.status?.state = .assigned
@@ -286,12 +285,12 @@ import Wire
             bench.dispatcher = bench.another()
             #expect(register(.running, at: 1000, since: told)?.since == Timestamp(seconds: taken))
         }
-        // What is on its way has its time anew: the clocks may be far apart.
+        // A task that is still starting gets its full time again: the clocks may be far apart.
         bench.dispatcher = bench.another()
         #expect(register(.starting, at: 1000, since: 600)?.since == Timestamp(seconds: 1000))
     }
 
-    @Test mutating func `a node that registers again makes no task younger`() {
+    @Test mutating func `a node that registers again does not reset its tasks' times`() {
         #expect(register(.starting, at: 1000, since: 0)?.since == Timestamp(seconds: 1000))
         #expect(register(.starting, at: 1050, since: 0)?.since == Timestamp(seconds: 1000))
         #expect(register(.running, at: 1051, since: 1051)?.since == Timestamp(seconds: 1051))
@@ -299,7 +298,7 @@ import Wire
         #expect(ended?.started == Timestamp(seconds: 1051))
     }
 
-    @Test mutating func `a new leader hears how long a task ran, by the agent's own clock`() {
+    @Test mutating func `a new leader learns how long a task ran, by the agent's own clock`() {
         let ended = register(.failed, at: 1000, since: 700_100, started: 700_000)
         #expect(ended?.since == Timestamp(seconds: 1000))
         #expect(ended?.started == Timestamp(seconds: 900))
@@ -307,7 +306,7 @@ import Wire
         #expect(register(.failed, at: 1000, since: 10)?.started == .zero)
     }
 
-    @Test mutating func `what is said of a task that has ended is not kept`() {
+    @Test mutating func `reports of a task that has ended are not kept`() {
         let (session, _) = bench.register(bench.one, 1)
         _ = report(.running, session, at: 1000, agent: 0)
         bench.end(task, .orphaned)

@@ -24,7 +24,7 @@ import Testing
         #expect(!bench.step(.heartbeat(bench.one, 2, heartbeat(new))).refuseSession)
     }
 
-    @Test func `each answer names the managers that there are now`() {
+    @Test func `each answer names the current managers`() {
         var bench = Bench()
         let (session, effects) = bench.register(bench.one, 1)
         func managers(_ effects: [Dispatcher.Effect]) -> [[NodeID]] {
@@ -41,7 +41,7 @@ import Testing
         #expect(managers(bench.step(.heartbeat(bench.one, 1, heartbeat(session)))) == [[bench.two]])
     }
 
-    @Test func `a node may register some times in a row, and then only once in a while`() {
+    @Test func `a node may register several times in a burst, and is then rate-limited`() {
         var bench = Bench()
         var channel: UInt64 = 0
         func register() -> Bool {
@@ -51,7 +51,7 @@ import Testing
         for _ in 0..<Dispatcher.registrationsAtOnce { #expect(register()) }
         let session = bench.dispatcher.channel(of: bench.one)
         for _ in 0..<10 { #expect(!register()) }
-        // Who was refused keeps the session that it has, and others have their own measure.
+        // A refused node keeps its session, and other nodes have their own limit.
         #expect(bench.dispatcher.channel(of: bench.one) == session)
         #expect(bench.register(bench.two, 100).0 != .none)
         bench.now = bench.now + Dispatcher.registrationPause
@@ -59,7 +59,7 @@ import Testing
         #expect(!register())
     }
 
-    @Test func `who describes itself at more length than is kept gets no session`() {
+    @Test func `a node with an oversized description gets no session`() {
         var bench = Bench()
         func register(bytes: Int) -> Bool {
             var register = Register()
@@ -72,14 +72,14 @@ import Testing
         #expect(!register(bytes: StoreLimits.descriptionBytes))
     }
 
-    @Test func `who is no node of the cluster gets no session`() {
+    @Test func `a node that is not in the cluster gets no session`() {
         var bench = Bench()
         let (session, effects) = bench.register(NodeID(high: 9, low: 9), 1)
         #expect(session == .none)
         #expect(effects.close(1))
     }
 
-    @Test func `a session is good for its own node on its own channel only`() {
+    @Test func `a session is valid only for its own node on its own channel`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
         let (session, _) = bench.register(bench.one, 1)
@@ -105,7 +105,7 @@ import Testing
         _ = bench.step(.channelLost(bench.one, 1))
         bench.now = Moment(milliseconds: 3_300)
         #expect(bench.step(.wake).observations.map { $0.status?.state } == [.down])
-        // Until that is applied its tasks are still its own, and then another node's: it gets none of them in between.
+        // Until that is applied its tasks are still its own, and afterwards another node's: it is sent none in between.
         #expect(bench.register(bench.one, 2).1.close(2))
         bench.mark(bench.one, .down)
         #expect(bench.register(bench.one, 2).1.close(2))
@@ -119,7 +119,7 @@ import Testing
         #expect(sent.map(\.kinds) == [["value", "task"]])
     }
 
-    @Test func `a node whose end can't be committed may come back, and is given up again if it does not`() {
+    @Test func `a node whose down status can't be committed may come back, or else is declared down again`() {
         var bench = Bench()
         _ = bench.register(bench.one, 1)
         _ = bench.register(bench.two, 2)
@@ -127,7 +127,7 @@ import Testing
         #expect(bench.step(.wake).observations.count == 2)
         _ = bench.step(.notObserved([bench.one, bench.two]))
         #expect(bench.register(bench.one, 3).0 != .none)
-        // Where the disks are full nobody is said to be back: that is not asked for without end.
+        // With full disks a node's return can't be committed; the rate limit keeps it from retrying endlessly.
         bench.mark(bench.one, .down)
         var tries = 0
         while tries < 20, bench.register(bench.one, 4).0 != .none {
@@ -139,7 +139,7 @@ import Testing
         #expect(bench.step(.wake).observations.map(\.id) == [bench.two])
     }
 
-    @Test func `what a node said is forgotten once it is down, and the planner is told`() {
+    @Test func `a node's reports are forgotten once it is down, and the planner is told`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
         let (session, _) = bench.register(bench.one, 1)
@@ -147,7 +147,7 @@ import Testing
         #expect(bench.dispatcher.takeNews() == [task])
         bench.now = Moment(milliseconds: 3_300)
         _ = bench.step(.wake)
-        // Until the store calls the node down, the planner would take its task for one that never started.
+        // Until the store lists the node as down, the planner would conclude that its task never started.
         #expect(bench.dispatcher.observed[task]?.state == .running)
         bench.mark(bench.one, .down)
         _ = bench.step(.observed([bench.one]))
@@ -172,7 +172,7 @@ import Testing
         #expect(observed(runners: []) == [])
     }
 
-    @Test func `the planner looks when a node registers, reports or is lost`() {
+    @Test func `the planner runs when a node registers, reports or is lost`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
         let (session, registered) = bench.register(bench.one, 1)
@@ -185,7 +185,7 @@ import Testing
 }
 
 @Suite struct AssignmentTests {
-    @Test func `what has ended or is another node's is not in the first assignment, nor what it needs`() {
+    @Test func `the first assignment omits ended tasks and other nodes' tasks, and their values and configs`() {
         var bench = Bench()
         let config = bench.addConfig()
         let ended = bench.addTask(1, on: bench.one, configs: [config])
@@ -197,7 +197,7 @@ import Testing
         #expect(effects.assignments.map(\.kinds) == [[]])
     }
 
-    @Test func `a task that is asked to stop is sent without what it would need to begin`() {
+    @Test func `a task that is asked to stop is sent without its values and configs`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, configs: [bench.addConfig()])
         bench.change(task) { $0.desired = .shutdown }
@@ -206,7 +206,7 @@ import Testing
         #expect(effects.assignments.map(\.kinds) == [["task"]])
     }
 
-    @Test func `a leader that did not listen gives up no node for its silence`() {
+    @Test func `a leader that was not listening declares no node down for its silence`() {
         var bench = Bench(ready: true)
         _ = bench.register(bench.one, 1)
         bench.now = bench.now + .seconds(100)
@@ -232,7 +232,7 @@ import Testing
         #expect(bench.store.task(task)?.spec?.program?.environment != sent.spec?.program?.environment)
     }
 
-    @Test func `a task whose placeholders make what may not be is rejected with the reason, and never sent`() {
+    @Test func `a task whose placeholders yield an invalid spec is rejected with the reason, and never sent`() {
         var bench = Bench()
         let bad = bench.addTask(1, on: bench.one)
         bench.change(bad) { $0.spec?.program?.hostname = "/{{.Node.ID}}" }
@@ -263,18 +263,18 @@ import Testing
         #expect(effects.assignments.map(\.kinds) == [["task"]])
     }
 
-    @Test func `what runs already goes on though its placeholders can't be filled in any more`() {
+    @Test func `a running task keeps running although its placeholders can no longer be filled in`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
         bench.change(task) { $0.spec?.program?.environment = ["T={{.Service.Labels.tier}}"] }
         let report = Bench.report(task, .running, session: .none).tasks
         let (_, effects) = bench.register(bench.one, 1, report)
         #expect(effects.commits.isEmpty && effects.assignments.map(\.kinds) == [["task"]])
-        // One that never began is refused.
+        // A task that never started is refused.
         #expect(bench.register(bench.one, 2).1.commits.first?.status?.state == .rejected)
     }
 
-    @Test func `a config comes once for all tasks that use it, and goes with the last of them`() {
+    @Test func `a config is sent once for all tasks that use it, and removed with the last of them`() {
         var bench = Bench()
         let config = bench.addConfig()
         let first = bench.addTask(1, on: bench.one, uses: false, configs: [config])
@@ -288,7 +288,7 @@ import Testing
         #expect(bench.step(.changed([bench.one])).assignments.map(\.kinds) == [["removedTask", "removedConfig"]])
     }
 
-    @Test func `each task gets a value of its own, which goes with it`() {
+    @Test func `each task gets a value of its own, which is dropped with the task`() {
         var bench = Bench()
         let first = bench.addTask(1, on: bench.one)
         _ = bench.seal(bench.register(bench.one, 1).1)
@@ -303,7 +303,7 @@ import Testing
         #expect(bench.step(.secretChanged(bench.secret)).sealRequests.map(\.task) == [second])
     }
 
-    @Test func `what changed in one turn is one assignment, to each node that it concerns`() {
+    @Test func `the changes of one turn make one assignment for each affected node`() {
         var bench = Bench()
         _ = bench.register(bench.one, 1)
         _ = bench.register(bench.two, 2)
@@ -314,7 +314,7 @@ import Testing
         #expect(bench.step(.flush).assignments.isEmpty)
     }
 
-    @Test func `another desired state sends the task again, and no value`() {
+    @Test func `a new desired state sends the task again, but no value`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one)
         _ = bench.seal(bench.register(bench.one, 1).1)
@@ -324,7 +324,7 @@ import Testing
         #expect(effects.assignments.map(\.kinds) == [["task"]])
     }
 
-    @Test func `what is being sealed is not asked for again`() {
+    @Test func `a value that is being sealed is not requested again`() {
         var bench = Bench()
         _ = bench.addTask(1, on: bench.one)
         let (_, effects) = bench.register(bench.one, 1)

@@ -25,11 +25,11 @@ struct SizeTests {
         #expect(parts.flatMap(\.kinds) == Array(repeating: "value", count: 300) + Array(repeating: "task", count: 300))
     }
 
-    @Test mutating func `small specs whose placeholders are costly go out one a turn, and hold back no value`() {
+    @Test mutating func `small specs with costly placeholders are sent one per turn, and delay no value`() {
         let bystander = bench.addTask(1, on: bench.two)
         _ = bench.seal(bench.register(bench.two, 2).1)
         _ = bench.register(bench.one, 1)
-        // Each task makes some 400 KB on the way, and a few bytes in the end.
+        // Each task's template produces about 400 KB of intermediate text, and a result of a few bytes.
         let costly =
             "A={{" + String(repeating: "json (", count: 15) + #""a""# + String(repeating: ")", count: 15) + " | len}}"
         for number in 10..<UInt64(50) {

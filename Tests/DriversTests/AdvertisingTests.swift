@@ -10,7 +10,7 @@ import Testing
         return Advertising(listenHost: listen, listenPort: 7377, own: own, routed: routed)
     }
 
-    @Test func `without a wish the listening address, the only address or the routed one is chosen`() throws {
+    @Test func `the default is the listening address, the only address or the routed address`() throws {
         #expect(try host("10.0.0.1", "10.0.0.2", listen: "10.0.0.2").choose("") == .init(address: "10.0.0.2:7377"))
         #expect(try host("fd00::1", "10.0.0.1").choose("") == .init(address: "10.0.0.1:7377"))
         #expect(try host("fd00::1", listen: "::").choose("") == .init(address: "[fd00::1]:7377"))
@@ -23,11 +23,11 @@ import Testing
     }
 
     @Test(arguments: ["0.0.0.0", "0.0.0.0:7377", "::", "[::]:1", ":7377", "10.0.0.1:0", "/run/x", "a:b"])
-    func `an address that nobody can dial is refused`(wish: String) {
+    func `an address that can't be dialled is refused`(wish: String) {
         #expect(throws: Failure.self) { try host("10.0.0.1").choose(wish) }
     }
 
-    @Test func `a wish is followed, with a warning where the daemon does not listen`() throws {
+    @Test func `a requested address is used, with a warning if the daemon does not listen on it`() throws {
         let two = host("10.0.0.1", "10.0.0.2")
         #expect(try two.choose("eth1:7377") == .init(address: "10.0.0.2:7377"))
         #expect(try two.choose("db.example.org") == .init(address: "db.example.org:7377"))
@@ -41,7 +41,7 @@ import Testing
         }
     }
 
-    @Test func `loopback addresses are known in each spelling`() {
+    @Test func `loopback addresses are recognised in every spelling`() {
         for host in ["127.0.0.1", "127.0.1.1", "localhost", "::1", "::ffff:127.0.0.1"] {
             #expect(SocketAddress.tcp(host: host, port: 1).isLoopback, "\(host)")
         }

@@ -9,14 +9,14 @@ import Wire
 
 @testable import Drivers
 
-/// A runner that runs nothing: the test says what becomes of each task.
+/// A runner that runs nothing: the test decides each task's events.
 final class FakeRunner: Runner {
     let name = "fake"
     var unavailable: String?
     let attributes: [(name: String, value: String)] = [(name: "cgroup", value: "none")]
     let time: any Time
     var prepared: [TaskLaunch] = []
-    /// Whether each was prepared with some.
+    /// Whether each task was prepared with registry credentials.
     var credentials: [Bool] = []
     var facts = PreparedTask()
     var changed: () -> Void = {}
@@ -111,7 +111,7 @@ final class FakeExecution: Execution {
     func drain() { events(.inputDrained) }
 }
 
-/// Files that are only remembered.
+/// Task files that are recorded but never written.
 final class FakeTaskFiles: TaskFiles {
     let protection = Protection.secure
     var shown: [TaskID: [String]] = [:]
@@ -120,7 +120,7 @@ final class FakeTaskFiles: TaskFiles {
     var wiped: [TaskID] = []
     var kept: [[TaskID]] = []
     var mounted: Set<TaskID> = []
-    /// So many times nothing can be written.
+    /// The number of writes that will fail.
     var failures = 0
 
     func prepare(_ task: TaskID, _ files: [TaskFile], required: Bool) throws(SystemError) -> TaskFolders {
@@ -183,7 +183,7 @@ final class FakeLink: AgentLink {
     func heldBytes(of stream: UInt32) -> Int { held[stream] ?? 0 }
     func finished(_ stream: UInt32) { closed.append(stream) }
     func remember(_ managers: [ManagerAddress]) { remembered.append(managers) }
-    /// A delivery is the value in the clear here.
+    /// In these tests, a delivery holds the value in the clear.
     func open(_ value: AssignedValue, done: @escaping (SecretBox?) -> Void) {
         let bytes = value.sealed.array
         time.after(.zero) { done(bytes.isEmpty ? nil : box(bytes)) }
@@ -197,7 +197,7 @@ final class FakeLink: AgentLink {
 
 func box(_ bytes: [UInt8]) -> SecretBox { SecretBox(SecretBytes(copying: Bytes(bytes))) }
 
-/// A node with a folder of its own, whose agent can go and come back.
+/// A node with a folder of its own, whose agent can be restarted.
 final class AgentBench {
     let environment: any Environment
     let loop: Loop
@@ -222,7 +222,7 @@ final class AgentBench {
 
     deinit {
         driver.shutDown()
-        // A note that is still being written would outlive its folder.
+        // A task record that is still being written would outlive its folder.
         _ = wait { driver.records.isIdle }
     }
 
@@ -249,7 +249,7 @@ final class AgentBench {
             description: description, sealKey: Bytes([UInt8](repeating: 3, count: 32)), link: link)
     }
 
-    /// Another agent in place of this one, as after a restart of the daemon.
+    /// Replaces the agent with a new one, as a restart of the daemon does.
     func replaceAgent(runner: (any Runner)? = nil, taskFiles: (any TaskFiles)? = nil) {
         _ = wait { driver.records.isIdle }
         driver.shutDown()
@@ -306,7 +306,7 @@ final class AgentBench {
         return task
     }
 
-    /// Sends an assignment; `value` is the secret's new one.
+    /// Sends an assignment; `value` is the secret's new value.
     func assign(
         _ number: UInt64, _ task: StoredTask? = nil, value: (version: UInt64, text: String)? = nil,
         for id: TaskID? = nil, removed: TaskID? = nil
@@ -333,7 +333,7 @@ final class AgentBench {
         receive(.assignment, assignment)
     }
 
-    /// The last state that was reported of `task`; answers reports, so that the next one may come.
+    /// The last reported state of `task`. Also answers the reports, so that the agent can send the next one.
     func state(_ task: TaskID) -> TaskState? {
         var state: TaskState?
         for frame in link.sent where frame.type == .reportTasks {

@@ -35,7 +35,7 @@ import Wire
         #expect(Array(bench.fake.log.suffix(2)) == ["stop 10000", "cleanUp"])
     }
 
-    @Test func `a version that can't be written is written once it can be`() throws {
+    @Test func `a failed write of a new version is retried`() throws {
         let (bench, task) = try AgentBench.running()
         bench.files.failures = 1
         bench.assign(2, task, value: (2, "second"))
@@ -43,7 +43,7 @@ import Wire
         #expect(bench.wait { isShown() })
     }
 
-    @Test func `reports tell since when by the wall clock, and the process`() throws {
+    @Test func `a report carries the wall-clock time of the state and the process ID`() throws {
         let bench = AgentBench()
         #expect(bench.register())
         let task = AgentBench.task(1)
@@ -68,7 +68,7 @@ import Wire
         #expect(reports.last?.tasks.last?.status?.error.contains("--allow-root-tasks") == true)
     }
 
-    @Test func `the next agent adopts what runs, and its values are not wiped`() {
+    @Test func `the next agent adopts a running task without wiping its values`() {
         let bench = AgentBench()
         #expect(bench.register())
         let task = AgentBench.task(1)
@@ -87,7 +87,7 @@ import Wire
         #expect(bench.wait { bench.files.shown[task.id] == ["db=second 400"] })
     }
 
-    @Test func `the next agent knows how a task ended that was not reported yet`() {
+    @Test func `the next agent reports the outcome of a task that ended before the restart`() {
         let bench = AgentBench()
         #expect(bench.register())
         let task = AgentBench.task(1)
@@ -102,7 +102,7 @@ import Wire
         #expect(status?.exitCode == 0)
     }
 
-    @Test func `a folder without a readable note is cleaned up and removed`() throws {
+    @Test func `a task folder without a readable record is cleaned up and removed`() throws {
         let bench = AgentBench()
         let id = TaskID(high: 5, low: 9)
         let files = bench.environment.files
@@ -115,7 +115,7 @@ import Wire
         #expect(bench.link.last(.register, Register.self)?.tasks.isEmpty == true)
     }
 
-    @Test func `a task whose note was unreadable is prepared again when nothing of the first is left`() throws {
+    @Test func `a task with an unreadable record is prepared again only after it is cleaned up`() throws {
         let bench = AgentBench()
         let task = AgentBench.task(1)
         let files = bench.environment.files
@@ -143,7 +143,7 @@ import Wire
         #expect(bench.wait { bench.files.wiped == [task.id] })
     }
 
-    @Test func `leaving stops all tasks, wipes them and removes the notes`() {
+    @Test func `leaving stops all tasks, wipes their values and removes their records`() {
         let bench = AgentBench()
         #expect(bench.register())
         let task = AgentBench.task(1)
@@ -157,7 +157,7 @@ import Wire
         #expect(bench.files.kept.last == [])
     }
 
-    @Test func `a lost link is dialled again, and nonsense ends one`() {
+    @Test func `a lost link is dialled again, and an invalid message closes the link`() {
         let bench = AgentBench()
         #expect(bench.register())
         bench.driver.lost()
@@ -168,7 +168,7 @@ import Wire
         #expect(bench.wait { bench.link.dialled.count == 3 })
     }
 
-    @Test func `the description tells what the node is`() {
+    @Test func `the description lists the node's resources, platform and runners`() {
         let bench = AgentBench()
         let description = bench.driver.description
         #expect(description.cpuNano >= 1_000_000_000)
@@ -193,7 +193,7 @@ import Wire
         #expect(SignalName.number("65") == nil)
     }
 
-    /// A node with a task whose health is checked all the time, and whose first failure counts.
+    /// A node with a task whose health is checked continuously, and which fails at its first failed check.
     private static func checked(_ test: [String], timeout: UInt64 = 0) -> (AgentBench, StoredTask) {
         let bench = AgentBench()
         #expect(bench.register())
@@ -208,7 +208,7 @@ import Wire
         return (bench, task)
     }
 
-    @Test func `a check of health is a program inside the task, and its first line the reason`() throws {
+    @Test func `a health check runs inside the task, and its first output line is the failure reason`() throws {
         let (bench, task) = Self.checked(["CMD-SHELL", "probe || exit 1"])
         #expect(bench.wait { bench.fake.execution != nil })
         #expect(bench.wait { bench.state(task.id) == .starting })
@@ -226,7 +226,7 @@ import Wire
         #expect(errors.contains("task: unhealthy: exit code 1: no database"), "\(errors)")
     }
 
-    @Test func `the next agent is told that a task runs, and that it is healthy`() {
+    @Test func `a task's record says that the task runs and is healthy`() {
         let (bench, task) = Self.checked(["CMD", "probe"])
         #expect(bench.wait { bench.fake.execution != nil })
         func note() -> TaskNote? {
@@ -240,7 +240,7 @@ import Wire
 
     @Test func `a check that takes too long is killed, and counts as failed`() {
         let (bench, task) = Self.checked(["CMD", "probe"], timeout: 100)
-        // An engine that is away says nothing of the task.
+        // An unreachable engine says nothing about the task's health.
         #expect(bench.wait { bench.fake.execution != nil })
         let first = bench.fake.execution
         first?.events(.unreachable(reason: "the engine is away"))
@@ -259,7 +259,7 @@ import Wire
         #expect(bench.wait { bench.state(task.id) == .failed })
     }
 
-    @Test func `a container's files are for all to read, and its users its own`() throws {
+    @Test func `a container's files are world-readable, and its user is not looked up on the host`() throws {
         let bench = AgentBench()
         #expect(bench.register())
         var task = AgentBench.task(1)
@@ -274,7 +274,7 @@ import Wire
         #expect(bench.fake.prepared.first?.spec.container?.image == "app")
     }
 
-    @Test func `a node tells anew what it can do when a runner changes`() {
+    @Test func `a node registers again when a runner's availability changes`() {
         let bench = AgentBench()
         #expect(bench.register())
         bench.fake.unavailable = "the engine went away"
@@ -292,7 +292,7 @@ import Wire
         #expect(lines == ["fake tasks can't be started: the engine went away", "fake tasks can be started"])
     }
 
-    @Test func `the next agent knows since when a task runs that had only just started`() throws {
+    @Test func `the next agent knows the start time of a task that had only just started`() throws {
         let bench = AgentBench()
         #expect(bench.register())
         let task = AgentBench.task(1)

@@ -20,7 +20,7 @@ import Wire
         return (bench, bench.fake.execution!)
     }
 
-    @Test func `a program's output and end travel back, in small frames`() throws {
+    @Test func `a program's output and exit are sent back in small frames`() throws {
         let (bench, program) = try begin()
         program.events(.output(Bytes([UInt8](repeating: 1, count: 100_000))))
         program.events(.ended(code: 3))
@@ -34,13 +34,13 @@ import Wire
         #expect(bench.link.closed == [2])
     }
 
-    @Test func `input is credited once the program took it`() throws {
+    @Test func `input is credited once the program has consumed it`() throws {
         let (bench, program) = try begin()
         var input = ExecInput()
         input.data = Bytes(utf8: "hello")
         bench.receive(.execInput, stream: 2, input)
         #expect(program.log == ["input hello"])
-        // What frames the input is nobody's to take; the program has taken nothing yet.
+        // The input's framing is credited at once; the program has consumed no data yet.
         let body = input.encodedSize
         #expect(bench.link.credits[2] == body - 5)
         program.drain()
@@ -51,10 +51,10 @@ import Wire
         #expect(program.log == ["input hello", "end"])
     }
 
-    @Test func `a program waits while its output is not taken, and its end comes after all output`() throws {
+    @Test func `a program is paused while its output is queued, and its exit follows all output`() throws {
         let (bench, program) = try begin()
         bench.link.held[2] = 300_000
-        // A literal is not to be wiped.
+        // The output gets wiped, so it must not be a literal.
         program.events(.output(Bytes([UInt8](repeating: 1, count: 1))))
         #expect(program.log == ["pause"])
         bench.link.held[2] = 1
@@ -75,7 +75,7 @@ import Wire
         #expect(bench.link.sent.count == count)
     }
 
-    @Test func `output and input are wiped once they were passed on, or came too late`() throws {
+    @Test func `output and input are wiped once they are passed on, or if they arrive too late`() throws {
         let (bench, program) = try begin()
         let zeros = Bytes([UInt8](repeating: 0, count: 9))
         func secret() -> Bytes { Bytes([UInt8](repeating: 7, count: 9)) }
@@ -95,7 +95,7 @@ import Wire
         #expect(late == zeros)
     }
 
-    @Test func `the asker's last word ends the program, and nothing more is said`() throws {
+    @Test func `the client's final frame kills the program, and nothing more is sent`() throws {
         let (bench, program) = try begin()
         var signal = ExecSignal()
         signal.number = 9
@@ -107,7 +107,7 @@ import Wire
         #expect(bench.link.sent.count == count)
     }
 
-    @Test func `signals and sizes reach the program, as the user asked for`() throws {
+    @Test func `the requested user, terminal sizes and signals reach the program`() throws {
         let (bench, program) = try begin {
             $0.user = "1000:54321"
             $0.terminal = true
@@ -127,7 +127,7 @@ import Wire
         #expect(program.log == ["signal 2", "resize 30x90"])
     }
 
-    @Test func `a detached program is answered once it runs, and outlives its asker`() throws {
+    @Test func `a detached program is answered once it runs, and outlives its client`() throws {
         let (bench, program) = try begin { $0.detached = true }
         #expect(!program.launch.wantsInput)
         #expect(bench.link.count(.execExit) == 0)
@@ -141,7 +141,7 @@ import Wire
         #expect(bench.driver.detachedExecs == 0)
     }
 
-    @Test func `a detached program that can't be run says so`() throws {
+    @Test func `a detached program that can't be run reports the failure`() throws {
         let (bench, program) = try begin { $0.detached = true }
         program.events(.failed(code: 127, reason: "not found"))
         let exit = try #require(bench.link.last(.execExit, ExecExit.self))
@@ -160,7 +160,7 @@ import Wire
         #expect(exit.failure?.code == .notFound)
     }
 
-    @Test func `what a task uses is told once, and of one that does not run why it can't be`() throws {
+    @Test func `usage is reported once, and a task that does not run gets a failure`() throws {
         let (bench, task) = try AgentBench.running()
         var start = GetUsage()
         start.taskID = task.id
@@ -173,7 +173,7 @@ import Wire
         start.taskID = AgentBench.task(9).id
         bench.receive(.getUsage, stream: 4, start)
         #expect(bench.link.last(.taskUsage, TaskUsage.self)?.failure?.code == .notFound)
-        // Who is gone is told nothing.
+        // A client that has gone gets no answer.
         start.taskID = task.id
         bench.receive(.getUsage, stream: 6, start)
         bench.receive(.failure, stream: 6, Failure(.unavailable, "gone"))
@@ -182,7 +182,7 @@ import Wire
         #expect(!bench.link.sent.contains { $0.stream == 6 })
     }
 
-    @Test func `more questions at once than a node answers are refused, and the others are answered`() throws {
+    @Test func `usage requests beyond the node's limit are refused, and the others are answered`() throws {
         let (bench, task) = try AgentBench.running()
         var start = GetUsage()
         start.taskID = task.id
@@ -193,7 +193,7 @@ import Wire
         #expect(bench.link.last(.taskUsage, TaskUsage.self)?.failure == nil)
     }
 
-    @Test func `what a task holds is told with the memory that it is in`() throws {
+    @Test func `a held version is reported with the protection of its memory`() throws {
         let bench = AgentBench()
         try #require(bench.register())
         let task = AgentBench.task(1)

@@ -6,7 +6,7 @@ import Wire
 
 @testable import Drivers
 
-/// What tasks wrote, from the runner to the stream of whoever reads it.
+/// Tasks' output on its way from the runner to the reader's stream.
 @Suite struct AgentLogsTests {
     private func read(
         _ bench: AgentBench, _ task: StoredTask, _ stream: UInt32, _ change: (inout LogsStart) -> Void = { _ in }
@@ -27,7 +27,7 @@ import Wire
         return .lines([line], missed: 3, next: 7)
     }
 
-    @Test func `lines go with their task, their place and what was cut off before them`() throws {
+    @Test func `a chunk carries its task, its position and the amount of missed output`() throws {
         let (bench, task) = try AgentBench.running()
         let reading = try read(bench, task, 2)
         reading.events(lines)
@@ -38,7 +38,7 @@ import Wire
         #expect(bench.link.closed == [2])
     }
 
-    @Test func `a reader that takes nothing stops its own reading alone, and its end comes after all output`() throws {
+    @Test func `a stalled reader pauses only its own stream, which ends after all output`() throws {
         let (bench, task) = try AgentBench.running()
         let (slow, quick) = (try read(bench, task, 2), try read(bench, task, 4))
         bench.link.held[2] = 1
@@ -54,7 +54,7 @@ import Wire
         #expect(isTold && slow.log == ["pause", "resume"])
     }
 
-    @Test func `who was told of a task before goes on there, by place or by time`() throws {
+    @Test func `a reader that already knows a task resumes by position or by time`() throws {
         let (bench, task) = try AgentBench.running()
         var place = LogsPosition()
         place.taskID = task.id
@@ -69,7 +69,7 @@ import Wire
         #expect(query.position == nil && query.since == Timestamp(rawValue: 100) && query.tail == nil)
     }
 
-    @Test func `when nobody reads any more, or the link is lost, the runner stops`() throws {
+    @Test func `the runner stops reading when the reader leaves or the link is lost`() throws {
         let (bench, task) = try AgentBench.running()
         let (given, lost) = (try read(bench, task, 2), try read(bench, task, 4))
         bench.driver.received(.logsEnd, stream: 2, flags: .end, LogsEnd().encoded())
@@ -81,7 +81,7 @@ import Wire
         #expect(bench.link.sent.count == count)
     }
 
-    @Test func `a node has so many readers and no more`() throws {
+    @Test func `a node serves at most 1024 readers`() throws {
         let (bench, task) = try AgentBench.running()
         for number in 1...1024 as ClosedRange<UInt32> { _ = try read(bench, task, number * 2) }
         var start = LogsStart()
@@ -89,7 +89,7 @@ import Wire
         bench.receive(.logsStart, stream: 5000, start)
         #expect(bench.fake.readings.count == 1024)
         #expect(bench.link.last(.logsEnd, LogsEnd.self)?.failure?.code == .unavailable)
-        // One that ends makes room.
+        // A reader that ends makes room for another.
         bench.driver.received(.logsEnd, stream: 2, flags: .end, LogsEnd().encoded())
         _ = try read(bench, task, 5002)
     }

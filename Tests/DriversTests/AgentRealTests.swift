@@ -10,7 +10,7 @@ import Wire
 
 @testable import Drivers
 
-/// Whether sandboxes can be made here: user 0 and bubblewrap.
+/// Whether sandboxes can be created here, which needs user 0 and bubblewrap.
 private let canSandbox = unsafe access("/usr/bin/bwrap", X_OK) == 0 && geteuid() == 0
 
 @Suite(.serialized) struct AgentRealTests {
@@ -44,7 +44,7 @@ private let canSandbox = unsafe access("/usr/bin/bwrap", X_OK) == 0 && geteuid()
         func output() -> String { (try? host.files.read(log, limit: 1 << 16))?.text ?? "" }
         try #require(bench.wait { bench.state(task.id) == .running && output() == "first" })
 
-        // Another agent finds it alive and goes on.
+        // A new agent finds the task alive and adopts it.
         bench.replaceAgent(
             runner: ProcessRunner(host: host, options: options),
             taskFiles: try MemoryTaskFiles(time: host.time, folder: run["tasks"]))

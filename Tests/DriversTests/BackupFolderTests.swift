@@ -39,7 +39,7 @@ import Testing
         return try folder.store(writer, taken: Timestamp(seconds: seconds), for: recipient)
     }
 
-    @Test func `a cluster that was restored leaves the lost one's backups alone`() throws {
+    @Test func `a restored cluster keeps the lost cluster's backups`() throws {
         try store(1000, in: folder(of: 2))
         let restored = folder(of: 1001)
         #expect(restored.left(of: .seconds(3600), for: recipient, at: Timestamp(seconds: 1001)) == .zero)
@@ -47,7 +47,7 @@ import Testing
         #expect(try linux.files.list("\(temporary.path)/disk").count == 2)
     }
 
-    @Test func `the last backup that the old key opens outlives a new key`() throws {
+    @Test func `the last backup for the old key is kept after the key changes`() throws {
         var generator = SecureGenerator()
         let other = BackupRecipient(AgreementKey(random: &generator).publicKey)
         let old = try store(1000, in: folder(of: 1)).path
@@ -56,7 +56,7 @@ import Testing
         #expect(try linux.files.list("\(temporary.path)/disk").count == 2)
     }
 
-    @Test func `nothing is stored where the disk of the earlier backups is not mounted`() throws {
+    @Test func `no backup is stored while the disk with the earlier backups is not mounted`() throws {
         let (folder, disk) = (folder(of: 1), "\(temporary.path)/disk")
         try store(1000, in: folder)
         try linux.files.rename(disk, to: "\(temporary.path)/elsewhere")
@@ -70,7 +70,7 @@ import Testing
         try store(2000, in: folder)
     }
 
-    @Test func `of several managers with one folder, one stores`() throws {
+    @Test func `only one of several managers that share a folder stores backups`() throws {
         let (first, second) = (folder(of: 1), folder(of: 2))
         func left(_ folder: BackupFolder, _ seconds: UInt64, for recipient: BackupRecipient? = nil) -> Duration {
             folder.left(of: .seconds(1000), for: recipient ?? self.recipient, at: Timestamp(seconds: seconds))
@@ -79,13 +79,13 @@ import Testing
         #expect(left(first, 5400) == .seconds(600) && left(second, 5400) == .seconds(700))
         #expect(left(first, 6000) == .zero && left(second, 6000) == .seconds(100))
         #expect(left(second, 6100) == .zero)
-        // One that is from later was stored while a clock was wrong, and one for another key opens with that alone.
+        // Two backups do not count: one dated in the future by a wrong clock, and one sealed to another key.
         #expect(left(first, 4000) == .zero)
         var generator = SecureGenerator()
         #expect(left(first, 5400, for: BackupRecipient(AgreementKey(random: &generator).publicKey)) == .zero)
     }
 
-    @Test func `a backup is stored though an old one can't be removed`() throws {
+    @Test func `a backup is stored even if an old backup can't be removed`() throws {
         let folder = folder(of: 1)
         func store(_ seconds: UInt64) throws -> BackupFolder.Stored { try self.store(seconds, in: folder) }
         let old = try store(1000).path

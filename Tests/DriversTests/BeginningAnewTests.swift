@@ -8,7 +8,7 @@ import Testing
 
 @testable import Drivers
 
-/// A log that begins with a store takes the place of the old one once the identity is there, whatever a crash leaves.
+/// A restored log replaces the old log once the new identity is saved, wherever a crash interrupts.
 @Suite struct BeginningAnewTests {
     private let folder = TemporaryFolder()
     private let linux = LinuxEnvironment()
@@ -42,13 +42,13 @@ import Testing
 
     private func start() throws -> NodeIdentity? { try StateDirectory(linux, folder["state"]).load()?.0 }
 
-    @Test func `without the new identity nothing happened`() throws {
+    @Test func `without the new identity the old log stays`() throws {
         #expect(try start() == old)
         #expect(try names() == [["old"], ["old"]])
         #expect(try linux.files.list(folder["state"]).allSatisfy { !$0.hasPrefix("begin-") })
     }
 
-    @Test func `an identity that no start could read does not replace the old one`() throws {
+    @Test func `an identity too large to load does not replace the old one`() throws {
         var large = new
         large.name = String(repeating: "x", count: 1 << 20)
         #expect(throws: SystemError.self) { try StateDirectory(linux, folder["state"]).save(large) }
@@ -56,7 +56,7 @@ import Testing
     }
 
     @Test(arguments: 0..<4)
-    func `with it the new log is there, after a crash at any step too`(step: Int) throws {
+    func `with the new identity the new log is in place, even after a crash at any step`(step: Int) throws {
         let state = folder["state"]
         try StateDirectory(linux, state).save(new)
         let waiting = "\(state)/begin-\(new.incarnation)"

@@ -6,7 +6,7 @@ import Wire
 
 @testable import Drivers
 
-/// What a leader sends the workers when something changes.
+/// The assignments that a leader sends to workers after a change.
 @Suite struct DeliveryTests {
     private static func stage(_ data: String, _ deployment: DeploymentID, _ bench: ManagerBench) throws {
         var staged = StagedConfig()
@@ -26,7 +26,7 @@ import Wire
         try bench.commit(.publishStack(publish))
     }
 
-    @Test func `a config that a stack changes reaches the tasks that run, though nothing else has changed`() throws {
+    @Test func `a config that a stack changes reaches running tasks even if nothing else changed`() throws {
         let bench = try ManagerBench()
         let worker = try bench.worker()
         try Self.stage("old", DeploymentID(high: 1, low: 1), bench)

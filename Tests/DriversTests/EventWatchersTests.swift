@@ -9,7 +9,7 @@ import Wire
 
 @testable import Drivers
 
-/// Events as one manager tells them to several clients.
+/// The events that one manager sends to several clients.
 @Suite struct EventWatchersTests {
     private let bench: ManagerBench
 
@@ -32,7 +32,7 @@ import Wire
 
     private func lists(_ client: TestPort) -> [EventList] {
         client.sent.compactMap { sent in
-            // What is decoded is wiped.
+            // Decoding wipes its input.
             let copy = Bytes(sent.body.map { $0 })
             guard case .events(let list)? = (try? Reply.decode(wiping: copy))?.result else { return nil }
             return list
@@ -52,14 +52,14 @@ import Wire
         try bench.commit(.createConfig(create), at: time)
     }
 
-    @Test func `who does not read keeps no other watcher waiting, and is told what it missed once it does`() throws {
+    @Test func `a stalled watcher delays no other watcher, and catches up when it reads again`() throws {
         let (still, live) = (watch(), watch())
         bench.turn()
         still.isUnread = true
         try change("first")
         bench.turn()
         #expect(names(live) == ["first"] && names(still) == [])
-        // Nothing but the turn itself is waited for.
+        // The event arrives within the same turn.
         try change("second")
         bench.turn()
         #expect(names(live) == ["first", "second"])
@@ -68,7 +68,7 @@ import Wire
         #expect(isTold && lists(still).allSatisfy { !$0.missed })
     }
 
-    @Test func `who was away for longer than is remembered is told so at once`() throws {
+    @Test func `a watcher that fell behind the remembered changes is told so at once`() throws {
         let still = watch()
         bench.turn()
         still.isUnread = true
@@ -106,7 +106,7 @@ import Wire
         #expect(counts.reduce(0, +) == 4000 && counts.allSatisfy { $0 < 4000 })
     }
 
-    @Test func `an event from after the end is the end, whatever this manager's clock says`() throws {
+    @Test func `an event after the end time ends the watch, whatever this manager's clock says`() throws {
         let end = bench.linux.time.wallClock.rawValue + 3_600_000_000_000
         let client = watch(until: Timestamp(rawValue: end))
         try change("before")
@@ -115,7 +115,7 @@ import Wire
         #expect(hasEnded && names(client) == ["before"])
     }
 
-    @Test func `all that there was is told before the end, however late that can be`() throws {
+    @Test func `a slow watcher gets all past events before the watch ends`() throws {
         for number in 0..<20 { try change("c\(number)") }
         let slow = watch(since: Timestamp(rawValue: 1), until: bench.linux.time.wallClock, isUnread: true)
         bench.turn()

@@ -12,7 +12,7 @@ import Wire
 
 @testable import Drivers
 
-/// A connection of somebody who says nothing.
+/// A connection whose peer sends nothing.
 private final class StalledConnection: Connection {
     let local = SocketAddress.tcp(host: "192.0.2.1", port: 1)
     let peer: SocketAddress
@@ -30,7 +30,7 @@ private final class StalledConnection: Connection {
     func abort() { wasAborted = true }
 }
 
-/// The node behind the links: a table that a test fills.
+/// The node that owns the links, with a node table that the test fills.
 private final class Table: LinksEvents {
     func turnedAway(_ manager: CertifiedNode, _ peer: Peer) {}
     var managersKnownAt = Timestamp.zero
@@ -49,7 +49,7 @@ private final class Table: LinksEvents {
     func enrol(_ enrol: Enrol, token: Handle, peer: Peer) {}
 }
 
-/// A manager's links, and a cluster that certifies whoever a test needs.
+/// A manager's links, and a cluster that certifies any node that a test needs.
 private struct World {
     let host = LinuxEnvironment()
     let table = Table()
@@ -129,14 +129,14 @@ private struct World {
         return guest
     }
 
-    /// Whether the guest may come in; the peer as it was judged.
+    /// Checks the guest as a dialler, and returns the accepted peer; throws if it is refused.
     func judge(_ guest: Guest) throws -> Peer {
         let peer = peer(guest)
         try links.judge(guest.payload, key: guest.key, hello: guest.hello, peer: peer)
         return peer
     }
 
-    /// Whether the guest may be dialled.
+    /// Checks the guest as a dialled manager; throws if it is refused.
     func dial(_ guest: Guest, as node: NodeID? = nil) throws {
         let peer = peer(guest)
         peer.node = node ?? guest.row.id
@@ -155,7 +155,7 @@ private struct World {
 }
 
 @Suite(.serialized) struct LinksTests {
-    @Test func `a listed node comes in, with the role of its row`() throws {
+    @Test func `a listed node is accepted with the role of its row`() throws {
         let world = try World()
         var guest = try world.guest(.manager)
         #expect(try world.judge(guest).role == .manager)
@@ -167,7 +167,7 @@ private struct World {
     }
 
     @Test(arguments: [false, true])
-    func `another manager than the one that was dialled is taken only when it is new`(byManager: Bool) throws {
+    func `a manager other than the dialled one is accepted only if it is new`(byManager: Bool) throws {
         let world = try World()
         world.table.isManager = byManager
         let manager = try world.guest(.manager)
@@ -175,17 +175,17 @@ private struct World {
         let expected = NodeID(random: &generator)
         let isTaken = { (try? world.dial(manager, as: expected)) != nil }
 
-        // A known one is where it always was.
+        // A known manager is not accepted at another manager's address.
         #expect(!isTaken())
         world.table.rows = [:]
         world.table.managersKnownAt = world.now
         #expect(isTaken())
-        // One that was certified long before, and is not among those that there are, was removed.
+        // A manager with an old certificate and no row must have been removed.
         world.table.managersKnownAt = Timestamp(seconds: world.now.seconds + 1000)
         #expect(!isTaken())
     }
 
-    @Test func `a manager that is not in the table comes in where nobody leads, if it is new`() throws {
+    @Test func `a new manager without a row is accepted only while no leader is known`() throws {
         let world = try World()
         let (manager, worker) = (try world.guest(.manager), try world.guest())
         world.table.rows = [:]
@@ -195,12 +195,12 @@ private struct World {
         let peer = try world.judge(manager)
         #expect(peer.role == .manager && peer.node == manager.row.id)
         #expect(throws: LinkError.self) { try world.judge(worker) }
-        // Certified long before what the table knows of: it was removed.
+        // The certificate is much older than the table, so the manager was removed.
         world.table.managersKnownAt = Timestamp(seconds: world.now.seconds + 1000)
         #expect(throws: LinkError.self) { try world.judge(manager) }
     }
 
-    @Test func `whoever differs from its row, or has none, stays out`() throws {
+    @Test func `a node that differs from its row, or has no row, is refused`() throws {
         let world = try World()
         let guest = try world.guest()
         var generator = SecureGenerator()
@@ -235,17 +235,17 @@ private struct World {
         world.table.rows[stranger.row.id] = stranger.row
         #expect(throws: LinkError.self) { try world.judge(stranger) }
         #expect(throws: LinkError.self) { try world.dial(stranger) }
-        // The right chain's issuer does not vouch for a certificate that another one signed.
+        // This cluster's issuer does not vouch for a certificate that another issuer signed.
         var mixed = stranger
         mixed.payload.issuer = world.identity.ownIssuer
         #expect(throws: LinkError.self) { try world.judge(mixed) }
-        // A certificate of a node is no issuer.
+        // A node's certificate can't serve as an issuer.
         var chained = try world.guest()
         chained.payload.issuer = chained.payload.certificate
         #expect(throws: LinkError.self) { try world.judge(chained) }
     }
 
-    @Test func `every byte of a certificate counts`() throws {
+    @Test func `a certificate that is changed or truncated at any byte is refused`() throws {
         let world = try World()
         let guest = try world.guest()
         let bytes = guest.payload.certificate.array
@@ -260,7 +260,7 @@ private struct World {
         }
     }
 
-    @Test func `an expired worker stays out, an expired manager of the table comes in`() throws {
+    @Test func `an expired worker is refused, but an expired manager with a row is accepted`() throws {
         let world = try World()
         let start = Timestamp(seconds: world.now.seconds - 86_400)
         let worker = try world.guest(.worker, from: start, seconds: 60)
@@ -273,7 +273,7 @@ private struct World {
         #expect(throws: LinkError.unauthorised("its certificate has expired")) { try world.dial(manager) }
     }
 
-    @Test func `only the manager that was meant is dialled`() throws {
+    @Test func `a dialler accepts only the manager that it meant to reach`() throws {
         let world = try World()
         var generator = SecureGenerator()
         let manager = try world.guest(.manager)
@@ -296,7 +296,8 @@ private struct World {
         links.dial(world.identity.nodeID, "\(listener.address)")
         must(world.wait { world.links.peers[node] != nil && links.peers[world.identity.nodeID] != nil })
         let (manager, worker) = (world.links.peers[node], links.peers[world.identity.nodeID])
-        // The manager needs it, and the worker, which alone can dial, is asked. Who comes meanwhile shares it.
+        // The manager needs the connection and asks the worker, since only the worker can dial. Callers that arrive in
+        // the meantime share it.
         var got: [Port?] = []
         for _ in 0..<3 { manager?.bulk { got.append($0) } }
         must(world.wait { got.count == 3 })
@@ -307,26 +308,26 @@ private struct World {
         must(world.wait { !theirs.messages.isEmpty })
         let near = try #require(theirs.messages.first?.peer)
         #expect(near.isBulk && near !== worker && theirs.messages[0].message.type == .execStart)
-        // The other end has it already.
+        // The other end already has the connection.
         var own: Port?
         worker?.bulk { own = $0 }
         #expect(own === near)
-        // An end that takes it for stale asks the dialler, which keeps it: the open stream is not lost.
+        // An end that considers the connection stale asks the dialler, which keeps it: the open stream is not lost.
         far.staleLimit = .zero
         manager?.bulk { got.append($0) }
         must(world.wait { got.count == 4 })
         #expect(got[3] === far && far.isOpen && near.isOpen)
-        // While a stream is open nothing is idle.
+        // The connection becomes idle only when its last stream ends.
         near.idleLimit = .milliseconds(1)
         near.send(.execExit, stream: stream, flags: [.end, .response], ExecExit().encoded())
         must(world.wait { world.table.closed.contains { $0 === far } && theirs.closed.contains { $0 === near } })
         #expect(manager?.isOpen == true && worker?.isOpen == true)
-        // And again.
+        // A new bulk connection is dialled on demand.
         var again: Port?
         worker?.bulk { again = $0 }
         must(world.wait { again != nil })
         #expect(again !== near)
-        // The link is the life of both.
+        // Closing the link closes both connections.
         worker?.close()
         must(world.wait { theirs.closed.count == 3 && world.table.closed.count == 3 })
         #expect(again?.isOpen == false)
@@ -335,7 +336,7 @@ private struct World {
         #expect(late.count == 1 && late[0] == nil)
     }
 
-    @Test func `a link that ends takes its bulk connection along, and whoever used that is told`() throws {
+    @Test func `closing a link closes its bulk connection and notifies that connection's users`() throws {
         let world = try World()
         let (links, _, node) = try world.worker()
         let listener = try world.host.network.listen(.tcp(host: "127.0.0.1", port: 0), ListenOptions()) {
@@ -345,7 +346,7 @@ private struct World {
         defer { for links in [links, world.links] { links.stop() } }
         links.dial(world.identity.nodeID, "\(listener.address)")
         must(world.wait { world.links.peers[node] != nil })
-        // Nobody keeps the port but the link itself.
+        // Only the link itself retains the port.
         var number: UInt64?
         world.links.peers[node]?.bulk { number = $0?.number }
         must(world.wait { number != nil })
@@ -353,7 +354,7 @@ private struct World {
         must(world.wait { world.table.closed.contains { $0.number == number } })
     }
 
-    @Test func `when all channels together hold too much, the worker who holds most goes`() throws {
+    @Test func `when all channels together hold too much, the worker with the most is disconnected`() throws {
         let world = try World()
         let listener = try world.host.network.listen(.tcp(host: "127.0.0.1", port: 0), ListenOptions()) {
             world.links.accept($0)
@@ -367,28 +368,28 @@ private struct World {
         let silent = try #require(greedy.links.peers[world.identity.nodeID])
         silent.connection.pause()
         let peer = try #require(world.links.peers[greedy.node])
-        // What the kernel takes is not held here.
+        // Bytes that the kernel accepts do not count as held.
         for _ in 0..<50 { peer.send(.assignment, Bytes([UInt8](repeating: 1, count: 1 << 20))) }
         must(world.wait { world.links.peers[greedy.node] == nil })
         #expect(world.links.peers[modest.node] != nil)
     }
 
-    @Test func `of strangers the oldest makes room`() throws {
+    @Test func `the oldest unauthenticated connection is dropped to make room`() throws {
         let world = try World()
         var connections: [StalledConnection] = []
         for number in 0..<(Links.mostStrangers + 10) {
-            // From many addresses, of each of which only so many are let in.
+            // Uses many addresses, since each address has its own limit.
             let connection = StalledConnection(.tcp(host: "192.0.2.\(number % 10)", port: 1))
             connections.append(connection)
             world.links.accept(connection)
         }
         #expect(connections.prefix(10).allSatisfy { $0.wasAborted })
         #expect(connections.dropFirst(10).allSatisfy { !$0.wasAborted })
-        // And none has his place for ever.
+        // The remaining connections time out.
         must(world.wait { connections.allSatisfy { $0.wasAborted } })
     }
 
-    @Test func `an enrolment is for the key that the handshake proved`() throws {
+    @Test func `an enrolment must name the key that the handshake authenticated`() throws {
         let world = try World()
         var guest = try world.guest()
         guest.hello = LinkHello(purpose: .join, epoch: 0, handle: guest.hello.handle)
@@ -402,10 +403,10 @@ private struct World {
     }
 }
 
-/// A call that changes what it is made on can't stand inside `#expect`.
+/// Expects `truth`; a mutating call can't be written inside `#expect`.
 private func must(_ truth: Bool, at place: SourceLocation = #_sourceLocation) { #expect(truth, sourceLocation: place) }
 
-@Test func `one address knocks only so often and so much at once, and keeps no other out`() {
+@Test func `each address has its own limits on connection rate and concurrent handshakes`() {
     let one = SocketAddress.tcp(host: "192.0.2.1", port: 1)
     let other = SocketAddress.tcp(host: "192.0.2.2", port: 1)
     var gate = Gate()
@@ -422,7 +423,7 @@ private func must(_ truth: Bool, at place: SourceLocation = #_sourceLocation) { 
     }
     #expect(admitted == Int(Gate.burst))
     must(bucket.admits(one, at: Moment(milliseconds: 100)))
-    // Nodes that prove who they are come in by the thousand from one address.
+    // Nodes that authenticate can connect by the thousand from one address.
     var nodes = Gate()
     for _ in 0..<1000 {
         must(nodes.admits(one, at: .zero))
@@ -430,7 +431,7 @@ private func must(_ truth: Bool, at place: SourceLocation = #_sourceLocation) { 
     }
 }
 
-@Test func `the same of the same address is told once a minute`() {
+@Test func `the same warning about the same address is logged once a minute`() {
     let one = SocketAddress.tcp(host: "192.0.2.1", port: 1)
     var gate = Gate()
     must(gate.isNews("refused", of: one, at: .zero))
@@ -438,13 +439,13 @@ private func must(_ truth: Bool, at place: SourceLocation = #_sourceLocation) { 
     must(gate.isNews("refused", of: .tcp(host: "192.0.2.2", port: 1), at: .zero))
     must(gate.isNews("silent", of: one, at: .zero))
     must(gate.isNews("refused", of: one, at: Moment(milliseconds: 60_000)))
-    // A crowd of addresses is told of up to a bound, and again when its minute is over.
+    // Warnings about many addresses are logged up to a limit, and again after a minute.
     let crowd = (0..<Gate.mostTold).map { SocketAddress.tcp(host: "198.51.100.\($0)", port: 1) }
     #expect(crowd.count { gate.isNews("refused", of: $0, at: Moment(milliseconds: 60_000)) } < crowd.count)
     must(gate.isNews("refused", of: crowd[0], at: Moment(milliseconds: 120_000)))
 }
 
-@Test func `an opening is fresh once, until two generations have passed`() {
+@Test func `a first handshake message counts as a replay until two generations have passed`() {
     var gate = Gate()
     must(gate.isFresh(Bytes([1]), at: .zero))
     must(!gate.isFresh(Bytes([1]), at: Moment(milliseconds: 31_000)))

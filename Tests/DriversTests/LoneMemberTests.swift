@@ -15,7 +15,7 @@ import Testing
 
 @testable import Drivers
 
-/// A manager on a real disk, without others that could send it what its snapshots lack.
+/// A manager on a real disk, with no other managers that could resend data missing from its snapshots.
 @Suite struct LoneMemberTests {
     private final class Errors: Sendable {
         let lines = Mutex<[String]>([])
@@ -67,7 +67,7 @@ import Testing
     }
 
     @Test(arguments: [false, true])
-    func `snapshots that are damaged or removed under a running manager are taken anew`(isRemoved: Bool) throws {
+    func `a running manager replaces a damaged or removed snapshot`(isRemoved: Bool) throws {
         var member = try found(snapshotAfter: 0)
         try #require(wait(until: { member.persistence.named != nil }))
         let first = member.persistence.named
@@ -82,7 +82,7 @@ import Testing
         member.stop(on: linux.loop)
     }
 
-    /// A new cluster, whose first snapshot is due after so many further entries.
+    /// Founds a cluster whose first snapshot is due after `entries` more entries.
     private func found(snapshotAfter entries: UInt64) throws -> Member {
         for name in ["log", "snapshots"] { try linux.files.makeDirectory(folder[name], mode: 0o700) }
         let member = try start()
@@ -130,7 +130,7 @@ import Testing
 
     private func wait(until condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: .seconds(60)) }
 
-    /// Waits while the pauses of storage pass a hundred times as fast.
+    /// Waits for `condition` while storage's timers run a hundred times as fast.
     private func hurry(_ member: Member, until condition: () -> Bool) -> Bool {
         wait {
             for _ in 0..<100 { member.tell(.tick) }

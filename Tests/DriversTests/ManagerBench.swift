@@ -28,7 +28,7 @@ final class TestPort: Port {
     var isUnread = false
     private var next: UInt32 = 2
 
-    /// - Parameter node: none: a client of the control socket.
+    /// - Parameter node: the peer's node; `.none` for a client of the control socket.
     init(_ node: NodeID = .none) {
         super.init()
         self.node = node
@@ -61,7 +61,7 @@ final class TestPort: Port {
     func count(_ type: FrameType) -> Int { sent.count { $0.type == type } }
 }
 
-/// A manager that leads alone, whose workers and clients are the test.
+/// A lone leader, whose workers and clients the test plays.
 final class ManagerBench {
     let linux = LinuxEnvironment()
     let manager: Manager
@@ -95,12 +95,12 @@ final class ManagerBench {
 
     func wait(_ condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: .seconds(20)) }
 
-    /// Commits what a test needs to be there.
+    /// Commits a command that sets up the test.
     func commit(_ command: Command, at time: Timestamp? = nil) throws {
         try manager.member.commit(command, at: time, on: linux.loop)
     }
 
-    /// A worker of the cluster that has registered.
+    /// Adds a worker to the cluster and registers it.
     func worker() throws -> TestPort {
         workers += 1
         var node = Node()
@@ -130,7 +130,7 @@ final class ManagerBench {
         receive(.register, from: port, register)
     }
 
-    /// Runs a task of a service of its own on each of the workers.
+    /// Creates a service with one task on each of the workers.
     func run(_ ports: [TestPort], configs: [String] = [], isRunning: Bool = true) throws -> [TaskID] {
         var program = ProgramSpec()
         program.command = ["/bin/sleep", "1"]
@@ -182,7 +182,7 @@ final class ManagerBench {
         }
     }
 
-    /// Turns the loop until all that was to be done at a turn's end is done.
+    /// Runs the loop until the work deferred to the end of the turn is done.
     func turn() {
         var isOver = false
         linux.time.after(.zero) { isOver = true }

@@ -12,7 +12,7 @@ import Testing
 @testable import Drivers
 
 @Suite struct MemberTests {
-    /// A member that the others have not brought in: it waits to be led.
+    /// A member that the others have not contacted yet: it waits for a leader.
     private static func waiting(
         _ linux: LinuxEnvironment, in folder: TemporaryFolder, voters: [UInt64] = [1]
     ) throws -> Member {
@@ -25,7 +25,7 @@ import Testing
             founding: Configuration(voters: voters.map { MemberID($0) }))
     }
 
-    @Test func `a snapshot that comes in crumbs is refused, and the member goes on`() throws {
+    @Test func `a snapshot in too many small chunks is refused, and the member keeps running`() throws {
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
@@ -40,13 +40,13 @@ import Testing
         member.stop(on: linux.loop)
     }
 
-    @Test func `what came of a snapshot that was given up says nothing of the one after it`() throws {
+    @Test func `the failure of an abandoned snapshot does not affect the next snapshot`() throws {
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
         let port = TestPort(NodeID(high: 1, low: 1))
         member.transfers.offered(Self.offer(5), from: MemberID(1), port, 1)
-        // No snapshot begins like this; that is found out when the next one has been offered.
+        // This chunk is invalid, but the member finds that out only after the next offer.
         var chunk = SnapshotChunk()
         chunk.data = Bytes([UInt8](repeating: 255, count: 64))
         var isConsumed = false
@@ -57,7 +57,7 @@ import Testing
         member.stop(on: linux.loop)
     }
 
-    @Test func `a snapshot that is whole and holds no state leaves no file behind`() throws {
+    @Test func `a complete snapshot without a valid state leaves no file behind`() throws {
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
@@ -73,8 +73,8 @@ import Testing
         member.stop(on: linux.loop)
     }
 
-    /// The others of three managers are the test: what they say in one turn is heard in one.
-    @Test func `whose entry is applied in the place of an own one is not told that it was done`() throws {
+    /// The test plays the other two of three managers; messages sent in one turn arrive in one turn.
+    @Test func `a proposal fails when another leader's entry is applied at its index`() throws {
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder, voters: [1, 2, 3])
@@ -101,7 +101,7 @@ import Testing
         var proposal = Proposal()
         proposal.command = .removeNode(RemoveNode())
         member.propose(proposal) { result = $0 }
-        // Others have elected a leader, and that one handed over, while this one stood still.
+        // While this member was stalled, the others elected a leader, which then handed over.
         func lead(_ from: UInt64, _ term: UInt64, after index: UInt64, of logTerm: UInt64, commit: UInt64) {
             hear(.append, from: from, term: term) {
                 ($0.index, $0.logTerm, $0.commit) = (Index(index), Term(logTerm), Index(commit))
@@ -112,7 +112,7 @@ import Testing
         lead(3, 3, after: 2, of: 2, commit: 2)
         #expect(linux.loop.run(until: { result != nil }))
         guard case .failure(let failure)? = result else {
-            Issue.record("it was told that its proposal was applied")
+            Issue.record("the proposal was reported as applied")
             return member.stop(on: linux.loop)
         }
         #expect(failure.code == .notLeader)

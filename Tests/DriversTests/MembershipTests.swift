@@ -7,7 +7,7 @@ import Wire
 
 @testable import Drivers
 
-/// A leader that brings in managers, which are the test.
+/// A leader that adds managers, which the test plays.
 @Suite struct MembershipTests {
     private static func manager(_ number: UInt64, _ bench: ManagerBench) throws -> Node {
         var node = Node()
@@ -28,13 +28,13 @@ import Wire
         return try #require(bench.manager.store.node(node.id))
     }
 
-    @Test func `a manager that is gone before it votes keeps no other from it`() throws {
+    @Test func `a learner that disappears does not keep another from becoming a voter`() throws {
         let bench = try ManagerBench()
         let gone = try Self.manager(2, bench)
         let next = try Self.manager(3, bench)
         let member = bench.manager.member
         let isVoter = bench.wait {
-            // The second one has all that there is; of the first one nobody hears.
+            // The second manager has the whole log; the first never answers.
             for kind in [RaftMessageKind.heartbeatResponse, .appendResponse] {
                 var answer = RaftMessage()
                 answer.kind = kind

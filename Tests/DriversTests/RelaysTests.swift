@@ -8,7 +8,7 @@ import Wire
 
 @testable import Drivers
 
-/// What passes through a leader between tasks and those who ask. The nodes may be hostile.
+/// The streams that a leader relays between tasks and clients. The nodes may be hostile.
 @Suite struct RelaysTests {
     private let bench: ManagerBench
 
@@ -43,7 +43,7 @@ import Wire
         return (client, port.sent.last { $0.type == .execStart }?.stream ?? 0)
     }
 
-    @Test func `a task on a node without a session is not said to have stopped`() throws {
+    @Test func `a task on a node without a session is reported as unavailable, not as stopped`() throws {
         let port = try bench.worker()
         let task = try bench.run([port], isRunning: false)[0]
         #expect(begin(port, task).client.last(.execExit, ExecExit.self)?.failure?.code == .conflict)
@@ -65,7 +65,7 @@ import Wire
         #expect(failure?.message.contains("is ambiguous") == true)
     }
 
-    @Test func `a worker's last word of the greatest size is passed on with its task's ID`() throws {
+    @Test func `a worker's LogsEnd of maximum size is abridged and passed on with its task's ID`() throws {
         let port = try bench.worker()
         let tasks = try bench.run([port])
         let (client, streams) = try read([port])
@@ -94,7 +94,7 @@ import Wire
         #expect(client.sent.last?.flags == [.response, .end])
     }
 
-    @Test func `a silent node is given up, but not one that waits for a slow reader or is followed`() throws {
+    @Test func `a silent node times out unless it waits for a slow reader or is being followed`() throws {
         let ports = [try bench.worker(), try bench.worker()]
         let tasks = try bench.run(ports)
         bench.manager.relays.logsSilence = .milliseconds(20)
@@ -111,7 +111,7 @@ import Wire
         #expect(follower.count(.logsEnd) == 0)
     }
 
-    @Test func `no node is heard in another's name, and its own task is not read on`() throws {
+    @Test func `a node that sends another task's output is refused, and its own stream ends`() throws {
         let ports = [try bench.worker(), try bench.worker()]
         let tasks = try bench.run(ports)
         let (client, streams) = try read(ports, follow: true)
@@ -119,7 +119,7 @@ import Wire
         #expect(client.count(.logsChunk) == 0)
         let end = try #require(client.last(.logsEnd, LogsEnd.self))
         #expect(end.taskID == tasks[0] && end.failure?.message == "the task's node sent an invalid message")
-        // Its stream is over; the other one's goes on.
+        // That node's stream has ended; the other node's stream continues.
         #expect(ports[0].sent.last?.type == .logsEnd && ports[0].closed.contains(streams[0]))
         bench.receive(.logsChunk, stream: streams[0], flags: .response, from: ports[0], chunk(tasks[0]))
         #expect(client.count(.logsChunk) == 0)
@@ -127,7 +127,7 @@ import Wire
         #expect(client.count(.logsChunk) == 1)
     }
 
-    @Test func `who follows a task reads on when its node's agent has a new session`() throws {
+    @Test func `a following client resumes when the task's agent has a new session`() throws {
         let port = try bench.worker()
         let task = try bench.run([port])[0]
         let (client, streams) = try read([port], follow: true)
@@ -150,7 +150,7 @@ import Wire
         bench.manager.relays.start(.logs(start), from: client, stream: 1, bench.manager)
     }
 
-    @Test func `a task that has not begun is read from its first line on`() throws {
+    @Test func `a task that has not started yet is read from its first line`() throws {
         let port = try bench.worker()
         let task = try bench.run([port], isRunning: false)[0]
         let client = TestPort()
@@ -171,7 +171,7 @@ import Wire
         #expect(port.last(.logsStart, LogsStart.self)?.tail == 1)
     }
 
-    @Test func `nothing passes from a node but what its stream is for`() throws {
+    @Test func `a node's frame is relayed only if its type belongs on the stream`() throws {
         let port = try bench.worker()
         let task = try bench.run([port])[0]
         let all: [FrameType] = [
@@ -180,7 +180,7 @@ import Wire
         for type in all where type != .logsEnd {
             let (client, streams) = try read([port])
             let before = client.sent.count
-            // A chunk of no task is none of this one's.
+            // A chunk without a task ID does not belong to this task either.
             bench.receive(type, stream: streams[0], flags: .response, from: port, LogsSource())
             #expect(client.sent[before...].map(\.type) == [.logsEnd], "\(type)")
         }
@@ -190,12 +190,12 @@ import Wire
             #expect(client.sent.map(\.type) == [.execExit], "\(type)")
             #expect(client.last(.execExit, ExecExit.self)?.code == 125)
             #expect(client.sent.last?.flags.contains(.end) == true)
-            // The program is ended.
+            // The program is killed.
             #expect(port.last(.execSignal, ExecSignal.self)?.number == 9)
         }
     }
 
-    @Test func `a task's last word is its last, whatever a node says of it`() throws {
+    @Test func `a task's final frame ends its stream, whatever flags the node sets`() throws {
         let port = try bench.worker()
         let task = try bench.run([port])[0]
         let (reader, streams) = try read([port])
@@ -207,13 +207,13 @@ import Wire
         for _ in 0..<3 { bench.receive(.execExit, stream: stream, flags: .response, from: port, ExecExit()) }
         #expect(client.sent.map(\.type) == [.execExit])
         #expect(client.sent[0].flags == [.response, .end])
-        // Nor is output the last word.
+        // An output frame can't end the stream.
         let (other, third) = begin(port, task)
         bench.receive(.execOutput, stream: third, flags: [.response, .end], from: port, ExecOutput())
         #expect(other.sent.map(\.type) == [.execExit])
     }
 
-    @Test func `output that nobody asked for goes nowhere`() throws {
+    @Test func `unrequested output is dropped`() throws {
         let port = try bench.worker()
         let task = try bench.run([port])[0]
         let (client, streams) = try read([port])
@@ -225,7 +225,7 @@ import Wire
         #expect((client.sent.count, port.sent.count) == before)
     }
 
-    @Test func `a node gets credit once there is room, and nobody waits for another's reader`() throws {
+    @Test func `a node gets credit once there is room, and a slow reader delays no other reader`() throws {
         let port = try bench.worker()
         let task = try bench.run([port])[0]
         let (slow, first) = try read([port])
@@ -241,7 +241,7 @@ import Wire
         #expect(isGiven)
     }
 
-    @Test func `when too much waits, the reader for whom most does must ask again, and others read on`() throws {
+    @Test func `when too much is queued, only the reader with the longest queue must ask again`() throws {
         let port = try bench.worker()
         let task = try bench.run([port])[0]
         let (slow, first) = try read([port], follow: true)
@@ -252,7 +252,7 @@ import Wire
         #expect(slower.count(.logsEnd) == 0)
         slow.held[1] = Relays.mostHeldBytes / 2
         bench.receive(.logsChunk, stream: first[0], flags: .response, from: port, chunk(task))
-        // What waited for it is dropped, and it learns that it is to ask again.
+        // The slower reader's queue is dropped, and the reader is told to ask again.
         let end = try #require(slower.last(.logsEnd, LogsEnd.self))
         #expect(end.failure?.code == .unavailable && slower.sent.last?.flags.contains(.end) == true)
         #expect(slower.held[1] == nil)
@@ -261,9 +261,7 @@ import Wire
         #expect(slow.count(.logsChunk) == 3 && slow.count(.logsEnd) == 0)
     }
 
-    @Test func `only of tasks that were there are the last lines asked, also once their node is back`()
-        throws
-    {
+    @Test func `the tail limit applies only to tasks that already existed, even after their node returns`() throws {
         let port = try bench.worker()
         let task = try bench.run([port])[0]
         let client = TestPort()
@@ -280,7 +278,7 @@ import Wire
         let isAsked = bench.wait { back.count(.logsStart) == 1 }
         #expect(isAsked)
         #expect(back.last(.logsStart, LogsStart.self)?.tail == 3)
-        // Who was told of a task before is told all that comes of others.
+        // A resuming reader gets the whole output of tasks that it did not know.
         let later = TestPort()
         start.known = [LogsPosition()]
         start.known[0].taskID = TaskID(high: 1, low: 1)
@@ -289,20 +287,20 @@ import Wire
     }
 }
 
-/// What a worker may say of itself.
+/// The limits on a worker's registration.
 @Suite struct HostileWorkerTests {
-    @Test func `a worker that registers again and again is sent away with the reason`() throws {
+    @Test func `a worker that registers too often is disconnected with the reason`() throws {
         let bench = try ManagerBench()
         let port = try bench.worker()
         for _ in 0..<100 where port.isOpen { bench.register(port) }
         #expect(!port.isOpen)
         #expect(port.farewell?.message == "the node registers too often")
-        // The others do not notice.
+        // Other workers are unaffected.
         let other = try bench.worker()
         #expect(other.isOpen && other.count(.registered) == 1)
     }
 
-    @Test func `a worker that describes itself at length gets no session, and nothing of it is kept`() throws {
+    @Test func `a worker with an oversized description gets no session, and nothing is stored`() throws {
         let bench = try ManagerBench()
         let port = try bench.worker()
         bench.register(port) { $0.description?.hostname = String(repeating: "x", count: 100_000) }

@@ -7,9 +7,9 @@ import Wire
 @testable import Drivers
 @testable import Store
 
-/// A request that comes again, as after a change of leader: it gets its first answer, whatever there is by now (S5).
+/// A repeated request, as after a change of leader, gets its first answer, whatever has changed since (S5).
 @Suite struct RepeatedRequestTests {
-    /// One request, what must be there for it, and what is asked before it comes again.
+    /// One request, the operations that set it up, and the operations that run before it is repeated.
     struct Story: CustomTestStringConvertible, Sendable {
         var testDescription: String
         var before: [Operation] = []
@@ -27,7 +27,7 @@ import Wire
             testDescription: "a new value of a secret that is gone", before: [.make(secret: "s")],
             asked: .replaceValue(of: "s"), after: [.deleteSecret(.named("s"))]),
         Story(
-            testDescription: "take a label from a secret", before: [.make(secret: "s")], asked: .unlabel(secret: "s")),
+            testDescription: "unlabel a secret", before: [.make(secret: "s")], asked: .unlabel(secret: "s")),
         Story(
             testDescription: "scale a service that is gone", before: [.make(service: "web")],
             asked: .scale("web", to: 2),
@@ -40,7 +40,7 @@ import Wire
             asked: .make(service: "web", secret: "s"),
             after: [.deleteService(.named("web")), .deleteSecret(.named("s"))]),
         Story(
-            testDescription: "take a label from a node", before: [.label(node: "w1", remove: false)],
+            testDescription: "unlabel a node", before: [.label(node: "w1", remove: false)],
             asked: .label(node: "w1", remove: true)),
         Story(
             testDescription: "change a node that is gone", asked: .label(node: "w1", remove: false),
@@ -48,7 +48,7 @@ import Wire
     ]
 
     @Test(arguments: stories)
-    func `it is answered as it was the first time`(_ story: Story) throws {
+    func `a repeated request gets its first answer`(_ story: Story) throws {
         let bench = try ManagerBench()
         _ = try bench.worker()
         for operation in story.before { #expect(try bench.ask(operation).failure == nil) }
@@ -59,7 +59,7 @@ import Wire
         #expect(again.encoded() == first.encoded(), "\(again.failure?.message ?? "")")
     }
 
-    @Test func `a token is made once, and shown again`() throws {
+    @Test func `a repeated token rotation rotates once and shows a token again`() throws {
         let bench = try ManagerBench()
         var rotate = GetJoinToken()
         rotate.role = .worker
@@ -76,7 +76,7 @@ import Wire
         #expect(bench.manager.store.index == index.next)
     }
 
-    @Test func `its ID is refused for anything else, also for what can't be found`() throws {
+    @Test func `a used ID is refused for a different request, even one whose object does not exist`() throws {
         let bench = try ManagerBench()
         _ = try bench.ask(.make(secret: "s"), id: 1)
         let other = try bench.ask(.deleteSecret(.named("none")), id: 1)
@@ -84,7 +84,7 @@ import Wire
         #expect(other.failure?.message.hasSuffix("was used for something else") == true)
     }
 
-    @Test func `one that a manager without the cluster's keys passed on is known again`() throws {
+    @Test func `a request forwarded by a manager without the cluster's keys is recognised again`() throws {
         let bench = try ManagerBench()
         var request = Request()
         request.id = RequestID(high: 1, low: 1)
@@ -100,11 +100,11 @@ import Wire
         #expect(try bench.ask(.make(secret: "s"), id: 1).encoded() == first.encoded())
     }
 
-    @Test func `one of a kind that only newer clients know is refused`() throws {
+    @Test func `a request of a kind that only newer clients know is refused`() throws {
         #expect(try ManagerBench().ask(nil).failure?.code == .unimplemented)
     }
 
-    @Test func `one that may have been forgotten is not looked at, and a new one is as new as its manager`() throws {
+    @Test func `a request that may have been forgotten is not executed, but a new request is`() throws {
         let bench = try ManagerBench()
         _ = try bench.ask(.make(secret: "s"))
         bench.manager.member.store.requests.forgotten = bench.manager.store.index
@@ -113,7 +113,7 @@ import Wire
         #expect(try bench.ask(.deleteSecret(.named("s"))).failure == nil)
     }
 
-    @Test func `a leader that is busy does not say what the one before it has done`() {
+    @Test func `a busy leader's answer to a retry leaves the outcome open`() {
         var request = Request()
         request.operation = .make(secret: "s")
         let pending = Requests.Pending(request, TestPort(), 1, deadline: .zero, isForwarded: false)
@@ -123,12 +123,12 @@ import Wire
         #expect(!pending.isOpen(after: busy))
         pending.attempts = 2
         #expect(pending.isOpen(after: busy) && !pending.isOpen(after: Reply()))
-        // Refused by the log, which is an answer.
+        // A refusal with an index was decided in the log, so it is final.
         busy.index = Index(7)
         #expect(!pending.isOpen(after: busy))
     }
 
-    @Test func `whoever is not answered any more is told that it may have been done`() throws {
+    @Test func `a request that is pending when the manager stops gets an unknown outcome`() throws {
         let client = TestPort()
         do {
             let bench = try ManagerBench()
@@ -144,9 +144,9 @@ import Wire
 }
 
 extension ManagerBench {
-    /// Asks as a client of the control socket, and waits for the answer.
+    /// Sends a request as a client of the control socket, and waits for the answer.
     ///
-    /// - Parameter id: of the request; `nil`: one of its own.
+    /// - Parameter id: the request's ID; `nil`: a random ID.
     fileprivate func ask(_ operation: Operation?, id: UInt64? = nil, known: Index = .zero) throws -> Reply {
         var generator = linux.makeGenerator()
         var request = Request()

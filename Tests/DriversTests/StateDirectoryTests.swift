@@ -9,7 +9,7 @@ import Testing
 
 @testable import Drivers
 
-/// What stands in the way of a start is called what it is: a person acts on it, and systemd by the exit code.
+/// Each obstacle to a start gets the right failure: an operator acts on its message, and systemd on its exit code.
 @Suite struct StateDirectoryTests {
     private let linux = LinuxEnvironment()
 
@@ -24,7 +24,7 @@ import Testing
         }
     }
 
-    /// The state directory of a node at `path`.
+    /// Creates a node's state directory at `path`.
     private func begin(_ path: String) throws {
         var generator = linux.makeGenerator()
         let (identity, keyring) = Joining.found(
@@ -43,7 +43,7 @@ import Testing
     }
 
     @Test(.enabled(if: geteuid() == 0, "needs root: mounts a disk"))
-    func `a disk that fails or is read-only is weather, and passes`() throws {
+    func `a failing or read-only disk is a temporary failure`() throws {
         let disk = try ScratchDisk()
         try begin(disk.path)
         try disk.fail()
@@ -59,7 +59,7 @@ import Testing
     }
 
     @Test(arguments: ["keyring", "unlock"])
-    func `a file that is damaged or gone is no weather`(_ name: String) throws {
+    func `a damaged or missing key file is an integrity failure`(_ name: String) throws {
         let folder = TemporaryFolder("state")
         try begin(folder.path)
         for path in [folder[name], folder["\(name).copy"]] {
@@ -71,7 +71,7 @@ import Testing
     }
 
     @Test(arguments: ["keyring", "unlock", "identity"], ["", ".copy"])
-    func `one of two files is enough, and makes good the other`(_ name: String, _ which: String) throws {
+    func `either copy of a file is enough, and repairs the other`(_ name: String, _ which: String) throws {
         let folder = TemporaryFolder("state")
         try begin(folder.path)
         let content = try linux.files.read(folder[name], limit: 1 << 20)
@@ -88,11 +88,11 @@ import Testing
         }
     }
 
-    @Test func `nothing of the keys is left of a node that is gone`() throws {
+    @Test func `discarding a node's state leaves no key file behind`() throws {
         let folder = TemporaryFolder("state")
         try begin(folder.path)
         try linux.files.replace(folder["unlock.new-x"], with: [1], mode: 0o600)
-        // Another name of the same bytes on the disk.
+        // A hard link to the same key.
         #expect(unsafe link(folder["unlock"], folder["unlock.copy.other"]) == 0)
         let state = StateDirectory(linux, folder.path)
         try state.open()
@@ -100,7 +100,7 @@ import Testing
         #expect(try linux.files.list(folder.path) == ["LOCK"])
     }
 
-    @Test func `whichever bit of the identity changes, it is seen`() throws {
+    @Test func `a flipped bit in any byte of the identity is detected`() throws {
         let folder = TemporaryFolder("state")
         try begin(folder.path)
         let content = try linux.files.read(folder["identity"], limit: 1 << 20).array
@@ -116,7 +116,7 @@ import Testing
         #expect(refusal(folder.path) == nil)
     }
 
-    @Test func `an identity that is gone takes nothing with it, unless its node left`() throws {
+    @Test func `a missing identity causes no deletion, unless the node was leaving`() throws {
         let folder = TemporaryFolder("state")
         try begin(folder.path)
         try linux.files.replace(folder["log/seg-1"], with: [1], mode: 0o600)
@@ -132,11 +132,11 @@ import Testing
         #expect(try linux.files.list(folder.path) == ["LOCK"])
     }
 
-    @Test func `a node that lived by its second identity is gone too when it is stopped while it leaves`() throws {
+    @Test func `an interrupted leave is completed even if only the identity's copy existed`() throws {
         let folder = TemporaryFolder("state")
         try begin(folder.path)
         try linux.files.remove(folder["identity"])
-        // The last of the keys to be erased, and no file.
+        // This is the last key to be wiped, and it is a directory, so the leave fails there.
         try linux.files.makeDirectory(folder["unlock.x"], mode: 0o700)
         try linux.files.replace(folder["unlock.x/y"], with: [1], mode: 0o600)
         do {
@@ -158,7 +158,7 @@ import Testing
         withExtendedLifetime(state) {}
     }
 
-    @Test func `a log that the disk refuses is weather, and one that is damaged is not`() {
+    @Test func `a disk error in the log is a temporary failure, and a damaged log is not`() {
         let refused = Failure(logError: .failed(file: "seg", code: EROFS), stateDirectory: "/s")
         #expect(refused.code.exitCode == 1 && refused.why == "Read-only file system")
         #expect(Failure(logError: .corrupt(file: "seg", offset: 1), stateDirectory: "/s").code == .integrity)

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 import Wire
 
-/// The targets of `Tools/fuzz` on known inputs: what fuzzing begins with, and what it has found.
+/// Runs the targets of `Tools/fuzz` on known inputs: their seeds, and past findings.
 @Suite struct CaseTests {
     @Test(arguments: FuzzTarget.all.map(\.name))
     func `a target holds for its seeds`(_ name: String) throws {
@@ -14,8 +14,8 @@ import Wire
         for seed in seeds { try Self.run(target, seed) }
     }
 
-    /// `Cases/<target>/<what it showed>`: inputs that broke the target before the mend that came with them.
-    @Test func `what was found once is not found again`() throws {
+    /// `Cases/<target>/<bug>` holds the inputs that broke a target before the bug was fixed.
+    @Test func `an input that once broke a target no longer does`() throws {
         let folder = Repository.root.appending(path: "Tests/FuzzTests/Cases")
         let paths = try FileManager.default.subpathsOfDirectory(atPath: folder.path).filter { $0.contains("/") }
         #expect(!paths.isEmpty)
@@ -38,7 +38,7 @@ import Wire
     }
 
     @Test(arguments: [2, 5, 20, 255, 256])
-    func `an input's byte can make every choice of the generator`(bound: Int) {
+    func `one input byte can select each of the generator's choices`(bound: Int) {
         var generator = Generator(bytes: Array(0...255))
         #expect(Set((0...255).map { _ in generator.below(bound) }) == Set(0..<bound))
     }

@@ -1,17 +1,17 @@
 import Bytes
 
-/// One way in for bytes that are not ours, and what must hold whatever they are.
+/// An entry point for untrusted bytes, with the properties that must hold for every input.
 ///
-/// `Tools/fuzz` runs one under libFuzzer; `CaseTests` runs all of them on their seeds and on every input that once
-/// broke one.
+/// `Tools/fuzz` runs one target under libFuzzer; `CaseTests` runs all targets on their seeds and on every input that
+/// once broke one.
 @safe
 struct FuzzTarget: Sendable {
     let name: String
-    /// How many variants of each input are tried beside it: many where that costs next to nothing.
+    /// The number of variants tried with each input; high where a run is cheap.
     let variants: Int
-    /// Inputs to begin with: whole and valid, so that what is changed in them reaches far.
+    /// The initial inputs: complete and valid, so that their mutations reach deep into the code.
     let seeds: @Sendable () -> [Bytes]
-    /// Tries one input, a buffer of exactly its size: a read behind its end is the address sanitizer's to see.
+    /// Tries one input, in a buffer of exactly its size, so that the address sanitizer catches a read past its end.
     let run: @Sendable (UnsafeRawBufferPointer) throws(Broken) -> Void
 
     @safe
@@ -48,7 +48,7 @@ struct FuzzTarget: Sendable {
         ]
 }
 
-/// What does not hold for an input. That the process ended is worse and needs no word.
+/// A property that an input violates. A crash is a failure too, and needs no error.
 struct Broken: Error, CustomStringConvertible {
     let description: String
 
@@ -60,7 +60,7 @@ struct Broken: Error, CustomStringConvertible {
 }
 
 extension FuzzTarget {
-    /// Seeds for a target that reads its input as a row of choices; they are the same in every run.
+    /// Seeds for a target that reads its input as a sequence of choices; they are the same in every run.
     static func randomSeeds(_ count: UInt64, bytes: Int) -> [Bytes] {
         (0..<count).map { seed in
             var chance = SplitMix(seed: seed)

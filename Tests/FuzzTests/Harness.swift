@@ -1,11 +1,11 @@
 import Bytes
 import Glibc
 
-/// The ends of libFuzzer that are ours. It finds them by name in the program that `Tools/fuzz` links; the tests have
-/// them too and never call them.
+/// Our entry points for libFuzzer, which finds them by name in the program that `Tools/fuzz` links. The tests contain
+/// them too, but never call them.
 ///
-/// The environment says what to do, since libFuzzer starts itself anew with arguments of its own: `CONCLAVE_FUZZ` is
-/// the target's name; `CONCLAVE_FUZZ_SEEDS` a folder to write every target's seeds to; without either it lists them.
+/// Environment variables control the run, since libFuzzer restarts itself with its own arguments. `CONCLAVE_FUZZ` names
+/// the target; `CONCLAVE_FUZZ_SEEDS` names a folder for all seeds; with neither, the targets are listed.
 enum Harness {
     static let target: FuzzTarget = {
         guard let target = FuzzTarget.all.first(where: { $0.name == variable("CONCLAVE_FUZZ") }) else {
@@ -17,7 +17,7 @@ enum Harness {
 
     static func variable(_ name: String) -> String? { unsafe getenv(name).map { unsafe String(cString: $0) } }
 
-    /// Each seed in a file of its own, `<folder>/<target>/seed-<number>`.
+    /// Writes each seed to its own file, `<folder>/<target>/seed-<number>`.
     static func writeSeeds(_ folder: String) {
         for target in FuzzTarget.all {
             _ = unsafe mkdir("\(folder)/\(target.name)", 0o755)

@@ -1,10 +1,10 @@
 import Wire
 
-/// Inputs that lie beside one: each differs from it in one small edit.
+/// The neighbours of an input: each differs from it by one small edit.
 ///
-/// libFuzzer looks at every counter of the program after each of its inputs, which takes longer than to decode a
-/// message. So an input stands for its variants too, and they share one look. A variant's number alone says what is
-/// edited, so that an input that is kept for what one of them reached still has it after a change elsewhere.
+/// libFuzzer scans all coverage counters after each input, which takes longer than decoding a message. So an input is
+/// run together with its variants, and they share one scan. A variant's number alone determines the edit, so an input
+/// that was kept for a variant's coverage still has that coverage after a mutation elsewhere.
 struct Variants {
     private static let edges: [UInt8] = [0, 1, 8, 0x0a, 0x7f, 0x80, 0xff]
 

@@ -3,8 +3,8 @@ import Histories
 extension History {
     /// A history of one secret as a line: `a:create a=1@5 b:read b=1@5`.
     ///
-    /// `a:…` is what client `a` asks: `create`, `update`, `update@5` (expects revision 5), `remove`, `read`. `a=…` is its
-    /// answer: `1@5` (version 1 at revision 5), `gone@9`, `absent`, `refused`, `lost`.
+    /// `a:…` is a request of client `a`: `create`, `update`, `update@5` (expects revision 5), `remove`, `read`. `a=…`
+    /// is its answer: `1@5` (version 1 at revision 5), `gone@9`, `absent`, `refused`, `lost`.
     init(_ line: String) {
         self.init()
         var asked: [Character: Ticket] = [:]
@@ -19,7 +19,7 @@ extension History {
                     case "update": .update(expected: number)
                     case "remove": .remove
                     case "read": .read
-                    default: preconditionFailure("\(word) is no request")
+                    default: preconditionFailure("\(word) is not a request")
                     }
                 asked[client] = begin("s", client: Int(client.asciiValue!), request)
             } else {

@@ -3,16 +3,16 @@ import Testing
 
 @testable import Histories
 
-/// Histories by chance, of a copy that answers rightly or, now and then, wrongly.
+/// Random histories, from a single copy that answers correctly or, occasionally, wrongly.
 @Suite struct RandomHistoryTests {
-    /// One secret as it is, behind clients whose requests overlap.
+    /// The true secrets, behind clients whose requests overlap.
     private struct Played {
         var history = History()
         private var register = Register()
         private var random: SplitMix
         private var lastRevision: UInt64 = 0
 
-        /// - Parameter lies: of a thousand answers, how many are made up.
+        /// - Parameter lies: how many answers in a thousand are made up.
         init(seed: UInt64, keys: Int = 1, clients: Int, operations: Int, lies: UInt64, losses: UInt64) {
             random = SplitMix(seed: seed)
             var registers = [Register](repeating: Register(), count: keys)
@@ -33,7 +33,7 @@ import Testing
                     asked[client] = nil
                     continue
                 }
-                // Here it is executed; sometimes it never is, and nobody is told.
+                // The request is executed here; sometimes it never is, and the client gets no answer.
                 if random.below(1000) < losses {
                     history.end(open.ticket, .unknown)
                     asked[client] = nil
@@ -74,7 +74,7 @@ import Testing
         }
     }
 
-    /// Whether any order at all explains the answers, by trying all.
+    /// Whether any order explains the answers, by trying every order.
     private static func isExplained(_ left: [History.Operation], _ register: Register) -> Bool {
         guard let first = left.map(\.end).min(), first != .max else { return true }
         return left.indices.contains { place in
@@ -99,12 +99,12 @@ import Testing
         #expect(verdicts[true]! > 500 && verdicts[false]! > 500, "\(verdicts)")
     }
 
-    @Test func `long histories are decided, with answers missing`() {
+    @Test func `long histories are decided even with answers missing`() {
         for (seed, losses) in [(1, 0), (2, 20), (3, 50)] as [(UInt64, UInt64)] {
             let played = Played(seed: seed, keys: 20, clients: 16, operations: 10_000, lies: 0, losses: losses)
             #expect(played.history.verdict() == .linearizable)
         }
-        // Thousands of writes that nobody was answered, about two secrets that come and go.
+        // Thousands of unanswered writes to two secrets that are created and removed repeatedly.
         let quiet = Played(seed: 5, keys: 2, clients: 16, operations: 20_000, lies: 0, losses: 80)
         #expect(quiet.history.operations.count { $0.operation.end == .max } > 2000)
         #expect(quiet.history.verdict() == .linearizable)

@@ -62,14 +62,14 @@ private struct Fixture {
     }
     #expect(throws: IdentityError.self) { try it.check(it.certificate, it.certificate) }
     #expect(throws: IdentityError.self) { try it.check(it.issuer, it.issuer) }
-    // A node's certificate by the root itself: too short a chain.
+    // A node's certificate signed by the root itself: the chain is too short.
     let direct = it.root.certify(
         node: it.node, role: .worker, key: it.key.publicKey, clusterID: it.cluster, serial: it.serial, epoch: 1,
         validity: Validity(from: now, seconds: 60))
     #expect(throws: IdentityError.self) { try it.check(direct, it.issuer) }
 }
 
-@Test func `a certificate with any bit changed, or cut, or with a field twice, is refused`() {
+@Test func `a certificate with a changed bit, a missing end or a repeated field is refused`() {
     let it = Fixture()
     for which in 0..<2 {
         let original = which == 0 ? it.certificate : it.issuer
@@ -94,7 +94,7 @@ private struct Fixture {
     }
 }
 
-@Test func `an expired certificate is told, one from the future is refused`() throws {
+@Test func `an expired certificate is reported as expired, and one from the future is refused`() throws {
     let it = Fixture(nodeSeconds: 60)
     let almost = try it.check(it.certificate, it.issuer, at: Timestamp(seconds: now.seconds + 359))
     let after = try it.check(it.certificate, it.issuer, at: Timestamp(seconds: now.seconds + 361))
@@ -104,7 +104,7 @@ private struct Fixture {
     }
 }
 
-@Test func `only the current row lets a node in, by key, ticket and serial`() throws {
+@Test func `a node is admitted only if key, ticket and serial match its current row`() throws {
     let it = Fixture()
     var random = SecureGenerator()
     let found = try it.check(it.certificate, it.issuer)
@@ -133,7 +133,7 @@ private struct Fixture {
     #expect(throws: IdentityError.notListed("key")) { try found.check(against: row, handle: row.ticket, at: now) }
 }
 
-@Test func `a token reads as it was written, in any case, and shows nothing when printed`() throws {
+@Test func `a token parses from its text in either case, and printing it reveals no secret`() throws {
     var random = SecureGenerator()
     let it = Fixture()
     let digest = Root.digest(clusterID: it.cluster, rootKey: it.root.publicKey)
@@ -172,7 +172,7 @@ private struct Fixture {
     #expect(throws: IdentityError.self) { try other.check(tokenKey: token.signingKey.publicKey.bytes) }
 }
 
-@Test func `a ticket's key follows from its handle and the link key alone`() {
+@Test func `a ticket's key depends only on its handle and the link key`() {
     var random = SecureGenerator()
     let linkKey = Random.secret(32, from: &random)
     let handle = Handle(random: &random)

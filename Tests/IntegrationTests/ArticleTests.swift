@@ -2,11 +2,11 @@ import Foundation
 import TestSupport
 import Testing
 
-/// «Secrets management with Docker Swarm», step by step, with real containers; and then what it could not do.
+/// The article "Secrets management with Docker Swarm", step by step, with real containers; then an update in place.
 @Suite(
     .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct ArticleTests {
-    /// Three nodes that share one engine, as three hosts have one each.
+    /// Three nodes that share one engine; real hosts would have one each.
     private func cluster(_ name: String, _ engine: RealEngine) throws -> TestCluster {
         let cluster = try TestCluster(name)
         for node in ["m1", "w1", "w2"] { try cluster.start(node, ["--engine", engine.address]) }
@@ -15,14 +15,14 @@ struct ArticleTests {
         return cluster
     }
 
-    // MARK: - The walk
+    // MARK: - The walkthrough
 
     private static let service = "secret-service"
     private static let client = "secret-stack_client-service"
     private static let values = ["This is my secret.", "A new secret", "Changed in place"]
 
     @Test(arguments: RealEngine.kinds)
-    func `the article's walk`(_ kind: String) throws {
+    func `the article's walkthrough works with real containers`(_ kind: String) throws {
         let hosts = try EngineHosts("article", kind)
         defer { hosts.tearDown() }
         let cluster = hosts.cluster
@@ -73,7 +73,7 @@ struct ArticleTests {
         #expect(try read(cluster, Self.client, "my-secret") == Self.values[0])
     }
 
-    /// Another secret under the old name: the tasks are replaced, and the old secret can go when nobody uses it.
+    /// Swaps in another secret under the old name: the tasks are replaced, and the unused old secret can be removed.
     private func swap(_ cluster: TestCluster) throws {
         try expectInUse(cluster, "services: \(Self.service), \(Self.client)")
         try cluster.must("m1", "secret", "create", "my-secret.v2", "-", input: Self.values[1])
@@ -106,7 +106,7 @@ struct ArticleTests {
             refused.errors.contains("secret 'my-secret' is in use by the following \(users)\n"), "\(refused.all)")
     }
 
-    /// What the article could not do: a new value, in the same containers.
+    /// The step that Swarm can't do: a new value in the same containers.
     private func changeInPlace(_ hosts: EngineHosts) throws {
         let before = try hosts.containers()
         try hosts.cluster.must("m1", "secret", "update", "my-secret.v2", "-", input: Self.values[2])
@@ -152,7 +152,7 @@ struct ArticleTests {
         #expect(try cluster.must("m1", "service", "ps", "web", "--format", "{{.ID}} {{.Pid}}") == before)
     }
 
-    @Test func `a service whose image nobody has says why`() throws {
+    @Test func `a service whose image can't be pulled says why`() throws {
         let engine = try RealEngine("podman")
         defer { engine.stop() }
         let cluster = try cluster("noimage", engine)

@@ -1,10 +1,10 @@
 import Foundation
 import Testing
 
-/// Backups and what comes after a loss, on real daemons.
+/// Backups, and recovery after a loss, on real daemons.
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct BackupsTests {
-    @Test func `a cluster that lost all its managers begins anew from a backup taken under load`() throws {
+    @Test func `a cluster that lost all its managers is restored from a backup taken under load`() throws {
         let cluster = try TestCluster("restore")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"], workers: ["w1"])
@@ -31,7 +31,7 @@ struct BackupsTests {
         #expect(try run("/bin/grep", ["-qF", canary, files.backup]).code == 1)
         let worker = try cluster.must("m1", "node", "inspect", "w1", "--format", "{{.ID}}")
 
-        // The third manager is only away: it comes back with the old log.
+        // The third manager is only down, and comes back with the old log.
         for node in ["m1", "m2", "m3"] { cluster.kill(node) }
         for node in ["m1", "m2"] {
             try FileManager.default.removeItem(at: cluster.folder(node).appending(path: "state"))
@@ -42,7 +42,7 @@ struct BackupsTests {
         #expect(try cluster.must("m1", "node", "inspect", "w1", "--format", "{{.ID}}") == worker)
         #expect(try cluster.must("m1", "secret", "ls", "--format", "{{.Name}}").contains("load-1"))
 
-        // The worker finds the new manager where it knew an old one.
+        // The worker finds the new manager at an old manager's address.
         let isBack = try eventually(within: 60) {
             try cluster.conclave("m1", "exec", "web.1", "cat", "/run/secrets/kept").output == canary
         }
@@ -66,7 +66,7 @@ struct BackupsTests {
         #expect(!isLeaked)
     }
 
-    @Test func `one manager of three goes on alone when the others are lost for good`() throws {
+    @Test func `one manager of three continues alone when the others are lost for good`() throws {
         let cluster = try TestCluster("force")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"], workers: ["w1"])
@@ -115,7 +115,7 @@ struct BackupsTests {
         try expectVoters(cluster, "m1", ["m1", "m2"])
     }
 
-    @Test func `a manager alone whose log is damaged starts again once the loss is accepted`() throws {
+    @Test func `a lone manager whose log is damaged starts again once the loss is accepted`() throws {
         let cluster = try TestCluster("loss")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
@@ -142,7 +142,7 @@ struct BackupsTests {
         let left = try cluster.must("m1", "secret", "ls", "--format", "{{.Name}}").split(separator: "\n")
         #expect(left.contains("first") && left.contains("second"), "\(left)")
 
-        // Without its log a manager is still one.
+        // A manager whose log is gone is still recognised as a manager.
         cluster.stop("m1")
         for name in try FileManager.default.contentsOfDirectory(atPath: "\(state)/log") {
             try FileManager.default.removeItem(atPath: "\(state)/log/\(name)")
@@ -153,7 +153,7 @@ struct BackupsTests {
         }
     }
 
-    /// Changes a bit of the last record that the newest segment holds.
+    /// Flips a bit in the last record of the newest segment.
     private func spoilEnd(of folder: URL) throws {
         let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter { $0.hasPrefix("seg-") }
         let file = folder.appending(path: try #require(names.max()))
@@ -163,7 +163,7 @@ struct BackupsTests {
         try content.write(to: file)
     }
 
-    @Test func `backups are tried out, stored by the clock, and give back a single secret`() throws {
+    @Test func `backups are rehearsed, stored on schedule, and can restore a single secret`() throws {
         let cluster = try TestCluster("backups")
         defer { cluster.tearDown() }
         let files = try Files(cluster)
@@ -207,11 +207,11 @@ struct BackupsTests {
         let status = try cluster.must("m1", "status")
         #expect(status.contains("restorable as of "), "\(status)")
 
-        // Stored by the clock: the last two, and each of them opens.
+        // Scheduled backups: the last two are kept, and each of them opens.
         func stored() -> [String] { ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted() }
         let first = stored()
         #expect(eventually { stored().count == 2 && stored() != first })
-        // What people made of them stays. A later date tells of a clock that was wrong, not of a newer one.
+        // A user's renamed copy is kept. A future date means a wrong clock, not a newer backup.
         let name = try #require(stored().last)
         let (own, later) = (name.replacing(".backup", with: "-mine.backup"), name.replacing(/-20\d\d-/, with: "-2099-"))
         for copy in [own, later] {
@@ -220,7 +220,7 @@ struct BackupsTests {
         #expect(eventually { !stored().contains(later) && stored().contains { $0 > name && $0 != own } }, "\(stored())")
         #expect(stored().contains(own))
 
-        // Where a link leads is where the backup goes.
+        // A backup is written to the target of a symbolic link.
         let link = cluster.base.appending(path: "link").path
         try FileManager.default.createSymbolicLink(atPath: link, withDestinationPath: files.backup)
         try cluster.must("m1", "backup", "create", "--force", "--passphrase-file", phrase, link)
@@ -241,7 +241,7 @@ struct BackupsTests {
 
     // MARK: - Parts
 
-    /// Where a test keeps a key and a backup.
+    /// The paths of a test's key and backup.
     private struct Files {
         let key: String
         let backup: String
@@ -252,7 +252,7 @@ struct BackupsTests {
         }
     }
 
-    /// A client that makes one secret after the other.
+    /// A client that creates one secret after another.
     private final class Load {
         private let running: Running
         private let log: URL
@@ -269,7 +269,7 @@ struct BackupsTests {
                 ])
         }
 
-        /// Secrets that were made.
+        /// The number of secrets created so far.
         var count: Int { ((try? String(contentsOf: log, encoding: .utf8)) ?? "").split(separator: "\n").count }
 
         func end() {
@@ -287,7 +287,7 @@ struct BackupsTests {
                 + flags)
     }
 
-    /// Waits until the members are these, and all of them vote.
+    /// Waits until the members are exactly `names`, and all of them are voters.
     private func expectVoters(_ cluster: TestCluster, _ asked: String, _ names: [String]) throws {
         let format = "{{range .Members}}{{.Name}} {{.Voter}},{{end}}"
         let wanted = names.map { "\($0) true," }.joined()
@@ -298,7 +298,7 @@ struct BackupsTests {
         #expect(isSo, "\(status)")
     }
 
-    /// An old manager knows no leader, and nothing that came after it.
+    /// Expects that an old manager has no leader and lacks a secret that was created after the restore.
     private func expectAlone(_ cluster: TestCluster, _ node: String, without secret: String) throws {
         let listed = try cluster.conclave(node, "--stale", "secret", "ls", "--format", "{{.Name}}")
         #expect(listed.code == 0 && !listed.output.contains(secret), "\(listed.all)")

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// Values that are looked for in every place where none may be.
+/// Searches for known values in every place where no value may appear.
 @Suite(.serialized, .enabled(if: isRoot, "reading another process's memory needs root"))
 struct CanaryTests {
     @Test func `no value is on a disk, in a log, on a command line or in ordinary memory`() throws {
@@ -55,7 +55,7 @@ struct CanaryTests {
         }
     }
 
-    @Test func `the log's tools open all of it and show no value, with its keys and without`() throws {
+    @Test func `the log tools read the whole log and show no value, with or without its keys`() throws {
         let cluster = try TestCluster("logtools")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
@@ -84,8 +84,7 @@ struct CanaryTests {
         }
     }
 
-    @Test func `what a program in a task reads and says leaves no trace on its way, at a client that lives on`() throws
-    {
+    @Test func `exec input and output leave no trace in the memory of daemons or of a running client`() throws {
         let cluster = try TestCluster("execcanary")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"], workers: ["w1"])
@@ -100,7 +99,7 @@ struct CanaryTests {
         try cluster.waitRunning("m1", "web", 1)
         let fifo = cluster.base.appending(path: "input").path
         try #require(unsafe mkfifo(fifo, 0o600) == 0)
-        // The client is the process that the shell becomes.
+        // The shell execs the client, so the client keeps its process ID.
         let program = "cat /run/secrets/said; head -c 300000 >/dev/null; echo >/tmp/done; cat"
         let client = try Running(
             "/bin/sh",
@@ -129,7 +128,7 @@ struct CanaryTests {
         #expect(ended.code == 0, "\(ended.errors)")
     }
 
-    @Test func `the search finds what is there`() throws {
+    @Test func `the search finds a canary that is present`() throws {
         let canary = Canary()
         #expect(canary.forms(in: Data("x".utf8) + canary.value(bytes: 100)) == ["text"])
         for offset in 0..<3 {
@@ -142,7 +141,7 @@ struct CanaryTests {
         #expect(mark.count == 100)
     }
 
-    /// Every file of the cluster that is not in a file system in memory of its own: state, logs, records.
+    /// Searches every file of the cluster outside the in-memory file systems: state, logs and records.
     private func files(_ cluster: TestCluster, _ canaries: [Canary]) throws -> [String] {
         let paths = try run("/usr/bin/find", [cluster.base.path, "-xdev", "-type", "f"]).lines
         #expect(paths.count > 20)
@@ -152,7 +151,7 @@ struct CanaryTests {
         }
     }
 
-    /// The command lines and environments of all processes of the machine.
+    /// Searches the command lines and environments of all processes on the machine.
     private func processes(_ canaries: [Canary]) throws -> [String] {
         try FileManager.default.contentsOfDirectory(atPath: "/proc").compactMap(Int32.init).flatMap { pid in
             ["cmdline", "environ"].flatMap { name in

@@ -8,10 +8,10 @@ import Sealing
 import Testing
 import Wire
 
-/// Who knocks at a real manager's port, and what it costs the manager.
+/// Connections to a real manager's port, and their cost to the manager.
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct ChannelTests {
-    /// A manager, and a worker whose daemon is ended so that the test can take its place.
+    /// A manager, and a worker whose daemon is killed so that the test can take its place.
     private func form(_ name: String) throws -> (TestCluster, Dialler) {
         let cluster = try TestCluster(name)
         do {
@@ -29,7 +29,7 @@ struct ChannelTests {
         return try Dialler(state: cluster.folder(node).appending(path: "state").path, port: port)
     }
 
-    /// The node's certificate once more, with another span or by another issuing key.
+    /// Reissues the node's certificate with another validity period or issuing key.
     private func certificate(
         of node: NodeIdentity, by issuer: Dialler, from start: Timestamp, seconds: UInt64 = 3600
     ) throws -> Bytes {
@@ -43,7 +43,7 @@ struct ChannelTests {
     private var now: Timestamp { Timestamp(seconds: UInt64(Date().timeIntervalSince1970)) }
     private var yesterday: Timestamp { Timestamp(seconds: now.seconds - 86_400) }
 
-    @Test func `a certificate that ended, of another cluster, or cut at any byte, opens no channel`() throws {
+    @Test func `an expired, foreign or truncated certificate opens no channel`() throws {
         let (cluster, worker) = try form("certificate")
         defer { cluster.tearDown() }
         let foreign = try TestCluster("foreign")
@@ -57,7 +57,7 @@ struct ChannelTests {
         expired.identity.issuer = manager.identity.ownIssuer
         #expect(try !expired.knock().isIn)
         #expect(eventually { cluster.log("m1").contains("its certificate has expired") })
-        // The same with a span that holds is let in: it was the end, and nothing else.
+        // The same certificate with a current validity is admitted, so expiry was the only cause.
         expired.identity.certificate = try certificate(of: worker.identity, by: manager, from: now)
         #expect(try expired.knock().isIn)
 
@@ -80,7 +80,7 @@ struct ChannelTests {
         try cluster.must("m1", "secret", "ls")
     }
 
-    @Test func `a manager whose certificate ended comes in by its row, with a warning`() throws {
+    @Test func `a manager whose certificate expired is admitted by its row in the node table, with a warning`() throws {
         let cluster = try TestCluster("expiredmanager")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"])
@@ -93,7 +93,7 @@ struct ChannelTests {
         #expect(cluster.log("m1").contains("the certificate of manager m2 has expired"))
     }
 
-    @Test func `a connection that is cut at any byte of its opening leaves nothing behind`() throws {
+    @Test func `a connection that is cut at any byte of its handshake leaves nothing behind`() throws {
         let (cluster, worker) = try form("cut")
         defer { cluster.tearDown() }
         let pid = try #require(cluster.daemons["m1"]?.pid)
@@ -112,7 +112,7 @@ struct ChannelTests {
         try cluster.must("m1", "secret", "ls")
     }
 
-    @Test func `thousands of connections that say nothing cost a manager little, and keep nobody out`() throws {
+    @Test func `thousands of silent connections cost a manager little, and lock no node out`() throws {
         let (cluster, worker) = try form("strangers")
         defer { cluster.tearDown() }
         let pid = try #require(cluster.daemons["m1"]?.pid)
@@ -132,14 +132,14 @@ struct ChannelTests {
         #expect(strange.0 < 16 << 20)
         strangers = []
 
-        // Clients that were let in, each with the channel's whole machinery.
+        // Admitted clients, each with a complete channel.
         let idle = try residentBytes(pid)
         let clients = try (0..<2000).map { _ in try WaitingSocket(unix: cluster.socket("m1")) }
         #expect(clients.allSatisfy { !$0.receive().isEmpty })
         let each = try (residentBytes(pid) - idle) / clients.count
         print("2000 idle channels: \(each) bytes each")
         #expect(each < 16 << 10)
-        // A frame of the largest size that never ends, from some of them.
+        // Some of the clients send a frame of the largest size and never finish it.
         let held = try residentBytes(pid)
         let header: [UInt8] = [0, 0, 0x10, 0, 64, 0, 1, 1, 1, 0, 0, 0]
         for client in clients.prefix(20) { client.send(header + [UInt8](repeating: 1, count: 1_000_000)) }

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 import WireTools
 
-/// A worker that was written in Python from `proto/` alone is one of the cluster.
+/// A worker written in Python from `proto/` alone takes part in the cluster.
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct ClientTests {
     private static let client = URL(filePath: #filePath).appending(path: "../../Client").standardized
@@ -22,11 +22,11 @@ struct ClientTests {
     private static let root = URL(filePath: #filePath).appending(path: "../../..").standardized
 
     @Test(.enabled(if: PythonClient(root: root).isAvailable, "PyPI can't be reached"))
-    func `a client in another language joins, runs a task with its secret, and is refused what is wrong`() throws {
+    func `a client in another language joins, runs a task with its secret, and has bad requests refused`() throws {
         let cluster = try TestCluster("client")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"])
-        // A follower is asked, which sends the client on to the leader, for joining and for its session.
+        // The client asks a follower, which redirects it to the leader, both for joining and for its session.
         let follower = try cluster.leader("m1") == "m1" ? "m2" : "m1"
         let identity = cluster.base.appending(path: "python.json").path
         let token = try cluster.must("m1", "swarm", "join-token", "-q", "worker")
@@ -76,7 +76,7 @@ struct ClientTests {
         }
     }
 
-    /// Every wrong move gets what `proto/README.md` says, and another node's task is as it was.
+    /// Every protocol violation gets the answer that `proto/README.md` specifies, and another node's task is unchanged.
     private func makeWrongMoves(_ cluster: TestCluster, _ token: String, _ identity: String) throws {
         let leader = try #require(try cluster.leader("m1"))
         try cluster.must(

@@ -1,11 +1,11 @@
 import Foundation
 import Testing
 
-/// A daemon with an engine, a secret `k`, and folders of the host that must stay as they are.
+/// A daemon with an engine, a secret `k`, and host folders that must not change.
 private struct TargetHost {
     let engine: RealEngine
     let cluster: TestCluster
-    /// Holds the folders that are bound.
+    /// The parent of the folders that are bind-mounted.
     var shared: String { "\(cluster.base.path)/shared" }
     var volume: String { "\(engine.folder)/root/volumes/kept/_data" }
 
@@ -61,7 +61,7 @@ private struct TargetHost {
             "m1", arguments: usual.components(separatedBy: " ") + flags + ["centos", "sleep", "1000000"])
     }
 
-    /// Whether each of `paths` in the service's task comes to hold `value`.
+    /// Whether each of `paths` in the service's task eventually holds `value`.
     func shows(_ value: String, at paths: [String], in service: String, slot: Int = 1) throws -> Bool {
         try eventually(within: 30) {
             try cluster.conclave("m1", arguments: ["exec", "\(service).\(slot)", "cat"] + paths).output
@@ -116,7 +116,7 @@ extension ContainersTests {
         #expect(try eventually(within: 60) { try host.engine.containers().isEmpty })
         #expect(try host.contents() == before)
 
-        // A mount needs a file to lie on. Where there is none the engine creates an empty one, as under Swarm.
+        // A file mount needs a mount point. If there is none, the engine creates an empty file, as under Swarm.
         #expect(try host.create("new", ["--mount=\(sources[0]),target=/data"] + secretFlags(["/data/new"])).code == 0)
         let changes = try host.contents().symmetricDifference(before)
         #expect(
@@ -148,7 +148,7 @@ extension ContainersTests {
         }
         #expect(try host.contents() == before)
 
-        // An engine draws the order of mounts anew for each container.
+        // An engine may order the mounts differently for each container.
         let created = try host.create("many", mounts("/var/run") + ["--secret=k", "--replicas=6"])
         try #require(created.code == 0, "\(created.all)")
         try host.cluster.must("m1", "secret", "update", "k", "-", input: "two")
@@ -157,7 +157,7 @@ extension ContainersTests {
     }
 
     @Test(arguments: RealEngine.kinds)
-    func `a mount that a link leads over a target comes first, or the task says that its file is hidden`(_ kind: String)
+    func `a mount that covers a target through a link comes first, or the task reports a hidden file`(_ kind: String)
         throws
     {
         let host = try TargetHost(kind)
@@ -172,11 +172,11 @@ extension ContainersTests {
         try host.cluster.must("m1", "secret", "update", "k", "-", input: "two")
         #expect(try host.shows("two", at: ["/run/app/db"], in: "deep"))
 
-        // No name tells that this mount is at /srv.
+        // The paths do not reveal that this mount ends up at /srv.
         let hidden = try host.create("hidden", [links, data + "/var/opt/other"] + secretFlags(["/srv/db"]))
         #expect(hidden.errors.contains("the mount at /srv hides /srv/db"), "\(hidden.all)")
 
-        // Without secrets the folder is the service's own.
+        // A service without secrets may use /run/secrets itself.
         let own = try host.create("own", [links, data + "/var/run/secrets"])
         try #require(own.code == 0, "\(own.all)")
         #expect(try host.shows("precious\n", at: ["/run/secrets/db"], in: "own"))

@@ -54,7 +54,7 @@ struct ContainersTests {
         #expect(registry.requests.contains { $0.hasPrefix("200 GET /v2/busybox/manifests/") })
         #expect(try cluster.must("m1", "service", "logs", "--raw", "app") == "hello")
 
-        // What Swarm's users look for.
+        // The digest and the container ID, which Swarm's users look for.
         let listed = try tasks(cluster, "app")
         #expect(listed.contains("\(image)@sha256:"), "\(listed)")
         #expect(try !cluster.must("m1", "service", "ps", "app").contains("@sha256:"))
@@ -62,7 +62,7 @@ struct ContainersTests {
             "m1", "service", "ps", "--filter", "desired-state=running", "--format", "{{.ContainerID}}", "app")
         #expect(try engine.containers().contains(container), "\(container)")
 
-        // The login is a secret in use, in no place where none may be.
+        // The login is a secret that is in use, and appears neither on disk nor in the task.
         let name = "registry-\(registry.host.replacing(":", with: "-"))"
         #expect(try cluster.must("m1", "secret", "ls").contains(name))
         let refused = try cluster.conclave("m1", "secret", "rm", name)
@@ -74,7 +74,7 @@ struct ContainersTests {
         }
         #expect(try cluster.conclave("m1", "exec", "app.1", "/bin/cat", "/run/secrets/\(name)").code != 0)
 
-        // Another registry is not sent it.
+        // The login is not sent to another registry.
         try cluster.must("m1", "service", "update", "--detach", "--image", "localhost/other", "app")
         try cluster.must("m1", "service", "rm", "app")
         let isRemoved = try eventually(within: 30) { try cluster.conclave("m1", "secret", "rm", name).code == 0 }
@@ -82,7 +82,7 @@ struct ContainersTests {
     }
 
     @Test(arguments: RealEngine.kinds)
-    func `a login reaches each node that fetches the image, and only those`(_ kind: String) throws {
+    func `a login reaches each node that fetches the image, and no other node`(_ kind: String) throws {
         let hosts = try EngineHosts("login", kind)
         defer { hosts.tearDown() }
         let cluster = hosts.cluster
@@ -97,7 +97,7 @@ struct ContainersTests {
         }
         let image = "\(registry.host)/busybox:1"
 
-        // A service's: the second node fetches long after the user is gone.
+        // A service's login: the second node fetches the image long after the user is gone.
         for node in ["m1", "w2"] { try cluster.must("m1", "node", "update", "--availability", "drain", node) }
         let created = try cluster.conclave(
             "m1",
@@ -114,8 +114,8 @@ struct ContainersTests {
         #expect(fetched() == ["w1", "w2"])
         #expect(registry.requests.isEmpty)
 
-        // A stack's: where the tag is there already, nothing is asked, and what it is is shown. The second node has the
-        // image by its digest alone, which was known by then.
+        // A stack's login: a node that already has the tag asks no registry, and its digest is still shown. The second
+        // node has the image only by its digest, which was known by then.
         try cluster.must("m1", "node", "update", "--availability", "active", "m1")
         let asked = registries["w1"]?.requests.count
         let file = cluster.base.appending(path: "shop.yml")
@@ -141,7 +141,7 @@ struct ContainersTests {
         #expect(digests.split(separator: "\n").allSatisfy { $0.hasPrefix("\(image)@sha256:") }, "\(digests)")
         #expect(Set(digests.split(separator: "\n")).count == 1, "\(digests)")
 
-        // Each login is a secret of its own that stays, also with a stack that is deployed without one.
+        // Each login is a separate secret, and stays even when the stack is deployed again without a login.
         let names = ["registry-127.0.0.1-5000", "shop_registry-127.0.0.1-5000"]
         let again = try cluster.conclave("m1", arguments: words)
         #expect(again.code == 0, "\(again.all)")
@@ -159,9 +159,9 @@ struct ContainersTests {
         #expect(try cluster.must("m1", "secret", "ls", "-q") == "")
     }
 
-    /// The second engine is always Docker: it takes images from any registry at 127.0.0.1.
+    /// The second engine is always Docker, which pulls images from any registry at 127.0.0.1.
     @Test(arguments: RealEngine.kinds)
-    func `all tasks of a service run the image that its tag was first`(_ kind: String) throws {
+    func `all tasks of a service run the image to which its tag first resolved`(_ kind: String) throws {
         let engines = try [RealEngine(kind), RealEngine("docker")]
         defer { for engine in engines { engine.stop() } }
         let registry = try RealRegistry(engines[0], user: "ann", password: "hunter2")
@@ -209,7 +209,7 @@ struct ContainersTests {
         #expect(services == pinned)
         #expect(try cluster.must("m1", "service", "inspect", "--pretty", "app").contains(pinned))
 
-        // Asked to look again, a node that has no image of that name finds what the tag is now.
+        // After a new lookup is requested, a node without an image of that name fetches the tag's current image.
         try cluster.must("m1", "node", "update", "--availability", "drain", "w1")
         try cluster.must("m1", "service", "update", "--detach", "--image", image, "--replicas", "1", "app")
         let isNew = try eventually(within: 30) {
@@ -221,7 +221,7 @@ struct ContainersTests {
     }
 
     @Test(arguments: RealEngine.kinds)
-    func `a container that is not well is replaced, and what each one wrote is kept`(_ kind: String) throws {
+    func `an unhealthy container is replaced, and the output of each container is kept`(_ kind: String) throws {
         let engine = try RealEngine(kind)
         defer { engine.stop() }
         let cluster = try cluster("health", engine)

@@ -2,7 +2,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// Real kills: what was acknowledged is there afterwards.
+/// Real kills: acknowledged changes survive them.
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct CrashTests {
     @Test func `every acknowledged secret survives the death of all managers, twenty times`() throws {
@@ -42,7 +42,7 @@ struct CrashTests {
         #expect(acknowledged.count >= 100)
     }
 
-    @Test func `a lone manager that stood still gives up no task`() throws {
+    @Test func `a lone manager that was suspended gives up no task`() throws {
         let cluster = try TestCluster("still")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
@@ -56,7 +56,7 @@ struct CrashTests {
         // Longer than any lease.
         sleep(8)
         kill(daemon.pid, SIGCONT)
-        // Until its own node has a session again, and for as long as one that has none is waited for.
+        // Waits until the manager's own node has a session again, at most as long as a node without one is waited for.
         let isBack = try eventually {
             try cluster.conclave("m1", "exec", "web.1", "true").code == 0
         }
@@ -91,7 +91,7 @@ struct CrashTests {
         #expect(members.split(separator: " ").contains("4"), "members \(members)")
     }
 
-    @Test func `a manager whose disk fails ends so that systemd starts it again, and is back with the disk`() throws {
+    @Test func `a manager whose disk fails exits so that systemd restarts it, and recovers with the disk`() throws {
         let cluster = try TestCluster("disk")
         defer { cluster.tearDown() }
         let state = cluster.folder("m1").appending(path: "state").path
@@ -115,7 +115,7 @@ struct CrashTests {
         #expect(try names(cluster).contains("before"))
     }
 
-    /// Whether our unit has systemd start a daemon again that ended with `code`.
+    /// Whether our unit makes systemd restart a daemon that exited with `code`.
     private static func restarts(after code: Int32) throws -> Bool {
         let unit = try String(
             contentsOf: Repository.root.appending(path: "Tools/systemd/conclaved.service"), encoding: .utf8)

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// Which workers hold which values, seen in their memory: no more than their tasks need.
+/// Searches the memory of workers: each holds only the values that its tasks need.
 @Suite(.serialized, .enabled(if: isRoot, "reading another process's memory needs root"))
 struct DeliveryTests {
     @Test func `a worker that runs no task with a secret never received it`() throws {
@@ -27,7 +27,7 @@ struct DeliveryTests {
         }
         for worker in workers { try cluster.waitRunning("m1", "on-\(worker)", 1) }
 
-        // The leader's own record of what it sent to whom.
+        // The leader's own log of which value it sent to which node.
         let sent = cluster.log("m1").split(separator: "\n").filter { $0.contains("sending a value") }
         for line in sent {
             let fields = line.split(separator: " ").filter { $0.hasPrefix("node=") || $0.hasPrefix("secret=") }
@@ -38,7 +38,7 @@ struct DeliveryTests {
         for (number, worker) in workers.enumerated() {
             let pid = try #require(cluster.daemons[worker]?.pid)
             let own = try search([canaries[number]], in: pid)
-            // The agent keeps what it publishes again after a restart of its own.
+            // The agent keeps its own task's value, in order to publish it again.
             #expect(own.contains { $0.isLocked }, "\(worker) holds nothing of its own: the search sees nothing")
             let ordinary = own.filter { !$0.isLocked }
             #expect(ordinary.isEmpty, "\(worker): \(ordinary)")
@@ -48,7 +48,7 @@ struct DeliveryTests {
             #expect(shown.lines.isEmpty, "\(worker): \(shown.all)")
         }
 
-        // With its last task a worker forgets the value.
+        // A worker forgets a value when the last task that needs it ends.
         try cluster.must("m1", "service", "rm", "on-w1")
         let pid = try #require(cluster.daemons["w1"]?.pid)
         var left: [Sighting] = []

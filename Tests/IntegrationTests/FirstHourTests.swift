@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// What a newcomer meets at a terminal: TAB, Docker's words, a task that ends, a narrow window.
+/// A newcomer's first hour at a terminal: TAB, Docker's commands, a task that ends, a narrow window.
 @Suite(.serialized, .enabled(if: isRoot, "hosts need root"))
 struct FirstHourTests {
     private func cluster() throws -> WholeHosts {
@@ -27,7 +27,7 @@ struct FirstHourTests {
         return hosts
     }
 
-    /// What is typed before TAB, and the line after it; `_` is typed next, to show whether a space was added.
+    /// The text typed before TAB, and the completed line; `_` is typed next, to show whether a space was added.
     private static let completions = [
         ("sec", "secret _"), ("secret ins", "secret inspect _"), ("secret inspect d", "secret inspect db-password _"),
         ("config rm ", "config rm site.conf _"), ("node update h", "node update host1 _"),
@@ -47,7 +47,7 @@ struct FirstHourTests {
         ("secret create new zeb", "secret create new zebra.txt _"),
         ("stack deploy -c zeb", "stack deploy -c zebra.txt _"),
         ("stack deploy --compose-file=zeb", "stack deploy --compose-file=zebra.txt _"),
-        // The folder has a file zebra.txt, and none of these is a file.
+        // The folder has a file zebra.txt, but none of these arguments takes a file.
         ("secret create zeb", "secret create zeb_"), ("secret rm zeb", "secret rm zeb_"), ("zeb", "zeb_"),
         ("service create --name zeb", "service create --name zeb_"), ("exec web.1 cat zeb", "exec web.1 cat zeb_"),
         ("-H /nowhere secret rm d", "-H /nowhere secret rm d_"),
@@ -59,14 +59,14 @@ struct FirstHourTests {
         ("zsh -f", "conclave completion zsh >_conclave; fpath+=(~); autoload compinit; compinit -u; bindkey -e"),
         ("fish", "conclave completion fish | source"),
     ])
-    func `TAB completes commands, names and values in a real shell, and files only where there are files`(
+    func `TAB completes commands, names and values in a real shell, and files only where a file is expected`(
         shell: String, setup: String
     ) throws {
         let hosts = try cluster()
         defer { hosts.tearDown() }
         let stack = "services: {api: {x-conclave-process: true, command: sleep 1000}}"
         try hosts.must(1, "touch zebra.txt; conclave stack deploy -c - shop", input: stack)
-        // Others choose labels: this stack's name must not reach a command line.
+        // Other users choose labels, so this stack's name must not reach a command line.
         try hosts.must(
             1, "conclave service update -d --label-add 'conclave.stack.namespace=s$(touch hacked)' web")
         #expect(try hosts.must(1, "conclave stack ls").contains("s$(touch hacked)"))
@@ -107,7 +107,7 @@ struct FirstHourTests {
         #expect(try eventually { try hosts.must(1, "conclave exec web.1 cat /run/secrets/db-password") == "piped\n" })
     }
 
-    @Test func `a task that ends is followed with its reason, and a narrow table shows the whole error`() throws {
+    @Test func `progress shows why a task ended, and a narrow table shows the whole error`() throws {
         let hosts = try cluster()
         defer { hosts.tearDown() }
         try hosts.must(1, "conclave service create --name hi --process -- /bin/echo hello >followed 2>&1 &")

@@ -1,14 +1,14 @@
 import Foundation
 import Testing
 
-/// What a client is told by a manager whose disk is full.
+/// The answers that a client gets from a manager whose disk is full.
 @Suite(.serialized, .enabled(if: isRoot, "mounts need root"))
 struct FullManagerTests {
     private func mountDisk(of node: String, megabytes: Int, in cluster: TestCluster) throws {
         try cluster.shell("mkdir -p \(node)/state; mount -t tmpfs -o size=\(megabytes)m,mode=700 state \(node)/state")
     }
 
-    @Test func `a change that waits for the disk is answered in time, as one that may still be made`() throws {
+    @Test func `a change that waits for the disk is answered in time, with an unknown outcome`() throws {
         let cluster = try TestCluster("full-leader")
         defer { cluster.tearDown() }
         try mountDisk(of: "m1", megabytes: 60, in: cluster)
@@ -25,7 +25,7 @@ struct FullManagerTests {
         #expect(try eventually { try cluster.conclave("m1", "secret", "inspect", "s\(count)").code == 0 })
     }
 
-    @Test func `a manager without room for a log gets no row`() throws {
+    @Test func `a manager without room for a log is not added to the node table`() throws {
         let cluster = try TestCluster("full-joiner")
         defer { cluster.tearDown() }
         try mountDisk(of: "m2", megabytes: 2, in: cluster)

@@ -2,10 +2,10 @@ import Foundation
 import NetworkHosts
 import Testing
 
-/// Three hosts in network namespaces: what a cut between them does, and what is left of it afterwards.
+/// Three hosts in network namespaces, during and after a partition.
 @Suite(.serialized, .enabled(if: isRoot, "network namespaces need root"))
 struct HostsTests {
-    @Test func `the majority goes on without a leader that is cut off, and all are equal when it is back`() throws {
+    @Test func `the majority continues without a partitioned leader, and all managers agree once it is back`() throws {
         let network = try TestNetwork(hosts: 3)
         defer { network.tearDown() }
         let cluster = try TestCluster("hosts")
@@ -23,7 +23,7 @@ struct HostsTests {
             let others = nodes.filter { $0 != leader }
             try network.cut(host)
             defer { try? network.heal(host) }
-            // The old leader can't say whether somebody else leads by now, so it neither writes nor answers.
+            // The old leader can't tell whether another manager leads by now, so it serves neither writes nor reads.
             let lost = try cluster.conclave(
                 leader, "--timeout", "3s", "secret", "create", "lost-\(round)", "-", input: "v")
             #expect([6, 8].contains(lost.code), "\(lost.all)")
@@ -48,7 +48,7 @@ struct HostsTests {
         }
     }
 
-    /// What a manager has in its own store, whoever leads.
+    /// The secrets in a manager's own store, regardless of the leader.
     private func list(_ cluster: TestCluster, _ node: String) throws -> String {
         try cluster.conclave(node, "--stale", "secret", "ls", "--format", "{{.ID}} {{.Name}} {{.UpdatedAt}}").output
     }

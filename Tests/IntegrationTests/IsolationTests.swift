@@ -1,11 +1,11 @@
 import Foundation
 import Testing
 
-/// What a task can read of the daemons of its host: nothing.
+/// A task can read nothing that belongs to the daemons of its host.
 @Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct IsolationTests {
-    /// Prints, a line each: `READ path` for what can be read, `OPEN path` for what can be connected to, and the process's
-    /// own capabilities. The client is the first argument, what follows are paths.
+    /// Prints `READ path` for each readable path, `OPEN path` for each socket that accepts a connection, and the
+    /// process's own capabilities. The first argument is the client; the others are paths.
     private static let probe = #"""
         client=$1; shift
         for path in "$@"; do
@@ -36,7 +36,7 @@ struct IsolationTests {
         "CapBnd: 0000000000000000", "CapAmb: 0000000000000000", "NoNewPrivs: 1", "done",
     ]
 
-    @Test func `a task reads nothing of a daemon's, as its own user and as user 0`() throws {
+    @Test func `a task reads none of a daemon's files, as its own user or as user 0`() throws {
         // Below /tmp everything would be hidden by the task's own /tmp.
         let cluster = try TestCluster("isolation", below: "/var/tmp")
         defer { cluster.tearDown() }
@@ -52,14 +52,14 @@ struct IsolationTests {
             "/bin/sleep", "1000000")
         try cluster.waitRunning("m1", "victim", 1)
 
-        // All that there is, as root of the host sees it, files in memory included.
+        // Every path that the host's root sees, including files in memory.
         let paths = try [cluster, stranger].flatMap {
             try run("/usr/bin/find", [$0.base.path, "-mindepth", "1"]).lines
         }
         #expect(paths.contains { $0.hasSuffix("/keyring") } && paths.contains { $0.hasSuffix("/control.sock") })
         #expect(paths.contains { $0.contains("/run/tasks/") && $0.hasSuffix("/other") })
         let client = productsFolder.appending(path: "conclave").path
-        // The last two show that the probe sees what may be seen.
+        // The last two paths show that the probe detects readable files.
         let words = ["-c", Self.probe, "probe", client] + paths + ["/etc/passwd", "/run/secrets/own"]
         let expected = ["READ /etc/passwd", "READ /run/secrets/own"] + Self.powerless
 
@@ -83,7 +83,7 @@ struct IsolationTests {
             #expect(isReported && report == expected, "\(name), by its own program: \(report)")
         }
 
-        // A daemon that came later: its folders have no mask in these tasks, but their permissions.
+        // A daemon that started later is not masked in these tasks; only its folders' permissions protect it.
         try stranger.start("late")
         let late = try run("/usr/bin/find", [stranger.folder("late").appending(path: "state").path]).lines
         let seen = try cluster.conclave(

@@ -1,17 +1,17 @@
 import Foundation
 import Testing
 
-/// Managers that go: what the others count afterwards, and when the cluster would end with them.
+/// Managers that leave: the membership afterwards, and cases in which leaving would end the cluster.
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct LeavingTests {
-    @Test func `a manager that leaves hands over and is counted no more, and the last one needs force`() throws {
+    @Test func `a manager that leaves hands over and is no longer counted, and the last one needs force`() throws {
         let cluster = try TestCluster("leaving")
         defer { cluster.tearDown() }
         var nodes = ["m1", "m2", "m3"]
         try cluster.form(managers: nodes)
         try cluster.must("m1", "secret", "create", "kept", "-", input: "v")
 
-        // The leader first, then a follower: two of three could not outvote one that is only silent.
+        // The leader first, then a follower: if a departed manager still counted, the last one would have no majority.
         for leavesAsLeader in [true, false] {
             let leader = try #require(try cluster.leader(nodes[0]))
             let leaving = try #require(nodes.first { ($0 == leader) == leavesAsLeader })
@@ -22,7 +22,7 @@ struct LeavingTests {
             #expect(status.contains("of \(nodes.count) managers"), "\(status)")
             let left = try cluster.conclave(leaving, "secret", "ls")
             #expect(left.code == 4, "\(left.all)")
-            // Its row stays until somebody forgets it, as a worker's that is down does.
+            // The manager's row stays until it is removed, like that of a worker that is down.
             let rows = try cluster.must(
                 nodes[0], "node", "ls", "--format", "{{.Hostname}} [{{.ManagerStatus}}]")
             #expect(rows.contains("\(leaving) []"), "\(rows)")
@@ -64,7 +64,7 @@ struct LeavingTests {
         #expect(try cluster.conclave("m1", "secret", "ls").code == 4)
     }
 
-    @Test func `who was away while the managers were replaced finds the new ones`() throws {
+    @Test func `a node that was down while the managers were replaced finds the new ones`() throws {
         let cluster = try TestCluster("replaced")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"], workers: ["w1"])
@@ -77,7 +77,7 @@ struct LeavingTests {
         for (leaving, other) in [("m2", "m3"), ("m3", "m1")] {
             try replace(leaving, through: other, in: cluster)
         }
-        // Of those that it knows by its old copy none is there, though others are where they were.
+        // None of the managers in m1's old copy is left, though new ones have their addresses.
         cluster.stop("m1")
         try FileManager.default.removeItem(at: state)
         try FileManager.default.moveItem(at: copy, to: state)
@@ -96,7 +96,7 @@ struct LeavingTests {
         #expect(isBack, "\(cluster.log("w1"))")
     }
 
-    @Test func `a founder that is started from a copy of its first minutes leads nobody`() throws {
+    @Test func `a founding manager that starts from an early copy of its state does not take over`() throws {
         let cluster = try TestCluster("founder")
         defer { cluster.tearDown() }
         try cluster.start("m1")
@@ -120,7 +120,7 @@ struct LeavingTests {
         try cluster.must("m2", "secret", "create", "later", "-", input: "v")
         try FileManager.default.removeItem(at: state)
         try FileManager.default.moveItem(at: copy, to: state)
-        // It was alone once, and leads at once; then it hears of the others, perhaps before anybody has asked it anything.
+        // The copy has a single member, so m1 leads at once; it may hear of the others before any client's request.
         try? cluster.start("m1")
         let isKnown = try eventually(within: 30) {
             try !cluster.isAlive("m1") || cluster.conclave("m1", "secret", "inspect", "later").code == 0
@@ -130,7 +130,7 @@ struct LeavingTests {
         #expect(cluster.isAlive("m2") && cluster.isAlive("m3"))
     }
 
-    /// Another node, with the same host and address, in the place of a manager.
+    /// Replaces a manager with a new node on the same host and address.
     private func replace(_ manager: String, through other: String, in cluster: TestCluster) throws {
         try cluster.must(manager, "swarm", "leave")
         let token = try cluster.must(other, "swarm", "join-token", "-q", "manager")

@@ -1,10 +1,10 @@
 import Foundation
 import Testing
 
-/// What tasks wrote and what changed, on real daemons of several nodes, asked of a manager that does not lead.
+/// Task logs and events on real daemons of several nodes, read through a manager that does not lead.
 @Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct LogsTests {
-    @Test func `logs of all tasks on all nodes are read, followed, and never hold a task up`() throws {
+    @Test func `logs of all tasks on all nodes can be read and followed, and never block a task`() throws {
         let cluster = try TestCluster("logs")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"], workers: ["w1", "w2"])
@@ -28,7 +28,7 @@ struct LogsTests {
         let missing = try cluster.conclave(asked, "service", "logs", "nobody")
         #expect(missing.code == 3 && missing.errors.contains("no such task or service: nobody"), "\(missing.all)")
 
-        // A follower sees what comes, also of a task that did not exist when it began.
+        // `--follow` shows new output, even from a task that did not exist when it began.
         let conclave = productsFolder.appending(path: "conclave").path
         let host = ["--host", "unix://\(cluster.socket(asked))"]
         let follower = try Running(conclave, host + ["service", "logs", "--follow", "--tail", "0", "count"])
@@ -37,7 +37,7 @@ struct LogsTests {
         let isFollowed = eventually { follower.output.components(separatedBy: "count.3.").count == 6 }
         #expect(isFollowed, "\(follower.output)\(follower.errors)")
 
-        // A task that ended, and how late what it said is known to be.
+        // The output of a task that has ended, also filtered by time.
         try begin(cluster, "short", "1", "echo bye; exit 3", "--restart-condition", "none")
         let isEnded = try eventually {
             try cluster.conclave(asked, "service", "ps", "short", "--format", "{{.CurrentState}}").output
@@ -48,7 +48,7 @@ struct LogsTests {
         #expect(try cluster.must(asked, "service", "logs", "--raw", "--since", "1h", "short") == "bye")
         #expect(try cluster.must(asked, "service", "logs", "--raw", "--since", "2100-01-01T00:00:00Z", "short") == "")
 
-        // Bytes come through as they were written, and a last line without its end.
+        // Bytes arrive unchanged, including a last line without a newline.
         let bytes = "printf 'nul\\000cr\\r\\377\\033[1m\\nno end'"
         try begin(cluster, "bytes", "1", bytes, "--restart-condition", "none")
         let dump = "\(conclave) \(host.joined(separator: " ")) service logs --raw bytes | od -An -v -tx1 | tr -d ' \\n'"
@@ -57,7 +57,7 @@ struct LogsTests {
         }
         #expect(isSame)
 
-        // What a task prints of its secret is in its own log, and nowhere else.
+        // A secret that a task prints is in that task's log, and nowhere else.
         let canary = "canary-\(UUID().uuidString)"
         try cluster.must("m1", "secret", "create", "printed", "-", input: canary)
         try begin(cluster, "printer", "1", "cat /run/secrets/printed; echo; sleep 1000000", "--secret", "printed")
@@ -71,7 +71,7 @@ struct LogsTests {
         let found = try run("/bin/grep", ["-rlF", canary] + places).lines
         #expect(found.count == 1 && found[0].contains("/state/logs/"), "\(found)")
 
-        // A reader that stalls: the task goes on, and others read it.
+        // While a reader stalls, the task continues, and other readers can read its log.
         let words = String(repeating: "x", count: 80)
         try begin(cluster, "flood", "1", "i=0; while :; do i=$((i+1)); echo $i \(words); done")
         try cluster.waitRunning("m1", "flood", 1)
@@ -86,7 +86,7 @@ struct LogsTests {
         }
         let first = try last()
         let goesOn = try eventually { try last() > first + 100_000 }
-        #expect(goesOn, "the task stands still near \(first)")
+        #expect(goesOn, "the task is stuck near \(first)")
 
         let since = Date().ISO8601Format()
         let recent = try cluster.conclave(
@@ -95,7 +95,7 @@ struct LogsTests {
         try cluster.must("m1", "service", "rm", "flood")
     }
 
-    @Test func `who follows misses nothing and sees nothing twice when the leader changes and when a node comes back`()
+    @Test func `a followed log has no gap or repeat when the leader changes and when a node comes back`()
         throws
     {
         let cluster = try TestCluster("follow")
@@ -108,7 +108,7 @@ struct LogsTests {
         let asked = try #require(try cluster.follower())
         let follower = try follow(cluster, asked, "count")
         defer { end(follower) }
-        /// The numbers that the follower has of a slot.
+        /// The line numbers that the reader has received from a slot.
         func numbers(_ slot: Int) -> [Int] {
             follower.output.split(separator: "\n").filter { $0.hasPrefix("count.\(slot).") }
                 .compactMap { $0.split(separator: " ").last.flatMap { Int($0) } }
@@ -123,7 +123,7 @@ struct LogsTests {
         #expect(goesOn([1, 2]), "\(follower.errors)")
         #expect(follower.errors.contains("; reconnecting"), "\(follower.errors)")
 
-        // A daemon goes and comes back; its task stays.
+        // A daemon is killed and restarted; its task keeps running.
         let places = try cluster.must(asked, "service", "ps", "count", "--format", "{{.Name}} {{.Node}}").split(
             separator: "\n")
         let node = try #require(places.first { $0.hasPrefix("count.1 ") }?.split(separator: " ").last.map(String.init))
@@ -136,17 +136,17 @@ struct LogsTests {
             let seen = numbers(slot)
             #expect(seen == Array((seen.first ?? 0)..<(seen.first ?? 0) + seen.count), "of slot \(slot)")
         }
-        // A daemon goes for good: the other node's task is read on.
+        // A daemon is gone for good: the other node's task is still followed.
         cluster.kill(node)
         #expect(goesOn([2]), "\(follower.errors)")
 
-        // Its end is the service's.
+        // The reader ends when the service is removed.
         try cluster.must(asked, "service", "rm", "count")
         let hasEnded = eventually { !follower.isRunning }
         #expect(hasEnded, "\(follower.errors)")
     }
 
-    @Test func `a reader that stands still costs no daemon memory, and is told what was dropped`() throws {
+    @Test func `a stalled reader costs no daemon memory, and is told how much was dropped`() throws {
         let cluster = try TestCluster("still")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2"], workers: ["w1"])
@@ -158,16 +158,16 @@ struct LogsTests {
         defer { end(reader) }
         #expect(eventually { reader.output.contains("0123") }, "\(reader.errors)")
         kill(reader.pid, SIGSTOP)
-        // Other readers of the same task see it go on, for much more than anybody keeps.
+        // The task keeps writing, far more than any daemon keeps.
         func written() throws -> Int { try output(cluster, "w1").size }
         let first = try written()
         let before = try ["m1", "m2", "w1"].map { try memory(cluster, $0) }
-        #expect(try eventually(within: 60) { try written() > first + 512 << 20 }, "the task stands still at \(first)")
+        #expect(try eventually(within: 60) { try written() > first + 512 << 20 }, "the task is stuck at \(first)")
         let after = try ["m1", "m2", "w1"].map { try memory(cluster, $0) }
         for (before, after) in zip(before, after) {
             #expect(after < before + 8 << 20, "\(before) became \(after) bytes")
         }
-        // As fast as it writes: what is too old goes a little later.
+        // The task writes so fast that old output is dropped with a short delay.
         var kept = 0
         let isCut = try eventually {
             kept = try output(cluster, "w1").kept
@@ -181,7 +181,7 @@ struct LogsTests {
         try cluster.must("m1", "service", "rm", "flood")
     }
 
-    /// Bytes that the one task of a node has written, and what they take of its disk.
+    /// The bytes that a node's only task has written, and the disk space that they take.
     private func output(_ cluster: TestCluster, _ node: String) throws -> (size: Int, kept: Int) {
         let folder = cluster.folder(node).appending(path: "state/logs").path
         let name = try #require(FileManager.default.contentsOfDirectory(atPath: folder).first { $0.hasSuffix(".log") })
@@ -204,7 +204,7 @@ struct LogsTests {
             ["--host", "unix://\(cluster.socket(asked))", "service", "logs", "--follow", what])
     }
 
-    @Test func `the events of a secret's life are told by every manager, as they happen and later`() throws {
+    @Test func `every manager reports the events of a secret's life, live and afterwards`() throws {
         let cluster = try TestCluster("events")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"])
@@ -214,7 +214,7 @@ struct LogsTests {
             productsFolder.appending(path: "conclave").path,
             ["--host", "unix://\(cluster.socket(asked))", "events", "--filter", "type=secret", "--format", format])
         defer { end(live) }
-        // It has begun once it is told of what is made after.
+        // The watch has begun once it reports a newly created secret.
         var made = 0
         let isWatching = try eventually {
             made += 1
@@ -240,7 +240,7 @@ struct LogsTests {
             asked, "events", "--since", "1h", "--until", "0s", "--filter", "name=db", "--filter", "event=create")
         #expect(line.contains(" secret create ") && line.contains("(name=db, actor=uid:0@m1, index="), "\(line)")
 
-        // Each manager tells what it applies, whoever leads.
+        // Each manager reports the entries that it applies, regardless of the leader.
         let leader = try #require(try cluster.leader(asked))
         cluster.kill(leader)
         try cluster.must(asked, "secret", "create", "after", "-", input: "v")
@@ -248,7 +248,7 @@ struct LogsTests {
         #expect(goesOn, "\(live.output)\(live.errors)")
     }
 
-    @Test func `a reader of events that stands still costs a manager little, and is told that it missed some`()
+    @Test func `a stalled reader of events costs a manager little, and is told that it missed some`()
         throws
     {
         let cluster = try TestCluster("gap")
@@ -263,7 +263,7 @@ struct LogsTests {
         let (live, still) = (try watch("{{.Index}}"), try watch("{{.Index}} {{.Event}} {{.Name}}"))
         defer { for reader in [live, still] { end(reader) } }
         #expect(eventually { still.output.contains("m1") }, "\(still.errors)")
-        /// Makes tasks that have no node, and removes them, until the one who reads was told of so many events.
+        /// Creates and removes tasks that have no node, until the live reader has received that many events.
         let name = String(repeating: "n", count: 60)
         try begin(cluster, name, "0", "sleep 1")
         func change(until events: Int) throws {
@@ -284,7 +284,7 @@ struct LogsTests {
         try change(until: 70_000)
         let after = try memory(cluster, "m1")
         #expect(after < before + 32 << 20, "\(before) became \(after) bytes")
-        #expect(live.errors == "", "who reads misses nothing")
+        #expect(live.errors == "", "the live reader misses nothing")
 
         kill(still.pid, SIGCONT)
         #expect(eventually { still.errors.contains("some earlier events are missing") }, "\(still.errors)")
@@ -292,7 +292,7 @@ struct LogsTests {
         #expect(eventually { still.output.hasSuffix("create last\n") }, "\(still.output.suffix(200))")
     }
 
-    @Test func `a stream ends when its daemon stands still, and not because it is quiet`() throws {
+    @Test func `a stream ends when its daemon is suspended, but not because it is quiet`() throws {
         let cluster = try TestCluster("still")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"])

@@ -57,8 +57,8 @@ struct MainJobTests {
         #expect(isCleared)
     }
 
-    /// What a program in a task says. On a busy machine the leader may change meanwhile, which exec tells with code 125:
-    /// then it is asked again.
+    /// Runs a program in a task. On a busy machine the leader may change meanwhile, which exec reports with code 125;
+    /// the program is then run again.
     private func exec(_ cluster: TestCluster, _ node: String, _ words: [String], input: Data? = nil) throws -> Finished
     {
         var finished: Finished?
@@ -72,7 +72,7 @@ struct MainJobTests {
     @Test func `tasks survive their agent and are adopted with their exit codes`() throws {
         let cluster = try TestCluster("adopt")
         defer { cluster.tearDown() }
-        // A file of the host's that a task can see: not below /tmp, which is the task's own.
+        // A host file that a task can see: not below /tmp, since each task has its own.
         let go = URL(filePath: "/var/tmp/conclave-test-go-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: go) }
         try cluster.form(managers: ["m1"], workers: ["w1"])
@@ -89,10 +89,10 @@ struct MainJobTests {
         let pid = try cluster.must("m1", "service", "ps", "long", "--format", "{{.Pid}}")
         let program = try cluster.must("m1", "service", "ps", "short", "--format", "{{.Pid}}")
         cluster.kill("w1")
-        // It ends while no agent is there to see it.
+        // The program ends while no agent is running.
         try Data().write(to: go)
         let isOver = eventually { !FileManager.default.fileExists(atPath: "/proc/\(program)") }
-        #expect(isOver, "program \(program) goes on")
+        #expect(isOver, "program \(program) is still running")
         try cluster.start("w1")
         let isReported = try eventually {
             try cluster.must("m1", "service", "ps", "--no-trunc", "short").contains("non-zero exit (7)")

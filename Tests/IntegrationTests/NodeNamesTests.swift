@@ -3,7 +3,7 @@ import Testing
 
 @Suite(.enabled(if: isRoot, "daemons need root"))
 struct NodeNamesTests {
-    @Test func `of two workers of one name the second joins only once the first one's row is removed`() throws {
+    @Test func `a second worker with the same name joins only once the first one's row is removed`() throws {
         let cluster = try TestCluster("names")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])

@@ -46,12 +46,12 @@ struct PagesTests {
         }
         try hosts.must(
             1, "\(hosts.tools(1))/engine start swarm ~/engine && ln -s ~/engine/engine.sock /run/docker.sock")
-        // Conclave knows an engine's bridge by its usual name, which this one lacks.
+        // Conclave recognises an engine's bridge by its default name, which this bridge does not have.
         try hosts.must(1, "docker tag centos busybox && ip -4 address flush label 'cce*'")
         try Page("\(Self.manual)/FromSwarm.md").follow(on: hosts)
     }
 
-    @Test func `a page that shows something else than happens is caught`() {
+    @Test func `a page that differs from the real output is caught`() {
         #expect(Page.matches("ab12  web.1   host1 ", "… web.1 host1"))
         #expect(!Page.matches("ab12 web.12 host1", "… web.1 host1"))
         #expect(!Page.matches("hello again", "hello"))
@@ -60,12 +60,15 @@ struct PagesTests {
     @Test func `every link between pages leads to a file`() throws {
         let names = try FileManager.default.contentsOfDirectory(
             atPath: Repository.root.appending(path: Self.manual).path)
+        var checked = 0
         for path in ["README.md"] + names.map({ "\(Self.manual)/\($0)" }) {
             let page = Repository.root.appending(path: path)
             for link in try String(contentsOf: page, encoding: .utf8).matches(of: /\]\(([^):#]+)(?:#[^)]*)?\)/) {
                 let target = page.deletingLastPathComponent().appending(path: link.1).standardized
                 #expect(FileManager.default.fileExists(atPath: target.path), "\(path): \(link.1)")
+                checked += 1
             }
         }
+        #expect(checked > 0)
     }
 }

@@ -1,13 +1,13 @@
 import Foundation
 import Testing
 
-/// Two clients at two managers who want what excludes each other: one gets it, the other is told why not.
+/// Two clients at two managers make conflicting requests: one succeeds, and the other is told why it failed.
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct RaceTests {
-    /// Both commands of each of `rounds` are begun at once; their exit codes, a line a round.
+    /// Starts both commands at once in each of `rounds`; returns their exit codes, one line per round.
     ///
-    /// A shell's loop: it starts a command in a fraction of the time that this process would need. It ends early on a
-    /// slow machine, after 120 s.
+    /// The loop runs in a shell, which starts a command in a fraction of the time that this process would need. On a
+    /// slow machine the loop ends early, after 120 s.
     private func race(_ cluster: TestCluster, rounds: Int, before: String, _ left: String, _ right: String) throws
         -> [String]
     {
@@ -39,7 +39,7 @@ struct RaceTests {
         print("secret rm against service create: \(tally(rounds))")
         #expect(rounds.count >= 100)
         #expect(rounds.allSatisfy { ["0 3", "5 0"].contains($0) }, "\(tally(rounds))")
-        // What was said is so, whichever manager is asked.
+        // The store agrees with the exit codes, also at a third manager.
         let secrets = Set(try cluster.must("m3", "secret", "ls", "--format", "{{.Name}}").split(separator: "\n"))
         let services = Set(try cluster.must("m3", "service", "ls", "--format", "{{.Name}}").split(separator: "\n"))
         for (place, round) in rounds.enumerated() {

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// What people and strangers do wrong: each gets its message and its exit code, and the daemons live on.
+/// Mistakes by users and strangers: each gets its message and its exit code, and the daemons keep running.
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct RefusalTests {
     @Test func `bad input is refused with its message and its code`() throws {
@@ -47,7 +47,7 @@ struct RefusalTests {
         #expect(cluster.isAlive("m1"))
     }
 
-    @Test func `the largest secret there may be reaches its task`() throws {
+    @Test func `a secret of the maximum size reaches its task`() throws {
         let cluster = try TestCluster("largest")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
@@ -96,7 +96,7 @@ struct RefusalTests {
         try one.must("w1", "swarm", "join", "--token", own, one.address("m1"))
     }
 
-    @Test func `a state directory in use is refused with its owner's number`() throws {
+    @Test func `a state directory that another daemon uses is refused`() throws {
         let cluster = try TestCluster("locked")
         defer { cluster.tearDown() }
         try cluster.start("m1")

@@ -1,12 +1,12 @@
 import Foundation
 import Testing
 
-/// What a task can get of its host: disk, keys, mounts, groups, the kernel's calls.
+/// A task's access to its host: disk, keys, mounts, groups and system calls.
 @Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct SandboxTests {
     private static let sleep = ["--process", "--", "/bin/sleep", "1000000"]
 
-    /// Starts a daemon as a login does that has a key in its session keyring.
+    /// A launcher that starts a daemon like a login session with a key in its session keyring.
     private static let login = [
         "/usr/bin/python3", "-c",
         """
@@ -51,7 +51,7 @@ struct SandboxTests {
     }
 
     @Test(arguments: [[], ["--user", "0"]])
-    func `no way out is open to a task, its health check or exec`(user: [String]) throws {
+    func `neither a task, its health check nor exec can escape the sandbox`(user: [String]) throws {
         let cluster = try TestCluster("doors", below: "/var/tmp")
         defer { cluster.tearDown() }
         try cluster.shell("mkdir srv; mount -t tmpfs srv srv; mount --make-shared srv; mkdir srv/late")
@@ -75,7 +75,7 @@ struct SandboxTests {
             }
             #expect(lines == ["done"], "\(report)")
         }
-        // The helper's owner could change it, if it ran as the task's own program.
+        // Exec may not run the helper as the task's own program, or the helper's owner could modify it.
         #expect(try cluster.conclave("m1", "exec", "--user", "0", "web.1", "/proc/self/exe").code == 126)
     }
 
@@ -128,7 +128,7 @@ struct SandboxTests {
         ("900-1000", "/etc/passwd"), ("44-44", "/etc/group"), ("1048585-1048590", "to hex"),
         ("2097152-2097152", "to octal"), ("3000009-3000010", "to blank"),
     ])
-    func `a daemon does not start with IDs for tasks that somebody else has`(range: String, reason: String) throws {
+    func `a daemon does not start with task user IDs that are already allocated`(range: String, reason: String) throws {
         let cluster = try TestCluster("range")
         defer { cluster.tearDown() }
         let launcher = try makeAccounts(in: cluster)
@@ -155,7 +155,7 @@ struct SandboxTests {
         #expect(try eventually { try shown() == expected })
     }
 
-    @Test func `no procfs of the host is shown, by a mount or where it is`() throws {
+    @Test func `no procfs of the host is visible, through a mount or at its own path`() throws {
         let cluster = try TestCluster("procfs", below: "/var/tmp")
         defer { cluster.tearDown() }
         try cluster.shell("umask 022; mkdir -p jail/proc")
@@ -172,7 +172,7 @@ struct SandboxTests {
         #expect(try cluster.must("m1", "exec", "web.1", "ls", "\(jail)/proc") == "")
     }
 
-    @Test func `the logs of tasks that are gone give way when the disk is short of room`() throws {
+    @Test func `the logs of removed tasks are deleted when the disk is nearly full`() throws {
         let cluster = try TestCluster("room")
         defer { cluster.tearDown() }
         try cluster.shell("mkdir -p w1/state; mount -t tmpfs -o size=8m,mode=700 state w1/state")
@@ -191,7 +191,7 @@ struct SandboxTests {
         #expect(try eventually { try sizes().isEmpty })
     }
 
-    @Test func `a start that meets the full disk at any of its files says so, and leaves no process`() throws {
+    @Test func `a task start that hits a full disk at any of its files says so, and leaves no process`() throws {
         let cluster = try TestCluster("nearly-full")
         defer { cluster.tearDown() }
         try cluster.shell("mkdir -p w1/state; mount -t tmpfs -o size=1m,mode=700 state w1/state")
@@ -217,7 +217,7 @@ struct SandboxTests {
         try cluster.shell("mkdir -p w1/state; mount -t tmpfs -o size=1m,nr_inodes=100,mode=700 state w1/state")
         try cluster.form(managers: ["m1"])
         try cluster.start("w1")
-        // A join that the disk refuses leaves no row, whose name would be in the way of the next one.
+        // A join that fails on a full disk leaves no row, whose name would block the next join.
         let token = try #require(try cluster.conclave("m1", "swarm", "join-token", "-q", "worker").lines.first)
         try cluster.shell("! cat /dev/zero >w1/state/fill")
         #expect(

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// What `swarm init` and `swarm join` do and say when addresses are wrong, or there are several.
+/// `swarm init` and `swarm join` when an address is wrong, or a host has several.
 @Suite(.serialized, .enabled(if: isRoot, "hosts need root"))
 struct SecondHostTests {
     private func joinLine(_ hosts: WholeHosts, _ role: String = "worker") throws -> String {
@@ -41,7 +41,7 @@ struct SecondHostTests {
         #expect(try eventually { try hosts.must(1, addresses) == "10.0.0.11\n10.0.0.12\n" })
     }
 
-    @Test func `a joiner that can't reach the advertised address says so, logs it, and comes in when it can`() throws {
+    @Test func `a joiner that can't reach the advertised address says so, logs it, and connects when it can`() throws {
         let hosts = try WholeHosts(2)
         defer { hosts.tearDown() }
         for host in 1...2 { try hosts.startDaemon(host) }
@@ -68,15 +68,15 @@ struct SecondHostTests {
             1, "nft 'add table inet t; add chain inet t c { type filter hook input priority 0; policy drop; }'")
         #expect(try hosts.run(2, "\(line) --timeout 200ms").output.contains("why: 10.0.0.11:7377 did not answer"))
         try hosts.must(1, "nft flush ruleset")
-        // The abandoned dial gets through now, and must not enrol the node: its row would be in the way of the next join.
+        // The abandoned dial gets through now, and must not enrol the node: its row would block the next join.
         #expect(try eventually { try hosts.must(2, "ss -Htn state syn-sent state established").isEmpty })
         try hosts.must(2, line)
-        // The daemon listens on IPv6, where the kernel shows a peer of IPv4 as ::ffff:10.0.0.12.
+        // The daemon listens on IPv6, where the kernel shows an IPv4 peer as ::ffff:10.0.0.12.
         #expect(
             try eventually { try hosts.must(1, "conclave node inspect -f '{{.Status.Addr}}' host2") == "10.0.0.12\n" })
     }
 
-    @Test func `of several addresses the routes choose, or the name of an interface does`() throws {
+    @Test func `the routes or an interface name choose among several addresses`() throws {
         let hosts = try WholeHosts(2)
         defer { hosts.tearDown() }
         for host in 1...2 {

@@ -24,7 +24,7 @@ struct ServicesTests {
             "\(updated.all)")
         try cluster.waitRunning("m1", "web", 3)
         let after = try cluster.must("m1", "service", "ps", "web", "-q").split(separator: "\n")
-        // Two of three were never touched.
+        // The three original tasks are all still listed, running or as history.
         #expect(before.split(separator: "\n").filter { after.contains($0) }.count == 3)
         let page = try cluster.must("m1", "service", "inspect", "--pretty", "web")
         #expect(page.contains(" State:\t\trollback_completed\n"), "\(page)")
@@ -32,7 +32,7 @@ struct ServicesTests {
         let history = try cluster.must("m1", "service", "ps", "--no-trunc", "web")
         #expect(history.contains("\\_ web.") && history.contains("non-zero exit (3)"), "\(history)")
 
-        // A good update goes through, and back by hand.
+        // A good update succeeds, and is rolled back by hand.
         let good = try cluster.conclave("m1", "service", "update", "web", "--", "/bin/sleep", "2000000")
         #expect(good.code == 0, "\(good.all)")
         #expect(try cluster.must("m1", "service", "inspect", "--pretty", "web").contains(" Args:\t\t2000000 \n"))
@@ -41,7 +41,7 @@ struct ServicesTests {
         #expect(try cluster.must("m1", "service", "inspect", "--pretty", "web").contains(" Args:\t\t1000000 \n"))
     }
 
-    @Test func `commands return after a start-first update was rolled back, and mean the task that runs`() throws {
+    @Test func `after a start-first update was rolled back, commands return and refer to the running task`() throws {
         let cluster = try TestCluster("first")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
@@ -57,7 +57,7 @@ struct ServicesTests {
         try cluster.must("m1", "service", "scale", "web=2")
         #expect(try cluster.must("m1", "service", "ps", "web", "-q").hasPrefix(first))
 
-        // A new task that never gets healthy stands beside the old one.
+        // A new task that never becomes healthy exists beside the old one.
         try cluster.must(
             "m1", "service", "update", "--detach", "--health-cmd", "exit 1", "--health-start-period", "1h", "web")
         #expect(try eventually { try cluster.must("m1", "service", "ps", "web").contains("Starting") })
@@ -72,9 +72,10 @@ struct ServicesTests {
         try cluster.must(
             "m1", "service", "create", "--name", "web", "--restart-condition", "none", "--update-monitor", "100ms",
             "--config", "source=app,mode=0555", "--process", "--", "/run/configs/app")
+        #expect(try cluster.must("m1", "service", "ps", "web", "--format", "{{.CurrentState}}").hasPrefix("Running"))
     }
 
-    @Test func `a service that does not come to run ends the waiting at its time limit, with the reason`() throws {
+    @Test func `waiting for a service that never runs ends at the time limit, with the reason`() throws {
         let cluster = try TestCluster("late")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
@@ -86,7 +87,7 @@ struct ServicesTests {
             late.errors.contains("no suitable node (scheduling constraints not satisfied on 1 node)"), "\(late.all)")
         let shown = try cluster.must("m1", "service", "ps", "--no-trunc", "web")
         #expect(shown.contains("Pending") && shown.contains("no suitable node"), "\(shown)")
-        // And a paused update is a failure of its own.
+        // A paused update is a separate kind of failure.
         try cluster.must("m1", "service", "update", "--detach", "--constraint-rm", "node.labels.x==y", "web")
         _ = try cluster.conclave(
             "m1", "service", "update", "--update-monitor", "500ms", "web", "--", "/bin/sleep", "1000000")
@@ -95,7 +96,7 @@ struct ServicesTests {
         #expect(paused.errors.contains("service update paused: update paused due to failure"), "\(paused.all)")
     }
 
-    @Test func `a task's own facts stand in its variables, its host name and its mounts`() throws {
+    @Test func `placeholders are filled in for a task's variables, host name and mounts`() throws {
         let cluster = try TestCluster("facts")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"], workers: ["w1"])
@@ -123,7 +124,7 @@ struct ServicesTests {
                 "why: invalid template: there is no field .Name; there are: .ID .Hostname .Platform"))
     }
 
-    @Test func `why a program does not start is told in words, and what is found is shown beside what is not`() throws {
+    @Test func `a failed start is explained, and names that are found are shown beside those that are not`() throws {
         let cluster = try TestCluster("words")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
@@ -141,7 +142,7 @@ struct ServicesTests {
         #expect(try cluster.must("m1", "node", "ls").split(separator: "\n")[1].contains("secure"))
     }
 
-    @Test func `a global service follows nodes that come and are drained`() throws {
+    @Test func `a global service follows nodes that join or are drained`() throws {
         let cluster = try TestCluster("global")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"], workers: ["w1"])
@@ -179,7 +180,7 @@ struct ServicesTests {
         #expect(try cluster.must("m1", "node", "inspect", "m1").contains("\"a\": \"b\""))
     }
 
-    @Test func `a secret is swapped for another under the same name, as the article does it`() throws {
+    @Test func `a secret is swapped for another under the same name, as in the article`() throws {
         let cluster = try TestCluster("swap")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"], workers: ["w1"])
@@ -211,14 +212,14 @@ struct ServicesTests {
         #expect(shown.contains(" \\_ secret-service.1") && shown.contains("Shutdown"), "\(shown)")
         let isGone = try eventually { try cluster.conclave("m1", "secret", "rm", "my-secret").code == 0 }
         #expect(isGone)
-        // The way back leads to what is no more: it is refused, and the task runs on.
+        // The previous spec uses a removed secret, so the rollback is refused, and the task keeps running.
         let before = try cluster.must("m1", "service", "ps", "secret-service", "-q")
         let rollback = try cluster.conclave("m1", "service", "rollback", "secret-service")
         #expect(rollback.code == 5, "\(rollback.all)")
         #expect(rollback.errors.contains("secret 'my-secret'"), "\(rollback.all)")
         try cluster.must("m1", "service", "update", "--detach", "--label-add", "a=b", "secret-service")
         #expect(try cluster.must("m1", "service", "ps", "secret-service", "-q") == before)
-        // What the article could not do.
+        // An update in place, which the article could not do.
         try cluster.must("m1", "secret", "update", "my-secret.v2", "-", input: "newer still")
         let isNew = try eventually {
             try cluster.conclave("m1", "exec", "secret-service.1", "cat", "/run/secrets/my-secret").output

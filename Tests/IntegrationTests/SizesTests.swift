@@ -4,10 +4,10 @@ import Model
 import Seams
 import Testing
 
-/// Requests whose parts add up, and a daemon that has crashed on one all the same.
+/// Requests whose parts add up to a large size, and a daemon that has crashed on a service.
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct SizesTests {
-    @Test func `an assignment that is larger than a connection's queue arrives, and greater requests are refused`()
+    @Test func `an assignment that is larger than a connection's queue arrives, and oversized requests are refused`()
         throws
     {
         let cluster = try TestCluster("sizes")
@@ -85,7 +85,7 @@ struct SizesTests {
             await #expect(processExitsWith: .failure) { [path = path as String, words = words as [String]] in
                 let duty = Duty(.saving, try #require(ServiceID(words[0])), UInt64(words[1]).map { Revision($0) })
                 let (caution, loop) = (try CrashFile(path).open(), Loop())
-                // On a thread of its own, as a snapshot is written.
+                // On a separate thread, as when a snapshot is written.
                 let thread = loop.makeSerial("snapshots", bound: 1)
                 thread.submit({ caution.during(duty) { _ = words[words.count] } }, done: {})
                 _ = loop.run(until: { thread.pending == 0 }, limit: .seconds(20))

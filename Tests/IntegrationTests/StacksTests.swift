@@ -4,7 +4,7 @@ import Testing
 /// Stacks on real daemons: all or nothing, changed in place, removed without a trace.
 @Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct StacksTests {
-    /// The files of a stack and the commands about it.
+    /// The files of a stack, and commands that act on it.
     private struct Stack {
         let cluster: TestCluster
         var file: String { path("shop.yml") }
@@ -23,7 +23,7 @@ struct StacksTests {
             try cluster.must("m1", "exec", task, "cat", path)
         }
 
-        /// What tells whether anything of it was changed.
+        /// Listings and revisions that show whether any part of the stack changed.
         func state() throws -> [String] {
             try [
                 ["service", "ls", "--format", "{{.ID}} {{.Name}} {{.Replicas}}"],
@@ -67,9 +67,9 @@ struct StacksTests {
         return stack
     }
 
-    // MARK: - What Docker's stacks can't
+    // MARK: - Beyond Docker's stacks
 
-    @Test func `one bad service leaves everything as it was, and nothing when nothing was`() throws {
+    @Test func `one bad service prevents all changes, in a first deployment and in a later one`() throws {
         let stack = try processStack("allornothing")
         let cluster = stack.cluster
         defer { cluster.tearDown() }
@@ -133,7 +133,7 @@ struct StacksTests {
         }
     }
 
-    @Test func `what stack config shows is the same stack, read from anywhere`() throws {
+    @Test func `the output of stack config deploys the same stack from any folder`() throws {
         let stack = try processStack("whole")
         let cluster = stack.cluster
         defer { cluster.tearDown() }
@@ -152,7 +152,7 @@ struct StacksTests {
         #expect(again.errors == "Nothing has changed in stack shop\n", "\(again.all)")
     }
 
-    @Test func `a file that is not there is said before anything is sent`() throws {
+    @Test func `a missing file is reported before anything is sent`() throws {
         let stack = try processStack("absent")
         let cluster = stack.cluster
         defer { cluster.tearDown() }
@@ -185,7 +185,7 @@ struct StacksTests {
 
     // MARK: - Waiting
 
-    @Test func `waiting ends with its time and the reason, or with Ctrl-C, and the work goes on`() throws {
+    @Test func `waiting ends at the time limit with the reason, or with Ctrl-C, and the work continues`() throws {
         let stack = try processStack("waiting")
         let cluster = stack.cluster
         defer { cluster.tearDown() }
@@ -242,7 +242,7 @@ struct StacksTests {
     @Test(
         .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"), arguments: RealEngine.kinds
     )
-    func `a stack of containers and processes lives and goes`(_ kind: String) throws {
+    func `a stack of containers and processes is deployed, updated and removed`(_ kind: String) throws {
         let hosts = try EngineHosts("stack", kind)
         defer { hosts.tearDown() }
         let cluster = hosts.cluster
@@ -271,7 +271,7 @@ struct StacksTests {
             #expect(try stack.read(task, "/etc/page") == "the first page")
         }
         #expect(try stack.read("shop_agent.1", "/run/secrets/key") == "the first key")
-        // Services of a node reach each other by name. All Podmans of one machine would share one service of names.
+        // Services on a node reach each other by name. All Podman engines of one machine would share one DNS server.
         if kind == "docker" {
             #expect(try cluster.conclave("m1", "exec", "shop_peer.1", "ping", "-c", "1", "web").code == 0)
         }

@@ -1,10 +1,10 @@
 import Foundation
 import Testing
 
-/// Single tasks, as they are looked at: on real daemons, asked of a manager that does not lead.
+/// Inspection of single tasks on real daemons, through a manager that does not lead.
 @Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct TasksTests {
-    @Test func `a task is inspected, and what it uses is asked of its node, through a manager that does not lead`()
+    @Test func `a task is inspected, and its usage is fetched from its node, through a manager that does not lead`()
         throws
     {
         let cluster = try TestCluster("tasks")
@@ -37,14 +37,14 @@ struct TasksTests {
         let missing = try cluster.conclave(asked, "task", "stats", "nobody")
         #expect(missing.code == 3 && missing.errors.contains("no such task or service: nobody"), "\(missing.all)")
 
-        // Output that is lost is no success, and a reader who has gone ends it.
+        // Lost output is a failure, and a closed pipe ends exec.
         let conclave = "\(productsFolder.appending(path: "conclave").path) --host unix://\(cluster.socket(asked))"
         let full = try run("/bin/sh", ["-c", "\(conclave) exec busy.1 echo x >/dev/full"])
         #expect(full.code == 125 && full.errors.contains("the output can't be written"), "\(full.all)")
         let cut = try run("/bin/sh", ["-c", "\(conclave) exec busy.1 yes | head -n 1"])
         #expect(cut.output == "y\n" && cut.errors.isEmpty, "\(cut.all)")
 
-        // One that can't be asked costs the others nothing, and is told.
+        // An unreachable task still gets its row, and its failure is reported.
         cluster.kill("w1")
         let isLost = try eventually(within: 60) {
             let stats = try cluster.conclave(asked, "task", "stats", "--format", format, "busy.1")

@@ -5,7 +5,8 @@ import Testing
 
 @testable import Link
 
-@Test(arguments: [false, true]) func `two ends that share a key open a link, in any cutting`(isDropwise: Bool) throws {
+@Test(arguments: [false, true])
+func `two ends that share a key open a link, even byte by byte`(isDropwise: Bool) throws {
     var opening = Opening()
     opening.isDropwise = isDropwise
     var ends = try #require(try opening.run())
@@ -15,7 +16,7 @@ import Testing
     #expect(try ends.dialler.open(back) == Bytes(utf8: "yes"))
 }
 
-@Test func `every byte of a handshake counts`() throws {
+@Test func `a handshake with any byte changed opens no link`() throws {
     let clean = try #require(try Opening().run())
     for (toAcceptor, total) in [(true, clean.toAcceptor.count), (false, clean.toDialler.count)] {
         for place in 0..<total {
@@ -24,14 +25,14 @@ import Testing
                 guard direction == toAcceptor, (offset..<offset + bytes.count).contains(place) else { return }
                 bytes[place - offset] ^= 1 << UInt8(place % 8)
             }
-            // A length made larger leaves the receiver waiting: that opens nothing either.
+            // An increased length leaves the receiver waiting, which opens no link either.
             let outcome = Result { () throws(LinkError) in try opening.run() }
             if case .success(.some) = outcome { Issue.record("byte \(place), to the acceptor: \(toAcceptor)") }
         }
     }
 }
 
-@Test func `a handshake cut anywhere opens nothing`() throws {
+@Test func `a handshake cut off at any byte opens no link`() throws {
     let clean = try #require(try Opening().run())
     for (toAcceptor, total) in [(true, clean.toAcceptor.count), (false, clean.toDialler.count)] {
         for place in 0..<total {
@@ -49,7 +50,7 @@ extension Ends: Equatable {
     static func == (left: Ends, right: Ends) -> Bool { left.toAcceptor == right.toAcceptor }
 }
 
-@Test func `what the payloads hold does not show in their sizes`() throws {
+@Test func `the sizes of handshake payloads do not reveal their content`() throws {
     let ends = try #require(try Opening().run())
     // A length, a key in the clear, and in the second and third message a sealed key and the payload, each with its tag.
     let second = ends.toDialler.count - 2 - 32 - 48 - 16
@@ -58,11 +59,11 @@ extension Ends: Equatable {
     #expect(third > 0 && third.isMultiple(of: 512))
 }
 
-@Test func `a wrong key, another hello and a repeated opening get no answer`() throws {
+@Test func `a wrong key, a changed hello and a replayed opening get no answer`() throws {
     var thief = Opening()
     thief.acceptorsKey = SecretBox(Opening.random32())
     #expect(throws: LinkError.refused) { try thief.run() }
-    // The hello is the prologue: a changed epoch, purpose, flag or handle that names the same key is seen.
+    // The hello is the prologue: a changed epoch, purpose, flag or handle that names the same key is detected.
     for (place, bit): (Int, UInt8) in [(6, 3), (7, 1), (11, 1), (16, 1), (31, 128)] {
         var opening = Opening()
         opening.spoil = { toAcceptor, offset, bytes in
@@ -96,7 +97,7 @@ extension Ends: Equatable {
     #expect(throws: LinkError.unauthorised("the peer has this node's own key")) { try opening.run() }
 }
 
-@Test func `lengths are refused before their bytes are waited for, and a stranger's memory is bounded`() throws {
+@Test func `an excessive length is refused before its bytes arrive, and a stranger's buffer is bounded`() throws {
     let hello = Opening().hello.encoded()
     for length: [UInt8] in [[1, 1], [0x10, 0], [0xff, 0xff]] {
         var acceptor = LinkHandshake(accept: Opening.agreementKey())
@@ -115,7 +116,7 @@ extension Ends: Equatable {
     #expect(throws: LinkError.tooLarge) { try waiting.receive(Bytes([0])) }
 }
 
-@Test func `a hello is read as it was written, and nothing else is one`() throws {
+@Test func `a hello survives a round trip, and other bytes are refused`() throws {
     var hello = LinkHello(purpose: .node, epoch: 0x0102_0304, handle: Handle(high: 3, low: 4))
     hello.wantsBulk = true
     let bytes = hello.encoded().array

@@ -6,10 +6,10 @@ import Wire
 
 @testable import Link
 
-/// What channels cost in resident memory, each measured in a process of its own, where no other test adds any.
+/// The resident memory that channels cost. Each test runs in its own process, so that no other test adds any.
 @Suite struct MemoryTests {
-    /// Without the program's own pages, which come as they are used. `statm` is cheaper, and off by up to a megabyte: each
-    /// processor keeps a part of its count to itself.
+    /// The resident bytes, without the program's own pages, which are loaded on demand. `statm` is cheaper but off by
+    /// up to a megabyte, since each processor caches a part of the count.
     private static func residentBytes() throws -> Int {
         guard let file = unsafe fopen("/proc/self/smaps_rollup", "r") else { throw LinkError.cut }
         defer { unsafe fclose(file) }
@@ -23,7 +23,7 @@ import Wire
     }
 
     private static func measure<T>(_ count: Int, _ make: () throws -> [T]) throws -> Int {
-        // What earlier tests have freed would be used again, and not be seen.
+        // Memory that earlier tests have freed would be reused and go unmeasured.
         typealias Trim = @convention(c) (Int) -> Int32
         let trim = try unsafe unsafeBitCast(#require(unsafe dlsym(nil, "malloc_trim")), to: Trim.self)
         _ = trim(0)
@@ -45,7 +45,7 @@ import Wire
                 var (near, far) = (ends.dialler, ends.acceptor)
                 var dialler = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
                 var acceptor = Multiplexer(.acceptor, frameBytes: Limits.workerFrameBytes, at: .zero)
-                // A hundred of them were busy once, which leaves nothing either.
+                // A hundred of the channels were busy once, which must leave nothing behind either.
                 for size in number < 100 ? [10, 60_000] : [10] {
                     dialler.send(.register, stream: 0, filled(size))
                     let plain = try far.open(near.seal(dialler.take(.max)))
@@ -58,12 +58,12 @@ import Wire
         #expect(each < 4096)
     }
 
-    @Test func `a frame and a message that are never whole cost their limits, however they are cut`() async {
+    @Test func `an incomplete frame or message costs no more than its limit, however it is cut`() async {
         await #expect(processExitsWith: .success) { try Self.measureUnfinished() }
     }
 
     private static func measureUnfinished() throws {
-        // One byte of the largest frame after the other, up to the last.
+        // The largest frame, one byte at a time, without its last byte.
         let byBytes = try Self.measure(50) {
             try (0..<50).map { _ in
                 var worker = Multiplexer(.acceptor, frameBytes: Limits.workerFrameBytes, at: .zero)

@@ -10,7 +10,7 @@ private struct Pair {
     var dialler = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
     var acceptor = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
 
-    /// Carries all that waits at the dialler; what came out at the acceptor.
+    /// Delivers everything queued at the dialler and returns the messages that the acceptor received.
     mutating func forth() throws(LinkError) -> [Multiplexer.Incoming] {
         try acceptor.receive(joined(dialler.take(.max)), at: .zero)
     }
@@ -64,11 +64,11 @@ private struct Pair {
     pair.dialler.send(.assignment, stream: 0, filled(2))
     pair.dialler.send(.raft, stream: 0, filled(3))
     #expect(try pair.forth().map(\.type) == [.raft, .assignment, .snapshotOffer])
-    // The class in a header is not believed: the type decides.
+    // The class in a header is not trusted: the type decides.
     #expect(FrameType.raft.priority == 0 && FrameType.snapshotChunk.priority == 2)
 }
 
-@Test func `data stops at its credit, what follows it waits behind, and credit lets it go in order`() throws {
+@Test func `data stops at its credit, later frames wait behind it, and new credit releases them in order`() throws {
     var pair = Pair()
     let stream = pair.dialler.openStream()
     pair.dialler.send(.execStart, stream: stream, filled(1))
@@ -94,7 +94,7 @@ private struct Pair {
     #expect(pair.dialler.heldBytes(of: stream) == 0 && pair.dialler.queuedBytes == 0)
 }
 
-@Test func `many small frames wait for credit in order, and nothing is kept of what has gone or was given up`() throws {
+@Test func `many small frames wait for credit in order, and sent or dropped frames are released`() throws {
     var pair = Pair()
     let stream = pair.dialler.openStream()
     pair.dialler.send(.logsStart, stream: stream, filled(1))
@@ -136,7 +136,7 @@ private struct Pair {
     }
 }
 
-@Test func `data beyond its credit, and credit beyond all reason, close the connection`() throws {
+@Test func `data beyond its credit, or excessive credit, closes the connection`() throws {
     var pair = Pair()
     let stream = pair.dialler.openStream()
     pair.dialler.send(.execStart, stream: stream, filled(1))
@@ -156,7 +156,7 @@ private struct Pair {
     }
 }
 
-@Test func `data is one frame, of what a sender may put into one`() throws {
+@Test func `a data message must be a single frame within the sender's limit`() throws {
     for (size, flags): (Int, FrameFlags) in [(1, .more), (Limits.sentFrameBytes + 1, [])] {
         var pair = Pair()
         let stream = pair.dialler.openStream()
@@ -185,7 +185,7 @@ private struct Pair {
     let most = Multiplexer.requestsOfOne
     for _ in 0..<most { pair.dialler.send(.request, stream: pair.dialler.openStream(), flags: .end, filled(1)) }
     #expect(try pair.forth().count == most)
-    // One in several parts is one.
+    // A request in several parts counts once.
     pair.dialler.sentFrameBytes = 4
     pair.dialler.send(.request, stream: pair.dialler.openStream(), flags: .end, filled(9))
     #expect(try pair.forth().isEmpty)
@@ -197,7 +197,7 @@ private struct Pair {
     #expect(try pair.forth().map(\.body.count) == [9])
 }
 
-@Test func `a stream is opened once, by the end that its number belongs to`() throws {
+@Test func `a stream is opened only once, and only by the end that owns its number`() throws {
     for (stream, times): (UInt32, Int) in [(0, 1), (2, 1), (1, 2)] {
         var acceptor = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
         for _ in 1..<times { _ = try acceptor.receive(frame(.request, stream: stream, flags: .end), at: .zero) }
@@ -207,7 +207,7 @@ private struct Pair {
     }
 }
 
-@Test func `a length beyond its limit closes before its bytes come, by role`() throws {
+@Test func `a length beyond the role's limit closes the connection before its bytes arrive`() throws {
     for limit in [Limits.workerFrameBytes, Limits.frameBytes] {
         var receiver = Multiplexer(.acceptor, frameBytes: limit, at: .zero)
         #expect(
@@ -218,7 +218,7 @@ private struct Pair {
     }
 }
 
-@Test func `unknown flags close, and unknown types come out for their owner to answer`() throws {
+@Test func `unknown flags close the connection, and unknown types are passed up to be answered`() throws {
     for bit in 4..<8 {
         var receiver = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
         #expect(throws: LinkError.self) {
@@ -230,7 +230,7 @@ private struct Pair {
     #expect(try receiver.receive(frame(unknown, stream: 3), at: .zero).map(\.type) == [unknown])
 }
 
-@Test func `a message in parts has at most 2 MiB, and a peer few of them at once`() throws {
+@Test func `a message in parts has at most 2 MiB, and a peer may have only a few at once`() throws {
     var receiver = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
     let part = filled(Limits.frameBytes)
     for _ in 0..<2 { _ = try receiver.receive(frame(.raft, stream: 0, flags: .more, body: part), at: .zero) }
@@ -258,13 +258,13 @@ private struct Pair {
     #expect(throws: LinkError.self) { try empty.receive(frame(.raft, stream: 0, flags: .more), at: .zero) }
 }
 
-@Test func `silence is asked about after 5 s and is the end after 15 s`() throws {
+@Test func `a silent peer is pinged after 5 s and given up after 15 s`() throws {
     var pair = Pair()
     try pair.dialler.tick(at: Moment(milliseconds: 4_999))
     #expect(pair.dialler.queuedBytes == 0)
     try pair.dialler.tick(at: Moment(milliseconds: 5_000))
     try pair.dialler.tick(at: Moment(milliseconds: 6_000))
-    // One question, however often the clock is looked at; the answer is no message for anybody above.
+    // One ping, however many ticks pass; neither ping nor pong is passed up as a message.
     #expect(try pair.forth().isEmpty)
     #expect(pair.acceptor.queuedBytes > 0)
     _ = try pair.dialler.receive(joined(pair.acceptor.take(.max)), at: Moment(milliseconds: 6_500))
@@ -273,7 +273,7 @@ private struct Pair {
 }
 
 @Test(arguments: [(FrameType.logsEnd, Limits.messageBytes + 1), (.logsChunk, Limits.sentFrameBytes + 1), (.reply, 1)])
-func `a message that can't be sent ends its channel with a name`(type: FrameType, bytes: Int) {
+func `a message that can't be sent ends its channel with an error that names it`(type: FrameType, bytes: Int) {
     var multiplexer = Multiplexer(.dialler, lane: .bulk, frameBytes: Limits.frameBytes, at: .zero)
     multiplexer.send(type, stream: 1, Bytes([UInt8](repeating: 0, count: bytes)))
     #expect(multiplexer.queuedBytes == 0)

@@ -4,28 +4,29 @@ import Wire
 
 @testable import Link
 
-/// Two ends of a channel in conversation, over a wire that ends after a number of bytes. All from one seed.
+/// Two ends of a channel in conversation, over a wire that is cut after a number of bytes. One seed determines the run.
 ///
-/// The dialler asks and streams data, the acceptor answers and gives credit, and both pass consensus in between. Each
-/// message holds its number and what follows from it, so that whatever comes out can be held against what went in.
+/// The dialler sends requests and streams data, the acceptor answers and gives credit, and both send consensus in
+/// between. Each message holds its number and bytes derived from it, so that the output can be checked against the
+/// input.
 struct PipeSimulation {
-    /// Where the wire ends: after so many bytes of one direction, nothing more comes through in either.
+    /// The point where the wire is cut: after this many bytes in one direction, nothing more passes in either.
     struct Cut {
         var toAcceptor: Bool
         var after: Int
     }
 
-    /// One end, and what it has sent and got.
+    /// One end, with the messages that it has sent and received.
     struct End {
         var multiplexer: Multiplexer
-        /// Messages by type in the order of sending, and where each ends on the wire.
+        /// The number and size of each message sent, by type and in order.
         var sent: [UInt16: [(number: UInt64, size: Int)]] = [:]
         var got: [UInt16: [UInt64]] = [:]
-        /// What was taken from the multiplexer and is on its way to the other end.
+        /// The bytes taken from the multiplexer and on their way to the other end.
         var wire: [UInt8] = []
         /// Bytes that left, or were to leave, since the beginning.
         var left = 0
-        /// Whole messages that the wire carried to its end.
+        /// The number of messages, by type, that crossed the wire completely.
         var carried: [UInt16: Int] = [:]
         var largestFrame = 0
     }
@@ -55,7 +56,7 @@ struct PipeSimulation {
         send(.execStart, stream: program, size: 30, from: \.dialler)
     }
 
-    /// What a message says: its number, and bytes that follow from it.
+    /// A message's body: its number, and bytes derived from the number.
     static func body(_ number: UInt64, _ size: Int) -> Bytes {
         Bytes(
             (0..<size).map { place in
@@ -71,9 +72,9 @@ struct PipeSimulation {
         self[keyPath: end].multiplexer.send(type, stream: stream, flags: flags, Self.body(number, size))
     }
 
-    /// Talks for `rounds`, then until all is said; or until the wire is cut.
+    /// Sends for `rounds`, then runs until everything is delivered or the wire is cut.
     ///
-    /// - Returns: whether every message that came out was whole, in order and one that was sent.
+    /// - Returns: whether every received message was whole, in order and one that was sent.
     mutating func run(rounds: Int) throws(LinkError) -> Bool {
         var round = 0
         var quiet = 0
@@ -109,7 +110,7 @@ struct PipeSimulation {
         }
     }
 
-    /// Takes some of what one end has to say, and gives the other some of what is on the wire.
+    /// Moves some of one end's output onto the wire, and some of the wire's bytes to the other end.
     private mutating func carry(to toAcceptor: Bool) throws(LinkError) -> Bool {
         let from: WritableKeyPath<Self, End> = toAcceptor ? \.dialler : \.acceptor
         let to: WritableKeyPath<Self, End> = toAcceptor ? \.acceptor : \.dialler
@@ -163,7 +164,7 @@ struct PipeSimulation {
         case .request: asked.append(message.stream)
         case .reply: unanswered.remove(message.stream)
         case .execInput, .execOutput:
-            // Taken at once, or a part of it a little later: credit comes in its time.
+            // The data is consumed at once; credit follows when half a window is owed.
             self[keyPath: end].multiplexer.consumed(message.body.count, of: message.stream)
         default: break
         }

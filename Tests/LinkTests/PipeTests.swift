@@ -7,7 +7,7 @@ import Wire
 
 @Suite struct PipeTests {
     @Test(arguments: [UInt64(1), 2, 3])
-    func `a conversation comes through whole, in small frames, with all that was asked answered`(seed: UInt64) throws {
+    func `a conversation arrives whole and in order, in small frames`(seed: UInt64) throws {
         var pipe = PipeSimulation(seed: seed)
         let isTrue = try pipe.run(rounds: 2_000)
         #expect(isTrue)
@@ -22,7 +22,7 @@ import Wire
         }
     }
 
-    @Test func `a connection that is cut at any byte delivers what was whole by then, and nothing else`() throws {
+    @Test func `a connection cut at any byte delivers only the messages that were complete by then`() throws {
         let rounds = 55
         var whole = PipeSimulation(seed: 7)
         #expect(try whole.run(rounds: rounds))
@@ -36,7 +36,7 @@ import Wire
                 for (type, count) in from.carried where from.sent[type] != nil {
                     try #require(to.got[type]?.count ?? 0 == count, "type \(type), cut at \(place)")
                 }
-                // Nobody said goodbye, so nothing ended: what has no answer is known to have none.
+                // No goodbye was sent, so no stream ended: every unanswered request is still open.
                 #expect(pipe.unanswered.allSatisfy { pipe.dialler.multiplexer.streams.isOpen($0) })
                 from.multiplexer.discard()
                 to.multiplexer.discard()
@@ -63,7 +63,7 @@ import Wire
             let isTaken = try ask()
             #expect(!isTaken)
         }
-        // A question costs an answer of some 100 bytes, a ping nothing.
+        // A request costs an answer of some 100 bytes, a ping nothing.
         let busy = end.queuedBytes - full
         #expect(busy > 0 && busy < 100 * 200)
         _ = try end.receive(frame(.ping, stream: 0, body: Ping().encoded()), at: .zero)
@@ -71,7 +71,7 @@ import Wire
         end.send(.raft, stream: 0, filled(9))
         let first = end.take(1)
         #expect(first.map(\.bytes.count) == [12, 9] && first[0].bytes[4] == UInt8(FrameType.raft.rawValue))
-        // An owner that goes on regardless has a bound too.
+        // A sender that ignores `isFull` is bounded too.
         for _ in 0..<100 { end.send(.assignment, stream: 0, filled(Limits.messageBytes / 2)) }
         #expect(end.queuedBytes <= Multiplexer.mostQueuedBytes + Limits.frameBytes)
         #expect(throws: LinkError.unread) { try end.tick(at: .zero) }
@@ -80,13 +80,13 @@ import Wire
         #expect(end.heldBytes == 0)
     }
 
-    @Test func `a peer that gives no credit holds up its own stream alone`() throws {
+    @Test func `a peer that gives no credit holds up only that stream`() throws {
         var end = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
         let (one, other, third) = (end.openStream(), end.openStream(), end.openStream())
         for _ in 0..<20 { end.send(.snapshotChunk, stream: one, filled(100_000)) }
         let left = joined(end.take(.max)).count
         #expect(left >= Multiplexer.initialCredit && left < Multiplexer.initialCredit + 100_000 + 12 * 12)
-        // Who holds up one stream is not a peer that does not read.
+        // A peer that stalls one stream does not count as one that does not read.
         for _ in 0..<40 { end.send(.snapshotChunk, stream: third, filled(100_000)) }
         _ = end.take(.max)
         #expect(end.queuedBytes > Multiplexer.fullBytes && !end.isFull)
@@ -100,14 +100,14 @@ import Wire
         #expect(end.queuedBytes == 0 && end.heldBytes(of: one) == 0)
     }
 
-    @Test func `before consensus there is no more than was handed over already, whatever waits`() throws {
+    @Test func `consensus waits only behind bytes already handed over, however much is queued`() throws {
         var random = SplitMix(seed: 5)
         var end = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
         for _ in 0..<50 {
             while !end.isFull {
                 end.send(.assignment, stream: 0, filled(Int.random(in: 1...1_500_000, using: &random)))
             }
-            // What `Peer` does while the kernel takes nothing.
+            // Hands over as much as `Peer` does while the kernel accepts nothing.
             var ahead = 0
             while ahead < Multiplexer.aheadBytes {
                 ahead += joined(end.take(Multiplexer.aheadBytes - ahead)).count
@@ -126,7 +126,7 @@ import Wire
         #expect(end.take(.max).filter { $0.bytes.count == 10 }.map { $0.bytes[0] } == [9, 1, 2, 3])
     }
 
-    @Test func `each type travels on its own connection, and on the other one ends it`() throws {
+    @Test func `each type travels on its own connection, and ends the other one if it arrives there`() throws {
         let control: [FrameType] = [
             .welcome, .enrolAnswer, .clusterKeys, .clusterKeysStored, .raft, .register, .assignment,
             .reportTasksAnswer, .request, .reply,
@@ -160,7 +160,7 @@ import Wire
         #expect(end.idle(at: Moment(milliseconds: 3000)) == .seconds(2))
     }
 
-    @Test func `a channel is idle from the tick that finds no stream`() throws {
+    @Test func `a channel is idle from the first tick without an open stream`() throws {
         var pair = (
             dialler: Multiplexer(.dialler, lane: .bulk, frameBytes: Limits.frameBytes, at: .zero),
             acceptor: Multiplexer(.acceptor, lane: .bulk, frameBytes: Limits.frameBytes, at: .zero)
@@ -184,7 +184,7 @@ import Wire
         pair.dialler.send(.execStart, stream: stream, filled(1))
         #expect(try tick(4) == [.zero, .zero])
         pair.acceptor.send(.execExit, stream: stream, flags: [.end, .response], filled(1))
-        // The acceptor's end of the stream is over with its last word; the dialler's once it has come.
+        // The stream ends at the acceptor when it sends its last frame, and at the dialler when that frame arrives.
         #expect(try tick(5) == [.zero, .zero])
         #expect(try tick(9) == [.seconds(4), .seconds(4)])
         let other = pair.dialler.openStream()
@@ -193,12 +193,12 @@ import Wire
         pair.dialler.send(.failure, stream: other, flags: [.end, .error], Failure().encoded())
         #expect(try tick(11) == [.zero, .zero])
         #expect(try tick(12) == [.seconds(1), .seconds(1)])
-        // Whoever follows a log that stays silent keeps the connection, until they hang up.
+        // A reader that follows a silent log keeps the connection in use until it hangs up.
         let reader = pair.dialler.openStream()
         pair.dialler.send(.logsStart, stream: reader, filled(1))
         #expect(try tick(13) == [.zero, .zero])
         #expect(try tick(16) == [.zero, .zero])
-        // So does a flood, of which more waits for credit all the time.
+        // So does a flood of log data, more and more of which waits for credit.
         for second in 17...Int64(100) {
             for _ in 0..<20 { pair.acceptor.send(.logsChunk, stream: reader, flags: .response, filled(20_000)) }
             #expect(try tick(second) == [.zero, .zero])

@@ -6,7 +6,7 @@ import Testing
 
 private func pair() throws -> Ends { try #require(try Opening().run()) }
 
-@Test func `records come through in any cutting, whatever their size`() throws {
+@Test func `records of any size arrive intact, however the stream is cut`() throws {
     var ends = try pair()
     for count in [1, 2, 16_383, 16_384, 16_385, 50_000] {
         let plain = Bytes((0..<count).map { UInt8(truncatingIfNeeded: $0 &* 31) })
@@ -26,7 +26,7 @@ private func pair() throws -> Ends { try #require(try Opening().run()) }
     }
 }
 
-@Test func `a record that was flipped, dropped, repeated, turned around or mirrored is refused`() throws {
+@Test func `a record that was changed, dropped, repeated, reordered or reflected is refused`() throws {
     let clean = try pair()
     var sender = clean.dialler
     let one = try sender.seal([Bytes(utf8: "one")])
@@ -36,7 +36,7 @@ private func pair() throws -> Ends { try #require(try Opening().run()) }
         var bytes = one.array
         bytes[place] ^= 1 << UInt8(place % 8)
         let opened = Result { () throws(LinkError) in try receiver.open(Bytes(bytes)) }
-        // A length made larger waits for more, and then fails with what follows.
+        // An increased length waits for more bytes, and would fail when they arrive.
         if case .success(let plain) = opened { #expect(plain.isEmpty && place < 2) }
     }
     var dropped = clean.acceptor
@@ -51,14 +51,14 @@ private func pair() throws -> Ends { try #require(try Opening().run()) }
     #expect(try ordered.open(two) == Bytes(utf8: "two"))
 }
 
-@Test func `a length that no record has is refused before its bytes come`() throws {
+@Test func `an impossible record length is refused before its bytes arrive`() throws {
     for length: [UInt8] in [[0, 0], [0, 16], [0x40, 0x11], [0xff, 0xff]] {
         var ends = try pair()
         #expect(throws: LinkError.tooLarge) { try ends.acceptor.open(Bytes(length)) }
     }
 }
 
-@Test func `both ends turn their key at 65,536 records, at the same one`() throws {
+@Test func `both ends rekey at the same record, number 65,536`() throws {
     let key = SecretBox(Opening.random32())
     let last = TransportCipher.recordsPerKey - 2
     var sender = Records(
@@ -70,7 +70,7 @@ private func pair() throws -> Ends { try #require(try Opening().run()) }
         let sealed = try sender.seal([plain])
         #expect(try receiver.open(sealed) == plain)
     }
-    // One that did not turn its key opens nothing any more.
+    // An end that did not rekey can't open any further record.
     var stale = Records(
         send: TransportCipher(key: key),
         receive: TransportCipher(key: key, counter: TransportCipher.recordsPerKey + 3))

@@ -8,10 +8,10 @@ import Wire
 
 @testable import Link
 
-/// A call that changes what it is made on can't stand inside `#expect`.
+/// Expects `truth`; for mutating calls, which can't appear inside `#expect`.
 func must(_ truth: Bool, at place: SourceLocation = #_sourceLocation) { #expect(truth, sourceLocation: place) }
 
-/// Both ends of a link, and what went between them while it opened.
+/// Both ends of a link, and the bytes that they exchanged in the handshake.
 struct Ends {
     var dialler: Records
     var acceptor: Records
@@ -19,15 +19,15 @@ struct Ends {
     var toDialler: [UInt8] = []
 }
 
-/// One handshake after the other, with a wire that a test can spoil.
+/// A handshake between two ends, over a wire that a test can corrupt.
 struct Opening {
     var key = SecretBox(Opening.random32())
-    /// What the acceptor believes the key to be.
+    /// The acceptor's pre-shared key, if it differs from `key`.
     var acceptorsKey: SecretBox?
     var hello = LinkHello(purpose: .node, epoch: 1, handle: Handle(high: 1, low: 2))
     var diallersKey = Opening.agreementKey()
     var acceptorsIdentity = Opening.agreementKey()
-    /// Changes what goes to the acceptor, or to the dialler; the offset counts from that direction's first byte.
+    /// Changes the bytes sent to the acceptor or to the dialler; the offset counts from that direction's first byte.
     var spoil: (_ toAcceptor: Bool, _ offset: Int, _ bytes: inout [UInt8]) -> Void = { _, _, _ in }
     var isFresh: (Bytes) -> Bool = { _ in true }
     var isDropwise = false
@@ -42,7 +42,7 @@ struct Opening {
         return AgreementKey(random: &generator)
     }
 
-    /// Runs it as far as it goes; `nil`: an end still waits.
+    /// Runs the handshake as far as possible; `nil`: an end is still waiting.
     func run() throws(LinkError) -> Ends? {
         var generator = SecureGenerator()
         var dialler = try LinkHandshake(dial: hello, key: key, local: diallersKey, generator: &generator)

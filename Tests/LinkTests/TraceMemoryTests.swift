@@ -12,7 +12,7 @@ import Wire
         return found.locked + found.elsewhere
     }
 
-    @Test func `the search finds what is there`() throws {
+    @Test func `the memory search finds a canary until it is wiped`() throws {
         let canary = MaskedCanary()
         let body = canary.repeated(3)
         #expect(try Self.traces(of: canary) >= 3)
@@ -21,7 +21,7 @@ import Wire
     }
 
     @Test(arguments: [1, 300, 12_000])
-    func `a request and its reply leave no trace of a value, sealed, cut and put together`(repeated: Int) throws {
+    func `a sealed, split and reassembled request or reply leaves no trace of a value`(repeated: Int) throws {
         var ends = try #require(try Opening().run())
         let canary = MaskedCanary()
         var dialler = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
@@ -52,19 +52,19 @@ import Wire
             }
             try #require(messages.count == 1 && messages[0].body.count == MaskedCanary.byteCount * repeated)
             #expect(try Self.traces(of: canary) >= repeated)
-            // What `decode(wiping:)` does.
+            // Wipes the body, as `decode(wiping:)` does.
             messages[0].body.wipe()
             #expect(try Self.traces(of: canary) == 0)
         }
     }
 
-    @Test func `what was never sent, or came in part, is wiped with its channel`() throws {
+    @Test func `unsent and partly received messages are wiped with their channel`() throws {
         let canary = MaskedCanary()
         var dialler = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
         var acceptor = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
         dialler.send(.request, stream: dialler.openStream(), flags: .end, canary.repeated(5000))
         for piece in dialler.take(1) {
-            // A header and its first part, of which the end is missing.
+            // A header and the first part, each without its last byte.
             _ = try acceptor.receive(Bytes(piece.bytes.dropLast().map { $0 }), at: .zero)
             if piece.isSecret { piece.bytes.wipe() }
         }

@@ -12,7 +12,7 @@ import Testing
 
     private func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
 
-    @Test func `a group's members are killed with their children, and nothing is left of it`() throws {
+    @Test func `a group's members are killed with their children, and destroying the group leaves nothing`() throws {
         let loop = Loop()
         let group = try cgroups.make(name, TaskLimits())
         let directories = group.directories
@@ -35,7 +35,7 @@ import Testing
         #expect(!directories.contains(where: exists))
     }
 
-    @Test func `what a group's members use is counted, and what the host does not count is not told`() throws {
+    @Test func `a group's usage is counted, and figures that the host does not count are nil`() throws {
         let loop = Loop()
         let group = try cgroups.make(name, TaskLimits())
         defer {
@@ -61,11 +61,11 @@ import Testing
         #expect((usage.processes != nil) == has("pids.current"))
     }
 
-    @Test func `the limit of processes holds for a member`() throws {
+    @Test func `the process limit applies to a group's members`() throws {
         let loop = Loop()
         let group: any Cgroup
         do throws(SystemError) { group = try cgroups.make(name, TaskLimits(processes: 1)) } catch {
-            // A host without the controller refuses, which is the rule too.
+            // A host without the controller refuses the limit, which is correct too.
             #expect("\(error)".contains("number of processes"))
             return
         }
@@ -85,10 +85,10 @@ import Testing
         }
         defer { try? group.destroy() }
         #expect(group.memoryKills() == 0)
-        // The shell survives `head`'s death and tells of it; what is killed first is the kernel's choice.
+        // The shell survives `head`'s death and reports it; the kernel chooses which process to kill first.
         let process = try loop.shell("head -c 64M /dev/zero | tail -c 64M >/dev/null", in: group)
         #expect(loop.end(of: process) != .exited(0))
-        // Where swap is not accounted for, memory goes there instead.
+        // Where swap is not accounted for, the memory is swapped out instead.
         let accountsForSwap = group.directories.contains {
             exists("\($0)/memory.swap.max") || exists("\($0)/memory.memsw.limit_in_bytes")
         }
@@ -102,14 +102,19 @@ import Testing
             TaskLimits(memoryBytes: 8 << 20, nanoCPUs: 5_000_000), TaskLimits(),
         ]
         for limits in wanted {
-            do throws(SystemError) { _ = try cgroups.make(name, limits) } catch {
+            let group: any Cgroup
+            do throws(SystemError) { group = try cgroups.make(name, limits) } catch {
                 #expect("\(error)".contains("has no control group controller"))
+                continue
             }
+            let files = group.directories.flatMap { ["\($0)/memory.max", "\($0)/memory.limit_in_bytes"] }
+            let written = files.map { readSmall($0) }
+            if let bytes = limits.memoryBytes { #expect(written.contains("\(bytes)\n")) }
         }
         try cgroups.find(name)?.destroy()
     }
 
-    @Test func `a limit below what the kernel can do is refused by name and leaves nothing`() {
+    @Test func `a limit below the kernel's minimum is refused by name and leaves nothing behind`() {
         #expect {
             _ = try cgroups.make(name, TaskLimits(nanoCPUs: 10))
         } throws: {
@@ -118,7 +123,7 @@ import Testing
         #expect(cgroups.find(name) == nil)
     }
 
-    @Test func `a group with two parts takes its own parent along`() throws {
+    @Test func `destroying a group with a two-part name also removes its parent`() throws {
         let group = try cgroups.make("\(name)/inner", TaskLimits())
         let directories = group.directories
         try group.destroy()
@@ -127,7 +132,7 @@ import Testing
     }
 }
 
-/// A host that has version 2 alone, played by plain files: what is written where.
+/// A host with only version 2, simulated by plain files, to check which files are written.
 @Suite struct UnifiedCgroupTests {
     private let folder = TemporaryFolder("cgroup")
     private var group: String { "\(folder.path)/conclave/web" }
@@ -138,7 +143,7 @@ import Testing
         #expect(unsafe write(file, text, text.utf8.count) == text.utf8.count)
     }
 
-    /// The groups of a kernel that has these controllers, with the files that it makes for each.
+    /// Simulates a kernel that has these controllers, with the files that it makes for each.
     private func make(_ controllers: [String: [String]]) -> LinuxCgroups {
         unsafe mkdir("\(folder.path)/conclave", 0o755)
         unsafe mkdir(group, 0o755)
@@ -156,7 +161,7 @@ import Testing
         "memory": ["memory.max", "memory.swap.max", "memory.current", "memory.stat", "memory.events"],
     ]
 
-    @Test func `limits are written where version 2 has them, and controllers handed down`() throws {
+    @Test func `limits are written to the version 2 files, and controllers are delegated`() throws {
         let cgroups = make(all)
         #expect(cgroups.layout == "v2")
         let made = try cgroups.make("web", TaskLimits(memoryBytes: 1 << 26, processes: 20, nanoCPUs: 500_000_000))
@@ -171,7 +176,7 @@ import Testing
         #expect(cgroups.find("web")?.directories == [group])
     }
 
-    @Test func `what is used, and killed for memory, is read where version 2 tells it`() throws {
+    @Test func `usage and out-of-memory kills are read from the version 2 files`() throws {
         let cgroups = make(all)
         let made = try cgroups.make("web", TaskLimits())
         put("\(group)/cpu.stat", "usage_usec 5000\nuser_usec 1\n")

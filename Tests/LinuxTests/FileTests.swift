@@ -45,7 +45,7 @@ import Testing
         #expect(try files.status(scratch["f"])?.mode == 0o400)
     }
 
-    @Test func `a lock has one owner, whose number it tells`() throws {
+    @Test func `a lock has one owner, and a refusal names its process ID`() throws {
         let scratch = TemporaryFolder()
         let lock = try files.lock(scratch["lock"])
         let refusal = #expect(throws: SystemError.self) { _ = try files.lock(scratch["lock"]) }
@@ -55,11 +55,12 @@ import Testing
 
     @Test func `a lock ends with its owner`() throws {
         let scratch = TemporaryFolder()
-        for _ in 0..<2 { _ = try files.lock(scratch["lock"]) }
+        _ = try files.lock(scratch["lock"])
+        #expect(throws: Never.self) { _ = try files.lock(scratch["lock"]) }
     }
 
     @Test(.enabled(if: isRoot, needsRoot))
-    func `a lock on a disk that is full is taken, and on one that is read-only nobody else has it`() throws {
+    func `a lock can be taken on a full disk, and a read-only disk is not reported as another owner`() throws {
         let disk = try ScratchDisk(megabytes: 4)
         let filler = try LinuxFile(disk["filler"], O_RDWR | O_CREAT)
         let block = Bytes([UInt8](repeating: 1, count: 1024))
@@ -90,7 +91,7 @@ import Testing
         #expect(try files.status(scratch["s"]) == nil)
         var content = [UInt8](repeating: 1, count: 7)
         let count = unsafe read(reader, &content, 7)
-        // Who has it open still finds zeros.
+        // A process that still has the file open reads zeros.
         #expect(count == 7 && content == [UInt8](repeating: 0, count: 7))
     }
 

@@ -4,7 +4,7 @@ import Seams
 import Testing
 
 @Suite(.serialized) struct LoopTests {
-    @Test func `timers run in the order of their moments and a cancelled one does not`() {
+    @Test func `timers run in the order of their deadlines, and a cancelled one does not run`() {
         let loop = Loop()
         var seen: [Int] = []
         loop.after(.milliseconds(5)) { seen.append(2) }
@@ -14,7 +14,7 @@ import Testing
         #expect(seen == [1, 2])
     }
 
-    @Test func `a serial worker does one thing after the other and answers in order`() {
+    @Test func `a serial worker runs its work and delivers the results in order`() {
         let loop = Loop()
         let worker = loop.makeSerial("test", bound: 100)
         var seen: [Int] = []
@@ -26,7 +26,7 @@ import Testing
         #expect(worker.pending == 0)
     }
 
-    @Test func `a job runs elsewhere and its end of turn comes after its answer`() {
+    @Test func `a job's result is delivered before the end of its turn`() {
         let loop = Loop()
         var seen: [String] = []
         loop.job({ 42 }) { answer in
@@ -76,7 +76,7 @@ import Testing
     }
 
     @Test(arguments: [("exit 3", Seams.ExitStatus.exited(3)), ("kill -9 $$", .signalled(9)), ("true", .exited(0))])
-    func `a program's end is told as it was`(script: String, expected: Seams.ExitStatus) throws {
+    func `a program's exit code or signal is reported`(script: String, expected: Seams.ExitStatus) throws {
         let loop = Loop()
         let process = try loop.spawn(
             SpawnRequest(program: "/bin/sh", arguments: ["sh", "-c", script], environment: []))
@@ -86,7 +86,7 @@ import Testing
         #expect(status == expected)
     }
 
-    @Test func `a program that is not there is an error of the start`() {
+    @Test func `spawning a missing program throws`() {
         let loop = Loop()
         #expect(throws: SystemError.self) {
             try loop.spawn(SpawnRequest(program: "/nowhere", arguments: ["x"], environment: []))

@@ -5,7 +5,7 @@ import Seams
 import Testing
 
 @Suite(.serialized) struct ProcessTests {
-    /// Runs a script with its output in a pipe, and returns that.
+    /// Runs a script and returns its output, read from a pipe.
     private func output(_ loop: Loop, _ script: String, _ change: (inout SpawnRequest) -> Void = { _ in }) throws
         -> String
     {
@@ -40,7 +40,7 @@ import Testing
         #expect(lines.dropFirst(2).sorted() == expected)
     }
 
-    @Test func `a child's signals are at their defaults and unblocked, also those we handle`() throws {
+    @Test func `a child's signals are at their defaults and unblocked, even those that the parent handles`() throws {
         let loop = Loop()
         let listening = try loop.onSignal(SIGUSR1) {}
         let found = try output(loop, "exec cat /proc/self/status")
@@ -56,7 +56,7 @@ import Testing
         #expect(seen == 3)
     }
 
-    @Test func `a process is adopted by its number and start, and not when that number is another's`() throws {
+    @Test func `a process is adopted by its ID and start time, and not when the ID was reused`() throws {
         let loop = Loop()
         let process = try loop.shell("exec sleep 600")
         #expect(throws: SystemError.self) { try loop.adopt(pid: process.pid, startTime: process.startTime + 1) }
@@ -77,7 +77,7 @@ import Testing
         let recorder = Recorder()
         let stream = try loop.stream(pipe.read)
         stream.start(recorder)
-        // The child in the middle ends; its own is adopted by someone else.
+        // The intermediate child ends, and its own child is reparented.
         let middle = try loop.shell("sleep 600 >/dev/null & echo $!") {
             $0.descriptors = [(child: 1, ours: pipe.write)]
         }
@@ -100,7 +100,7 @@ import Testing
                 try loop.spawn(SpawnRequest(program: "/nowhere", arguments: ["x"], environment: []))
             }
         }
-        // Other tests of this process have descriptors too; a leak in each round shows above that.
+        // Other tests of this process have descriptors too; a leak in each round would exceed that noise.
         #expect(openDescriptors("pidfd") < before + 30)
     }
 
@@ -110,7 +110,7 @@ import Testing
         let listening = try loop.onSignal(SIGUSR2) { count += 1 }
         kill(getpid(), SIGUSR2)
         #expect(loop.run { count == 1 })
-        // Another listener keeps the signal's own effect away.
+        // A second handler keeps the signal's default action off.
         var other = 0
         let second = try loop.onSignal(SIGUSR2) { other += 1 }
         listening.cancel()

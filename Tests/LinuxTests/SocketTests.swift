@@ -7,7 +7,7 @@ import Testing
 @testable import Linux
 
 @Suite(.serialized) struct SocketTests {
-    /// Two connected ends with their events, started.
+    /// A listener and the two ends of a connection to it, not yet started.
     private func pair(_ loop: Loop, _ address: SocketAddress, _ options: ListenOptions = ListenOptions()) throws
         -> (listener: any Listener, server: any Connection, client: any Connection)
     {
@@ -19,7 +19,7 @@ import Testing
         return (listener, server!, client!)
     }
 
-    @Test func `a unix socket has the mode it was given, tells who came, and goes with its listener`() throws {
+    @Test func `a unix socket has the given mode, identifies its peer, and is removed with its listener`() throws {
         let loop = Loop()
         let scratch = TemporaryFolder()
         var options = ListenOptions()
@@ -35,7 +35,7 @@ import Testing
         #expect(try LinuxFiles().status(scratch["s"]) == nil)
     }
 
-    @Test func `a socket file that nobody listens on is replaced and one in use is not`() throws {
+    @Test func `a stale socket file is replaced, and one in use is not`() throws {
         let loop = Loop()
         let scratch = TemporaryFolder()
         // A listener that died leaves its file.
@@ -53,7 +53,7 @@ import Testing
         listener.close()
     }
 
-    @Test func `a writer whose peer is paused sees its bytes wait, and is told when they are gone`() throws {
+    @Test func `bytes for a paused peer stay pending, and the writer is told when they have drained`() throws {
         let loop = Loop()
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))
         let here = Recorder()
@@ -84,7 +84,7 @@ import Testing
         listener.close()
     }
 
-    @Test func `a writer is told also of bytes that the kernel takes at once`() throws {
+    @Test func `a writer gets drained even for bytes that the kernel takes at once`() throws {
         let loop = Loop()
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))
         let here = Recorder()
@@ -101,13 +101,16 @@ import Testing
         listener.close()
     }
 
-    @Test func `an address that swallows what is sent to it leaves time for the next one of its name`() throws {
+    @Test func `an address that drops packets leaves time to dial the name's next address`() throws {
         let loop = Loop()
         let scratch = TemporaryFolder()
         var came: (any Connection)?
         let listener = try loop.listen(.tcp(host: "127.0.0.1", port: 0), ListenOptions()) { came = $0 }
-        guard case .tcp(_, let port) = listener.address else { return }
-        // A queue with room for one: the kernel drops whoever knocks after that.
+        guard case .tcp(_, let port) = listener.address else {
+            Issue.record("the listener has no TCP address")
+            return
+        }
+        // A backlog with room for one connection: the kernel drops all further attempts.
         let full = try loop.shell(
             """
             exec perl -MSocket -e '$a = pack_sockaddr_in(\(port), inet_aton("127.0.0.2")); \
@@ -162,7 +165,7 @@ import Testing
         listener.close()
     }
 
-    @Test func `a paused connection keeps what came before its peer ended`() throws {
+    @Test func `a paused connection keeps the bytes that arrived before its peer ended`() throws {
         let loop = Loop()
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))
         let there = Recorder()
@@ -181,7 +184,7 @@ import Testing
         listener.close()
     }
 
-    @Test func `nobody at an address is a failure of the dial`() {
+    @Test func `a dial fails when the socket file does not exist`() {
         let loop = Loop()
         let scratch = TemporaryFolder()
         var code: Int32?
@@ -207,7 +210,7 @@ import Testing
             other.close()
         }
         try round()
-        // Other tests of this process have descriptors too; a leak in each of many rounds shows above that.
+        // Other tests of this process have descriptors too; a leak in each of many rounds would exceed that noise.
         let before = openDescriptors("socket:")
         for _ in 0..<50 { try round() }
         #expect(openDescriptors("socket:") < before + 40)

@@ -4,11 +4,11 @@ import Linux
 import Seams
 import Testing
 
-/// Control groups, mounts and foreign owners are root's alone.
+/// Only root can make control groups, mounts and files of other owners.
 let isRoot = geteuid() == 0
 let needsRoot: Comment = "needs root: makes control groups, mounts or files of other owners"
 
-/// Keeps what a connection delivers.
+/// Records the events that a connection delivers.
 final class Recorder: ConnectionEvents {
     var content: [UInt8] = []
     var hasEnded = false
@@ -27,7 +27,7 @@ func openDescriptors(_ kind: String) -> Int {
     return names.compactMap { Descriptor($0) }.count { target(of: $0)?.contains(kind) == true }
 }
 
-/// What the kernel says that a descriptor of this process is: a path, or "pipe:[…]".
+/// The target of one of this process's descriptors: a path, or "pipe:[…]".
 func target(of descriptor: Descriptor) -> String? {
     var buffer = [CChar](repeating: 0, count: 4096)
     let count = unsafe readlink("/proc/self/fd/\(descriptor)", &buffer, buffer.count)
@@ -43,7 +43,7 @@ extension Loop {
         return try spawn(request)
     }
 
-    /// Waits for what the loop itself does not see, such as the end of a grandchild.
+    /// Polls for a condition that the loop gets no event for, such as the end of a grandchild.
     func watch(_ condition: @escaping () -> Bool) -> Bool {
         var holds = false
         func look() {

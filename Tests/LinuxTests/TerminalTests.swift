@@ -5,7 +5,7 @@ import Seams
 import TestSupport
 import Testing
 
-/// A terminal of 24 rows and 80 columns: the end that a person has, and the end that a program has.
+/// A pseudo-terminal of 24 rows and 80 columns: the user's end and the program's end.
 private struct Terminal {
     let ours: Descriptor
     let theirs: Descriptor
@@ -24,7 +24,7 @@ private struct Terminal {
 }
 
 @Suite(.serialized) struct TerminalTests {
-    @Test func `a hidden question takes a line that is not shown, and echo is back afterwards`() throws {
+    @Test func `a hidden prompt reads a line without echo, and echo is back afterwards`() throws {
         let loop = Loop()
         let terminal = try Terminal()
         let stream = try loop.stream(terminal.ours)
@@ -38,7 +38,7 @@ private struct Terminal {
             guard let secret = try? SecretInput.ask("Key: ", on: theirs) else { return -1 }
             return secret.count
         }) { count = $0 }
-        // Typed only when the question is there: until then there is echo.
+        // Typed only once the prompt has appeared: until then echo is on.
         #expect(loop.run { recorder.text.contains("Key: ") })
         stream.write([Bytes(utf8: "hunter2\n")])
         #expect(loop.run { count != nil } && count == 7)
@@ -50,7 +50,7 @@ private struct Terminal {
     }
 
     @Test(arguments: ["-----BEGIN KEY-----\nAAAA\n", String(repeating: "k", count: 5000) + "\n"])
-    func `what a terminal can't hand over whole is refused, and not cut`(pasted: String) throws {
+    func `input that a terminal can't deliver whole is refused, not truncated`(pasted: String) throws {
         let loop = Loop()
         let terminal = try Terminal()
         let stream = try loop.stream(terminal.ours)
@@ -73,13 +73,13 @@ private struct Terminal {
         #expect(loop.run { recorder.reason != nil })
     }
 
-    @Test func `a question is hidden again after the process was stopped`() throws {
+    @Test func `a prompt is hidden again when a stopped process continues`() throws {
         let terminal = try Terminal()
         var shell = termios()
         var after = termios()
         unsafe tcgetattr(terminal.theirs, &shell)
         let mode = try TerminalMode.hidden(terminal.theirs)
-        // What a shell does when its user types Ctrl-Z, and again before it lets the process go on.
+        // A shell restores its own mode when its user types Ctrl-Z, and again before it continues the process.
         unsafe tcsetattr(terminal.theirs, TCSANOW, &shell)
         kill(getpid(), SIGCONT)
         // Some thread of the process takes the signal.
@@ -95,7 +95,7 @@ private struct Terminal {
         _ = close(terminal.theirs)
     }
 
-    @Test func `a raw terminal is restored when its mode is gone`() throws {
+    @Test func `a raw terminal returns to its earlier mode when it is restored`() throws {
         let loop = Loop()
         let terminal = try Terminal()
         var before = termios()
@@ -129,13 +129,13 @@ private struct Terminal {
         writer.close()
         #expect(loop.run { written.reason == .closed })
         #expect(try LinuxFiles().read(scratch["out"], limit: 1 << 20).text == text + "end")
-        // They stay open: they are the caller's.
+        // The descriptors stay open: the caller owns them.
         #expect(fcntl(input, F_GETFD) >= 0 && fcntl(output, F_GETFD) >= 0)
         loop.closeDescriptor(input)
         loop.closeDescriptor(output)
     }
 
-    @Test func `an input that waits is closed at once`() throws {
+    @Test func `an input that is waiting for data closes at once`() throws {
         let loop = Loop()
         let pipe = try loop.openPipe()
         let recorder = Recorder()

@@ -4,7 +4,7 @@ import Synchronization
 import Testing
 
 @Suite struct LoggerTests {
-    /// A logger and what it wrote.
+    /// A logger and the lines that it wrote.
     private final class Lines: Sendable {
         private let lines = Mutex<[String]>([])
         var all: [String] { lines.withLock { $0 } }
@@ -21,7 +21,7 @@ import Testing
         #expect(lines.all[0].utf8.dropFirst(4).first == UInt8(ascii: "-"))
     }
 
-    @Test func `what is below the level is not even built`() {
+    @Test func `a line below the logger's level is not even built`() {
         let lines = Lines()
         var isBuilt = false
         func build() -> String {

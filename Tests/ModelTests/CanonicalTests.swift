@@ -5,7 +5,7 @@ import WireTools
 
 /// The canonical encoding of `proto/README.md`, for every message: `encode(decode(b))` is a fixed point.
 @Suite struct CanonicalTests {
-    @Test func `fields in any order are written in the canonical one`() throws {
+    @Test func `fields in any order are re-encoded in canonical order`() throws {
         for type in AllMessages.types {
             var valid = 0
             for seed in UInt64(0)..<4000 where try valid < 40 && shuffle(type, seed) { valid += 1 }
@@ -13,7 +13,7 @@ import WireTools
         }
     }
 
-    /// `false`: what was drawn is no valid message.
+    /// Returns `false` if the random message is not valid.
     private func shuffle<M: Message>(_ type: M.Type, _ seed: UInt64) throws -> Bool {
         var generator = Generator(seed: seed)
         let canonical = generator.message(type).encoded()
@@ -26,23 +26,30 @@ import WireTools
         return true
     }
 
-    @Test func `whatever is taken has one canonical form`() throws {
+    @Test func `every accepted input has one canonical form`() throws {
+        var accepted = 0
         for type in AllMessages.types {
             for seed in UInt64(0)..<6 {
                 var generator = Generator(seed: seed)
                 let whole = generator.message(type).encoded().array
-                for _ in 0..<60 { settle(type, WireField.mutated(whole, &generator), seed) }
+                for _ in 0..<60 {
+                    let input = WireField.mutated(whole, &generator)
+                    if settle(type, input, seed) { accepted += 1 }
+                }
             }
         }
+        #expect(accepted > 0, "no mutated message was accepted")
     }
 
-    private func settle<M: Message>(_ type: M.Type, _ input: [UInt8], _ seed: UInt64) {
-        guard let once = try? M.decode(Bytes(input)).encoded() else { return }
+    /// Checks that `input` has one canonical form; returns `false` if it does not decode.
+    private func settle<M: Message>(_ type: M.Type, _ input: [UInt8], _ seed: UInt64) -> Bool {
+        guard let once = try? M.decode(Bytes(input)).encoded() else { return false }
         let twice = try? M.decode(once).encoded()
         if twice != once { Issue.record("\(type) of seed \(seed): \(Hex.text(input))") }
+        return true
     }
 
-    @Test func `every message says what becomes of fields that it does not know, and does so`() throws {
+    @Test func `every message declares a policy for unknown fields, and follows it`() throws {
         for type in AllMessages.types { try meetNewer(type) }
     }
 
@@ -67,7 +74,7 @@ import WireTools
 
 /// Fields of an encoded message, found without the decoder under test.
 private enum WireField {
-    /// The fields of one message; those of one number stay together and in order, as do all that are not known.
+    /// The fields of one message, grouped by number in their original order; all unknown fields form one group.
     static func all(of message: [UInt8], known: Set<UInt32>) -> [[UInt8]] {
         var groups: [(number: UInt32, bytes: [UInt8])] = []
         for field in split(message) {
@@ -81,13 +88,13 @@ private enum WireField {
         return groups.map(\.bytes)
     }
 
-    /// The message with `field` in front of the first one of at least `number`.
+    /// The message with `field` inserted before the first field numbered `number` or higher.
     static func inserting(_ field: [UInt8], before number: UInt32, into message: [UInt8]) -> [UInt8] {
         let place = split(message).first { $0.number >= number }?.range.lowerBound ?? message.count
         return message[..<place] + field + message[place...]
     }
 
-    /// The message with one thing about it changed that decoders must bear.
+    /// The message with one mutation that decoders must tolerate.
     static func mutated(_ message: [UInt8], _ generator: inout Generator) -> [UInt8] {
         let fields = split(message)
         var result = message

@@ -8,11 +8,11 @@ struct CautionTests {
         Caution(after: crashes.map { Crash(in: duty($0.revision), at: Moment(milliseconds: $0.second * 1000)) }).omitted
     }
 
-    @Test func `a duty is left out after three crashes within ten minutes, whatever came between`() {
+    @Test func `a duty is skipped after three crashes within ten minutes, even with other crashes between`() {
         #expect(omitted([(1, 0), (2, 1), (1, 2), (2, 3), (1, 600), (1, 601)]) == [duty(1)])
     }
 
-    @Test func `crashes that are far apart, or of an earlier boot, leave nothing out`() {
+    @Test func `crashes that are far apart, or from an earlier boot, cause no duty to be skipped`() {
         #expect(omitted([(1, 0), (1, 300), (1, 601)]).isEmpty)
         #expect(omitted([(1, 9000), (1, 9001), (1, 5)]).isEmpty)
     }

@@ -2,7 +2,7 @@ import Model
 import Testing
 
 @Suite struct ImageNameTests {
-    @Test func `an image's name is parted as engines part it`() {
+    @Test func `an image name is split the way engines split it`() {
         for (text, repository, reference) in [
             ("centos", "centos", "centos:latest"), ("centos:8", "centos", "centos:8"),
             ("host:5000/a/b", "host:5000/a/b", "host:5000/a/b:latest"),
@@ -14,7 +14,7 @@ import Testing
         }
     }
 
-    @Test func `the digest shown is that of the repository asked for`() {
+    @Test func `the digest shown belongs to the requested repository`() {
         let digests = ["other@sha256:1", "docker.io/library/centos@sha256:2"]
         #expect(ImageName("centos").digest(among: digests) == "docker.io/library/centos@sha256:2")
         #expect(ImageName("docker.io/library/centos").digest(among: ["centos@sha256:3"]) == "centos@sha256:3")
@@ -26,7 +26,7 @@ import Testing
         #expect(ImageName("centos").digest(among: []) == nil)
     }
 
-    @Test func `a digest is put behind a name that has none`() {
+    @Test func `a digest is appended only to a name without one`() {
         for (image, digest, pinned) in [
             ("app:1", "sha256:1", "app:1@sha256:1"), ("h:1/app", "sha256:1", "h:1/app@sha256:1"),
             ("app@sha256:2", "sha256:1", "app@sha256:2"), ("app:1", "", "app:1"),
@@ -35,7 +35,7 @@ import Testing
         }
     }
 
-    @Test func `an image without a host is of Docker's own registry`() {
+    @Test func `an image without a host comes from Docker's default registry`() {
         for (text, registry) in [
             ("centos", "docker.io"), ("library/centos:8", "docker.io"), ("localhost/a", "localhost"),
             ("127.0.0.1:5000/a/b:1", "127.0.0.1:5000"), ("quay.io/a@sha256:12", "quay.io"), ("a.b", "docker.io"),

@@ -3,18 +3,18 @@ import Testing
 import Wire
 import WireTools
 
-/// What holds for every message, on random ones; a failure names the seed that repeats it.
+/// Properties of every message, tested on random ones; a failure names the seed that reproduces it.
 @Suite struct RoundTripTests {
-    @Test func `what is encoded is decoded again, and encoded the same`() throws {
+    @Test func `an encoded message decodes to itself and re-encodes to the same bytes`() throws {
         for type in AllMessages.types {
             var taken = 0
-            // Where much is ruled out, few of those drawn are valid.
+            // For strictly checked types, few random messages are valid.
             for seed in UInt64(0)..<4000 where try taken < 60 && roundTrip(type, seed) { taken += 1 }
             #expect(taken > 0, "no random \(type) is valid")
         }
     }
 
-    /// `false`: what was drawn is no valid message, and was refused as such.
+    /// Returns `false` if the random message was refused as invalid.
     private func roundTrip<M: Message>(_ type: M.Type, _ seed: UInt64) throws -> Bool {
         var generator = Generator(seed: seed)
         let message = generator.message(type)
@@ -31,28 +31,34 @@ import WireTools
         }
     }
 
-    @Test func `no prefix and no flipped bit traps, and what is taken has a canonical form`() throws {
+    @Test func `truncation and flipped bits never trap, and accepted input has a canonical form`() throws {
+        var accepted = 0
         for type in AllMessages.types {
-            for seed in UInt64(0)..<2 { damage(type, seed) }
+            for seed in UInt64(0)..<2 { accepted += damage(type, seed) }
         }
+        #expect(accepted > 0, "no damaged message was accepted")
     }
 
-    private func damage<M: Message>(_ type: M.Type, _ seed: UInt64) {
+    /// Returns the number of damaged inputs that were accepted.
+    private func damage<M: Message>(_ type: M.Type, _ seed: UInt64) -> Int {
         var generator = Generator(seed: seed)
         let whole = generator.message(type).encoded()
-        for end in 0..<min(whole.count, 300) { settle(type, whole.slice(0..<end), seed) }
-        if whole.isEmpty { return }
+        var accepted = 0
+        for end in 0..<min(whole.count, 300) where settle(type, whole.slice(0..<end), seed) { accepted += 1 }
+        if whole.isEmpty { return accepted }
         for _ in 0..<300 {
             var array = whole.array
             array[generator.below(array.count)] ^= 1 << UInt8(generator.below(8))
-            settle(type, Bytes(array), seed)
+            if settle(type, Bytes(array), seed) { accepted += 1 }
         }
+        return accepted
     }
 
-    /// Decodes `input`, if it can be: encoding that and decoding again changes nothing.
-    private func settle<M: Message>(_ type: M.Type, _ input: Bytes, _ seed: UInt64) {
-        guard let once = try? M.decode(input).encoded() else { return }
+    /// Checks that a second round trip of `input` changes nothing; returns `false` if it does not decode.
+    private func settle<M: Message>(_ type: M.Type, _ input: Bytes, _ seed: UInt64) -> Bool {
+        guard let once = try? M.decode(input).encoded() else { return false }
         let twice = try? M.decode(once).encoded()
         if twice != once { Issue.record("\(type) of seed \(seed): \(Hex.text(input))") }
+        return true
     }
 }

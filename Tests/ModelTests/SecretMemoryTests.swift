@@ -10,7 +10,7 @@ import WireTools
     /// Every message that has a secret field itself.
     private static let messages = AllMessages.types.filter { MessageSchema($0).fields.contains(where: \.isSecret) }
 
-    @Test func `the messages that hold a secret are those of the specification`() {
+    @Test func `exactly the messages in the specification hold a secret`() {
         let names = Self.messages.map { MessageSchema($0).name }.sorted()
         #expect(
             names == [
@@ -19,15 +19,15 @@ import WireTools
             ])
     }
 
-    // In a process of its own: other tests have secrets of their own, and memory that nobody wipes.
-    @Test func `a decoded secret is in locked memory alone, and nowhere after its release`() async {
+    // Runs in its own process: other tests have their own secrets, and memory that is never wiped.
+    @Test func `a decoded secret is only in locked memory, and nowhere after its release`() async {
         await #expect(processExitsWith: .success) {
             SecretMemoryTests.rehearse()
             for type in SecretMemoryTests.messages { try SecretMemoryTests.decode(type) }
         }
     }
 
-    @Test func `so is one that comes inside a request`() async {
+    @Test func `a secret inside a request is only in locked memory too`() async {
         await #expect(processExitsWith: .success) {
             SecretMemoryTests.rehearse()
             let canary = MaskedCanary()
@@ -41,7 +41,7 @@ import WireTools
         }
     }
 
-    @Test func `the search finds what is not locked`() async {
+    @Test func `the search finds a copy in unlocked memory`() async {
         await #expect(processExitsWith: .success) {
             let canary = MaskedCanary()
             let copy = unsafe canary.secret.borrow { unsafe [UInt8]($0) }
@@ -51,8 +51,8 @@ import WireTools
         }
     }
 
-    /// Binds what is called: the dynamic linker saves all registers on the stack when it looks up a function, and
-    /// after a copy they hold what was copied.
+    /// Binds the called functions in advance: the dynamic linker saves all registers on the stack when it looks up a
+    /// function, and after a copy they hold the copied bytes.
     private static func rehearse() {
         var token = ShownToken()
         token.token = MaskedCanary().secret
@@ -71,7 +71,7 @@ import WireTools
         try search(type, canary, received, secrets: filler.count)
     }
 
-    /// Decodes and wipes `received`, and searches for the canary while the message is there, and after it.
+    /// Decodes and wipes `received`, and searches for the canary while the message exists and after its release.
     private static func search<M: Message>(
         _ type: M.Type, _ canary: MaskedCanary, _ received: Bytes, secrets: Int
     ) throws {

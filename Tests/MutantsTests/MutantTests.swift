@@ -3,7 +3,8 @@ import Mutants
 import TestSupport
 import Testing
 
-@Test func `every mutant replaces what is in the sources once`() throws {
+@Test func `every mutant's original text occurs exactly once in the sources`() throws {
+    try #require(!Mutant.all.isEmpty)
     for file in Set(Mutant.all.map(\.file)).sorted() {
         let text = try String(contentsOf: Repository.root.appending(path: "Sources/\(file)"), encoding: .utf8)
         let woven = try Mutant.weave(text, of: file)
@@ -11,7 +12,7 @@ import Testing
     }
 }
 
-@Test func `every mutant has a name of its own and can be planted`() {
+@Test func `every mutant has a unique name and can be planted`() {
     #expect(Set(Mutant.all.map(\.name)).count == Mutant.all.count)
     for mutant in Mutant.all { #expect(mutant.replacement.contains("PLANTED"), "\(mutant.name)") }
 }

@@ -3,7 +3,7 @@ import Noise
 import Primitives
 import Testing
 
-@Test func `a changed or cut handshake message is refused, and nothing follows`() throws {
+@Test func `a changed or truncated handshake message is refused, and so is every later one`() throws {
     var random = SecureGenerator()
     let (one, two) = (AgreementKey(random: &random), AgreementKey(random: &random))
     let (first, second) = (AgreementKey(random: &random), AgreementKey(random: &random))
@@ -38,13 +38,13 @@ import Testing
         var array = answer.array
         array[place] ^= 0x80
         var copy = initiator
-        // The high bit of a public key is not part of it; but it is part of what is hashed.
+        // X25519 ignores the high bit of a public key, but the handshake hash covers it.
         #expect(throws: NoiseError.self) { _ = try copy.read(Bytes(array)) }
         #expect(throws: NoiseError.self) { _ = try copy.read(answer) }
     }
 }
 
-@Test func `a key turns after 65,536 records at both ends, and a missed turn is refused`() throws {
+@Test func `both ends rekey after 65,536 records, and an end that missed a rekey refuses the record`() throws {
     var random = SecureGenerator()
     let key = SecretBox(Random.secret(32, from: &random))
     var send = TransportCipher(key: key, counter: 65_534)

@@ -31,7 +31,7 @@ private let patterns: [String: Pattern] = {
 
 @Suite(.enabled(if: Vectors.folder.isExpected, "no folder of vectors: set CONCLAVE_NOISE_VECTORS"))
 struct NoiseVectors {
-    @Test func `the published vectors come out byte for byte`() throws {
+    @Test func `the published vectors are reproduced byte for byte`() throws {
         let vectors = try Vectors.json(Vectors.handshakes)["vectors"] as? [[String: Any]] ?? []
         var seen = 0
         for vector in vectors {
@@ -87,7 +87,10 @@ struct NoiseVectors {
     @Test(.enabled(if: Vectors.haveExtras, "the folder has no extra vectors"))
     func `rekeying and key derivation give the expected bytes`() throws {
         let extra = try Vectors.json(Vectors.extras)
-        for vector in extra["rekey_ChaChaPoly"] as? [[String: Any]] ?? [] {
+        let rekeyings = extra["rekey_ChaChaPoly"] as? [[String: Any]] ?? []
+        let derivations = (extra["hkdf_noise"] as? [[String: Any]] ?? []).filter { $0["hash"] as? String == "BLAKE2b" }
+        #expect(rekeyings.count > 0 && derivations.count > 0)
+        for vector in rekeyings {
             let keys = vector["k_after_rekeys"] as? [String] ?? []
             let number = UInt64(vector["n"] as? String ?? "")!
             let payload = bytes(vector["payload"])
@@ -103,7 +106,7 @@ struct NoiseVectors {
             cipher.rekey()
             #expect(try sealed(payload, &cipher) == bytes(vector["ciphertext_at_n_plus_1_after_one_rekey"]))
         }
-        for vector in extra["hkdf_noise"] as? [[String: Any]] ?? [] where vector["hash"] as? String == "BLAKE2b" {
+        for vector in derivations {
             var output = [UInt8](repeating: 0, count: 192)
             unsafe output.withUnsafeMutableBytes { output in
                 unsafe bytes(vector["chaining_key"]).withUnsafeBytes { chain in

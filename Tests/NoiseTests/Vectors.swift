@@ -4,10 +4,10 @@ import Noise
 import Primitives
 import TestSupport
 
-/// The published vectors of handshakes, and what else is in their folder.
+/// The published handshake vectors and the other files in their folder.
 enum Vectors {
     static let handshakes = "noise-25519-chachapoly-blake2b.json"
-    /// Rekeying, key derivation and keys that must be refused; another set may come without.
+    /// Vectors for rekeying, key derivation and keys that must be refused; a set may lack this file.
     static let extras = "extra-rekey-hkdf-smallorder.json"
 
     static let folder = PublishedFolder("noise-vectors", file: handshakes)

@@ -20,7 +20,7 @@ import Testing
     #expect(plan.isPartial && plan.changes.count { $0.status?.state == .orphaned } == PlanLimits.changes)
 }
 
-@Test func `replicas that no node takes are not all made, and keep no other service from its turn`() {
+@Test func `unplaceable replicas are not all created, and do not starve other services`() {
     var world = World(nodes: 1)
     world.create(World.spec(replicas: 100_000, constraints: ["node.labels.no==where"]))
     world.plan()

@@ -9,7 +9,7 @@ import Wire
     private func nodes(_ world: World) -> [NodeID] { world.running.map(\.nodeID).sorted() }
     private func all(_ numbers: UInt64...) -> [NodeID] { numbers.map { World.node($0) } }
 
-    @Test func `a global service has one task on every node, also on one that comes`() {
+    @Test func `a global service has one task on every node, including one that joins later`() {
         var world = World(nodes: 3)
         world.create(World.global())
         world.settle(30)
@@ -25,7 +25,7 @@ import Wire
         #expect(world.isComplete)
     }
 
-    @Test func `a node whose runner is away for a while keeps its task`() {
+    @Test func `a node whose runner is unavailable for a while keeps its task`() {
         var world = World(nodes: 2)
         world.create(World.global())
         world.settle(30)
@@ -37,7 +37,7 @@ import Wire
         #expect(before.count == 2 && world.running.map(\.id) == before)
     }
 
-    @Test func `a node whose engine is away counts for a service of containers, and one without an engine does not`() {
+    @Test func `a node whose engine is down counts for a container service, and one without an engine does not`() {
         var spec = TaskSpec()
         spec.container = ContainerSpec()
         var node = Node()
@@ -74,7 +74,7 @@ import Wire
         #expect(nodes(world) == all(1, 2))
     }
 
-    @Test func `a paused node keeps its task as it is, and gets none`() {
+    @Test func `a paused node keeps its task unchanged, and gets no new one`() {
         var world = World(nodes: 3)
         world.set(3, .pause)
         world.create(World.global())
@@ -90,7 +90,7 @@ import Wire
         #expect(world.running.allSatisfy { $0.spec?.forceUpdate == 1 })
     }
 
-    @Test func `it follows constraints and labels`() {
+    @Test func `a global service follows constraints and labels`() {
         var world = World(nodes: 3)
         world.label(1, "disk", "ssd")
         world.create(World.global(constraints: ["node.labels.disk==ssd"]))
@@ -130,7 +130,7 @@ import Wire
         #expect(world.mostInOnePosition == 1)
     }
 
-    @Test func `a failing global task is restarted on its node with a delay, none restarts it not`() {
+    @Test func `a failing global task is restarted after a delay, unless the restart condition is none`() {
         var world = World(nodes: 2)
         world.create(World.global(.fails))
         world.settle(300)
@@ -173,7 +173,7 @@ import Wire
         #expect(world.store.allTasks.isEmpty)
     }
 
-    @Test func `nodes that are paused during an update are seen to one after the other once they are not`() {
+    @Test func `nodes that were paused during an update are updated one by one once they are active`() {
         var world = World(nodes: 3)
         world.create(World.global())
         world.settle(30)
@@ -190,7 +190,7 @@ import Wire
         #expect(world.running.allSatisfy { $0.spec?.forceUpdate == 1 })
     }
 
-    @Test func `a node that suits no more loses its task for no fault of it, and gets one when it suits again`() {
+    @Test func `a node that no longer suits loses its task without a failure, and gets one when it suits again`() {
         var world = World(nodes: 2)
         for node: UInt64 in [1, 2] { world.label(node, "disk", "ssd") }
         var spec = World.global(constraints: ["node.labels.disk==ssd"])

@@ -8,7 +8,7 @@ import Testing
     private static let first = "sha256:" + String(repeating: "1", count: 64)
     private static let second = "sha256:" + String(repeating: "2", count: 64)
 
-    /// Two nodes with an engine, and a service of two tasks that run.
+    /// Two nodes with an engine, and a service with two running tasks.
     private func world() -> World {
         var world = World(nodes: 2)
         for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"]) }
@@ -25,7 +25,7 @@ import Testing
         return spec
     }
 
-    /// What a node says that a task's image is.
+    /// Reports the digest of a task's image, as its node would.
     private func tell(_ world: inout World, _ task: StoredTask, _ digest: String, isFetched: Bool = true) {
         world.observed[task.id]?.imageDigest = "docker.io/library/app@\(digest)"
         world.observed[task.id]?.imageFetched = isFetched
@@ -35,7 +35,7 @@ import Testing
 
     private func image(_ world: World) -> String? { world.store.service(World.service)?.image }
 
-    @Test func `the first image that a node fetched is that of all later tasks`() {
+    @Test func `the first image that a node fetched is used by all later tasks`() {
         var world = world()
         tell(&world, world.running[0], Self.first)
         #expect(image(world) == "app:1@\(Self.first)")
@@ -55,7 +55,7 @@ import Testing
         #expect(world.store.allTasks.count == 2)
     }
 
-    @Test func `a task that fetched another image meanwhile is replaced by one of the first`() {
+    @Test func `a task that fetched another image meanwhile is replaced by one with the first image`() {
         var world = world()
         let (kept, other) = (world.running[0], world.running[1])
         tell(&world, kept, Self.first)
@@ -66,7 +66,7 @@ import Testing
         #expect(world.running.first { $0.id != kept.id }?.image == "app:1@\(Self.first)")
     }
 
-    @Test func `tasks of another image are replaced as an update replaces, not all at once`() {
+    @Test func `tasks with another image are replaced in batches, not all at once`() {
         var world = World(nodes: 2)
         for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"]) }
         world.create(spec(replicas: 6))
@@ -85,7 +85,7 @@ import Testing
         #expect(world.running.allSatisfy { $0.id == tasks[0].id || $0.image == "app:1@\(Self.first)" })
     }
 
-    @Test func `a tag that is looked up again and has not moved costs one batch of tasks, one that has moved all`() {
+    @Test func `looking a tag up again replaces one batch of tasks if it has not moved, and all if it has`() {
         for digest in [Self.first, Self.second] {
             var world = World(nodes: 2)
             for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"]) }
@@ -106,13 +106,13 @@ import Testing
             #expect(world.settle(within: 2000) { $0.states.last == .completed })
             #expect(image(world) == "app:1@\(digest)")
             #expect(world.running.count == 8)
-            // Of those that were assigned before the digest was known only one could tell it.
+            // Of the tasks that were assigned before the digest was known, only one reported it.
             let kept = world.running.filter { !isNew($0) }.count
             #expect(digest == Self.first ? kept >= 4 : kept == 0)
         }
     }
 
-    @Test func `what is no digest is not proposed`() {
+    @Test func `a malformed digest is not proposed`() {
         var world = world()
         for text in ["sha256:9", "", Self.first + String(repeating: "1", count: 256)] {
             tell(&world, world.running[0], text)
@@ -128,7 +128,7 @@ import Testing
         #expect(image(world) == "app:1")
     }
 
-    @Test func `also a task that has ended told what the tag is`() {
+    @Test func `the digest that an ended task reported pins the tag too`() {
         var world = world()
         let task = world.running[0]
         var change = TaskChange()
@@ -145,7 +145,7 @@ import Testing
     }
 
     @Test(arguments: [UpdateOrder.stopFirst, .startFirst])
-    func `tasks of another image are replaced as the service's update says, and that is no update`(order: UpdateOrder) {
+    func `tasks with another image are replaced by the update config, without starting an update`(order: UpdateOrder) {
         var world = World(nodes: 2)
         for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"]) }
         var spec = spec(replicas: 4)
@@ -166,7 +166,7 @@ import Testing
         #expect(world.status == nil)
     }
 
-    @Test func `an engine that has another name for the image that it was told is believed`() {
+    @Test func `a task is kept when its engine reports another digest for the pinned image`() {
         var world = world()
         tell(&world, world.running[0], Self.first)
         world.update(spec(replicas: 3))

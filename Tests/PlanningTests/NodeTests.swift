@@ -5,7 +5,7 @@ import Testing
 @testable import Planning
 
 @Suite struct NodeTests {
-    @Test func `a lost node's tasks have a place elsewhere within the same look`() {
+    @Test func `a lost node's tasks are placed elsewhere in the same planning round`() {
         var world = World(nodes: 3)
         world.create(World.spec(replicas: 30))
         world.settle(60)
@@ -25,7 +25,7 @@ import Testing
         world.settle(60)
         world.set(2, .down)
         world.settle(60)
-        // Its programs went on all the time.
+        // The node's programs kept running all the time.
         #expect(world.processes[World.node(2)]?.count == 2)
         world.set(2, .ready)
         world.settle(30)
@@ -49,7 +49,7 @@ import Testing
         #expect(world.running.map(\.nodeID) == [World.node(2)])
     }
 
-    @Test func `a node that has less than before loses the youngest of what does not fit`() {
+    @Test func `a node whose resources shrink loses the youngest tasks that do not fit`() {
         var world = World(nodes: 2)
         world.set(1, .ready, memory: 3 << 30)
         world.set(2, .ready, memory: 0)
@@ -80,7 +80,7 @@ import Testing
         #expect(world.running.map(\.id) == [task])
     }
 
-    @Test func `a drained node's tasks are made good at once, without the delay of a failure`() {
+    @Test func `a drained node's tasks are replaced at once, without the delay of a failure`() {
         var world = World(nodes: 2)
         world.create(World.spec(replicas: 2))
         world.settle(60)
@@ -89,7 +89,7 @@ import Testing
         #expect(world.store.allTasks.allSatisfy { $0.failures == 0 })
     }
 
-    @Test func `scaling down takes what does not run first, then from the fullest node`() {
+    @Test func `scaling down removes tasks that do not run first, then those on the fullest node`() {
         var world = World(nodes: 2)
         world.create(World.spec(replicas: 4))
         world.settle(60)
@@ -110,7 +110,7 @@ import Testing
         #expect(Set(world.running.map(\.id)).isSubset(of: running))
     }
 
-    @Test func `slots are used again from the lowest`() {
+    @Test func `slots are reused starting from the lowest`() {
         var world = World(nodes: 1)
         world.create(World.spec(replicas: 5))
         world.settle(60)
@@ -122,7 +122,7 @@ import Testing
         #expect(world.running.map(\.slot).sorted() == [1, 2, 3, 4])
     }
 
-    @Test func `a thousand tasks come in batches, and each look costs what happened`() {
+    @Test func `over a thousand tasks are created in batches, and scaled down again`() {
         var world = World(nodes: 3)
         world.create(World.spec(replicas: 1200))
         world.plan()
@@ -133,7 +133,7 @@ import Testing
         #expect(world.store.allTasks.filter { $0.desired == .running }.count == 1)
     }
 
-    @Test func `a new leader empties a node that was drained before, and gives up what was lost before`() {
+    @Test func `a new leader replaces the tasks of a node that was drained or lost before its term`() {
         for isLost in [false, true] {
             var world = World(nodes: 3)
             world.create(World.spec(replicas: 6))
@@ -145,7 +145,7 @@ import Testing
         }
     }
 
-    @Test func `a new leader forgets what is left of a service that was removed before`() {
+    @Test func `a new leader removes the remaining tasks of a service that was removed before its term`() {
         var world = World(nodes: 2)
         world.create(World.spec(replicas: 4))
         world.settle(60)
@@ -161,7 +161,7 @@ import Testing
         #expect(world.store.allTasks.isEmpty)
     }
 
-    @Test func `a slot whose task still stops is not used again`() {
+    @Test func `a slot whose task is still stopping is not reused`() {
         var world = World(nodes: 2)
         world.create(World.spec(replicas: 2))
         world.settle(60)

@@ -40,7 +40,7 @@ import Wire
         #expect(world.store.tasks(on: World.node(2)).allSatisfy { $0.state == .orphaned })
     }
 
-    @Test func `a drained node is emptied, a paused one keeps what it has and takes no more`() {
+    @Test func `a drained node is emptied, and a paused one keeps its tasks and takes no more`() {
         var world = World(seed: 3, nodes: 3)
         world.create(World.spec(replicas: 3))
         world.settle()
@@ -85,7 +85,7 @@ import Wire
         #expect(RestartSupervisor.delay(after: 3, base: 400_000) == 400_000)
     }
 
-    @Test func `a failing task is tried later and later, and five ended ones are kept`() {
+    @Test func `a failing task is retried with growing delays, and five ended tasks are kept`() {
         var world = World(seed: 2, nodes: 1)
         world.fails = true
         world.create(World.spec(replicas: 1))
@@ -96,7 +96,7 @@ import Wire
         world.fails = false
         world.settle(1700)
         #expect(world.running.count == 1)
-        // A healthy window forgives.
+        // A healthy window resets the failure count.
         world.fails = true
         world.settle(20)
         #expect(
@@ -123,7 +123,7 @@ import Wire
         }
     }
 
-    @Test func `a task that fits nowhere says why, and starts when it does`() {
+    @Test func `a task that fits nowhere says why, and starts once it fits`() {
         var world = World(seed: 5, nodes: 2)
         world.create(World.spec(replicas: 1, constraints: ["node.labels.zone==a"]))
         world.settle(3)

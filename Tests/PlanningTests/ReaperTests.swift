@@ -25,7 +25,7 @@ import Testing
         TaskReaper.surplus(place, keeping: history) { _ in true }.map(\.id.low)
     }
 
-    @Test func `of a position so many ended tasks are kept, the newest`() {
+    @Test func `a position keeps the configured number of ended tasks, the newest ones`() {
         let place = place([
             (.failed, .shutdown), (.shutdown, .shutdown), (.complete, .shutdown), (.running, .running),
         ])
@@ -35,15 +35,15 @@ import Testing
         #expect(TaskReaper.surplus(place, keeping: 0, and: place.tasks[0].id) { _ in true }.map(\.id.low) == [1, 2])
     }
 
-    @Test func `what runs still is never forgotten`() {
+    @Test func `a task that still runs is never forgotten`() {
         #expect(surplus(place([(.running, .shutdown), (.running, .remove)]), keeping: 0) == [])
     }
 
-    @Test func `what was to be removed is forgotten whatever is kept`() {
+    @Test func `an ended task marked for removal is forgotten regardless of the history limit`() {
         #expect(surplus(place([(.shutdown, .remove), (.failed, .shutdown)]), keeping: 5) == [0])
     }
 
-    @Test func `a cluster says how many, five if it does not`() {
+    @Test func `the cluster's spec sets the history limit, which defaults to five`() {
         var spec = ClusterSpec()
         #expect(TaskReaper.history(nil) == 5)
         #expect(TaskReaper.history(spec) == 5)
@@ -64,7 +64,7 @@ import Testing
         #expect(world.store.allTasks.count == 2)
     }
 
-    @Test func `a removed service's tasks are forgotten, those that never had a node too`() {
+    @Test func `a removed service's tasks are forgotten, including those that never had a node`() {
         var world = World(nodes: 1)
         world.create(World.spec(replicas: 3, constraints: ["node.labels.none==x"]))
         world.settle(5)

@@ -27,20 +27,20 @@ import Testing
         return RestartSupervisor.next(after: task, policy, at: now)
     }
 
-    @Test func `any: whatever ends is followed after five seconds`() {
+    @Test func `with the condition any, every ended task is restarted after five seconds`() {
         for state in [TaskState.complete, .failed, .rejected] {
             #expect(next(task(state)) == .create(after: Timestamp(seconds: 1005), failures: 1))
         }
     }
 
-    @Test func `on failure: only what failed is followed`() {
+    @Test func `with the condition on-failure, only failed tasks are restarted`() {
         #expect(next(task(.complete)) { $0.condition = .onFailure } == .never)
         for state in [TaskState.failed, .rejected] {
             #expect(next(task(state)) { $0.condition = .onFailure } != .never)
         }
     }
 
-    @Test func `none: nothing is followed but what was taken away`() {
+    @Test func `with the condition none, only tasks that were shut down or orphaned are replaced`() {
         for state in [TaskState.complete, .failed, .rejected] {
             #expect(next(task(state)) { $0.condition = .none } == .never)
         }
@@ -49,17 +49,17 @@ import Testing
         }
     }
 
-    @Test func `what was stopped for a reason of its own has failed`() {
+    @Test func `a task that was stopped with an error counts as failed`() {
         #expect(
             next(task(.shutdown, error: "assigned node no longer meets constraints"))
                 == .create(after: Timestamp(seconds: 1005), failures: 1))
     }
 
-    @Test func `attempts are counted in a row`() {
+    @Test func `the limit on attempts counts failures in a row`() {
         #expect(next(task(.failed, failures: 1)) { $0.maxAttempts = 2 } != .never)
         #expect(next(task(.failed, failures: 2)) { $0.maxAttempts = 2 } == .never)
         #expect(next(task(.failed, failures: 2, ran: 60)) { $0.maxAttempts = 2 } == .never)
-        // A healthy window begins a new row.
+        // A healthy window resets the count.
         #expect(
             next(task(.failed, failures: 2, ran: 5)) {
                 $0.maxAttempts = 2
@@ -67,7 +67,7 @@ import Testing
             } == .create(after: Timestamp(seconds: 1005), failures: 1))
     }
 
-    @Test func `a window of its own decides what is healthy`() {
+    @Test func `the policy's own window decides whether a run was healthy`() {
         #expect(next(task(.failed, failures: 1, ran: 5)) == .create(after: Timestamp(seconds: 1005), failures: 1))
         #expect(
             next(task(.failed, failures: 1, ran: 5)) { $0.windowMilliseconds = 10_000 }
@@ -88,14 +88,14 @@ import Testing
     }
 
     @Test(arguments: [World.Behaviour.rejected, .fails, .ends])
-    func `a new leader takes up what it finds ended, as the policy says`(behaviour: World.Behaviour) {
+    func `a new leader applies the restart policy to tasks that it finds ended`(behaviour: World.Behaviour) {
         for (condition, isFollowed) in [(RestartCondition.any, true), (.none, false)] {
             var world = World(nodes: 1)
             var spec = World.spec(behaviour)
             spec.task?.restart = RestartPolicy()
             spec.task?.restart?.condition = condition
             world.create(spec)
-            // The leader goes before it has seen the end.
+            // The leader changes before it has seen the task end.
             let hasEnded = world.settle(within: 60) { $0.store.allTasks.contains(where: \.hasEnded) }
             #expect(hasEnded)
             world.elect(99)
@@ -136,7 +136,7 @@ import Testing
         #expect(place.tasks.map(\.meta?.specRevision) == [Index(5), Index(6), Index(7)])
     }
 
-    @Test func `a new leader keeps the delay of a task that waits for it, and the count of attempts`() {
+    @Test func `a new leader keeps a waiting task's delay and the count of attempts`() {
         var world = World(nodes: 1)
         var spec = World.spec(.fails)
         spec.task?.restart = RestartPolicy()

@@ -53,7 +53,7 @@ import Testing
         #expect(count(world, 2) + count(world, 3) == 2)
     }
 
-    @Test func `no node gets more than the greatest number of replicas`() {
+    @Test func `no node gets more than the maximum number of replicas per node`() {
         var world = World(nodes: 2)
         var spec = World.spec(replicas: 3)
         spec.task?.placement?.maxReplicas = 1
@@ -68,7 +68,7 @@ import Testing
         #expect(count(world, 3) == 1)
     }
 
-    @Test func `reservations are kept, and what they leave is used`() {
+    @Test func `reservations are honoured, and the remaining resources are used`() {
         var world = World(nodes: 2)
         world.set(1, .ready, cpu: 2_000_000_000, memory: 1 << 30)
         world.set(2, .ready, cpu: 1_000_000_000, memory: 4 << 30)
@@ -82,7 +82,7 @@ import Testing
         #expect(count(world, 1) == 2 && count(world, 2) == 1)
         let waiting = world.store.allTasks.filter { $0.nodeID == .none }
         #expect(waiting.map(\.status?.error) == ["no suitable node (insufficient resources on 2 nodes)"])
-        // What ends makes room.
+        // Tasks that end free their reservations.
         spec.replicated?.replicas = 1
         world.update(spec)
         world.settle(30)
@@ -92,7 +92,7 @@ import Testing
         #expect(world.running.count == 3)
     }
 
-    @Test func `reasons are told with the most frequent one first`() {
+    @Test func `refusal reasons are listed with the most frequent one first`() {
         var world = World(nodes: 4)
         world.set(4, .drain)
         world.create(World.spec(replicas: 1, constraints: ["node.labels.x==y"]))
@@ -137,7 +137,7 @@ import Testing
         #expect(last?.nodeID == World.node(2))
     }
 
-    @Test func `a waiting task is not assigned to a node that is paused, drained, down or unheard of`() {
+    @Test func `a waiting task is not assigned to a node that is paused, drained, down or never registered`() {
         var world = World(nodes: 4)
         world.add(5)
         world.set(2, .pause)
@@ -148,12 +148,12 @@ import Testing
         #expect(count(world, 1) == 8)
     }
 
-    @Test func `more replicas go where the branch has fewest, counting those that are there`() {
+    @Test func `further replicas go to the branch with the fewest, counting existing tasks`() {
         var world = World(nodes: 3)
         world.label(1, "zone", "a")
         world.create(spread(3, "node.labels.zone"))
         world.settle(30)
-        // Two zones: the one of node 1, and that of nodes without the label.
+        // Two zones: node 1's, and that of the nodes without the label.
         #expect(count(world, 1) == 1 || count(world, 1) == 2)
         world.label(2, "zone", "b")
         world.label(3, "zone", "b")
@@ -210,7 +210,7 @@ import Testing
         #expect(world.running.map(\.serviceName) == ["other"])
     }
 
-    @Test func `what another spec did on a node says nothing of this one`() {
+    @Test func `failures of an earlier spec on a node do not count against the current one`() {
         var world = World(nodes: 2)
         world.set(2, .pause)
         var spec = World.spec(replicas: 1, .fails)
@@ -218,7 +218,7 @@ import Testing
         spec.task?.restart?.delayMilliseconds = 100
         world.create(spec)
         #expect(failsOften(&world, on: 1))
-        // Among equals the first one.
+        // On a tie the first node is chosen.
         world.set(2, .active)
         world.update(World.spec(replicas: 1, force: 1))
         #expect(world.settle(within: 600) { $0.running.count == 1 })
@@ -236,7 +236,7 @@ import Testing
         #expect(world.running.count { $0.serviceName == "web" && $0.nodeID == World.node(1) } == 2)
     }
 
-    @Test func `tasks of a global service wait each for their own node`() {
+    @Test func `each task of a global service waits for its own node`() {
         var world = World(nodes: 3)
         world.set(2, .ready, runners: [])
         world.set(3, .ready, memory: 1 << 20)
@@ -247,7 +247,7 @@ import Testing
         #expect(world.running.map(\.nodeID).sorted() == [World.node(1), World.node(3)])
     }
 
-    @Test func `the greatest number of replicas a node is that of all specs together that wait for it`() {
+    @Test func `the maximum number of replicas per node counts the waiting tasks of all specs together`() {
         var world = World(nodes: 1)
         world.set(1, .pause)
         var spec = World.spec(replicas: 1, update: World.config(order: .startFirst))

@@ -6,13 +6,13 @@ import Testing
 
 @testable import Planning
 
-/// A service under everything that happens to one, from a seed: nodes that come and go, drains, labels, updates good
-/// and bad, scaling, rollbacks, removal, new leaders, clocks that are set, partitions in which programs go on.
+/// A service under seeded random events: nodes that come and go, drains, labels, good and bad updates, scaling,
+/// rollbacks, removal, new leaders, clock changes, and partitions during which programs keep running.
 private struct Storm {
     var world: World
     let order: UpdateOrder
     let isGlobal: Bool
-    /// Tasks reserve memory, of which there is little, and a node may have only so many.
+    /// Whether tasks reserve scarce memory, and the replicas per node are limited.
     let isTight: Bool
     private var force: UInt64 = 0
     private var behaviour = World.Behaviour.runs
@@ -99,13 +99,13 @@ private struct Storm {
         world.run(.removeService(remove))
     }
 
-    /// A minute and a half on or back.
+    /// Sets the clock forward or back by a minute and a half.
     private mutating func setClock() {
         let (now, jump) = (world.now.rawValue, 90_000_000_000 as UInt64)
         world.setClock(Timestamp(rawValue: pick(2) == 0 ? now + jump : max(now, jump) - jump))
     }
 
-    /// All is well again, and a last spec that works.
+    /// Heals all nodes, and deploys a last spec that works.
     mutating func calm() {
         for node in 1...5 as ClosedRange<UInt64> {
             ready(node, units: 8)
@@ -137,16 +137,16 @@ private struct Storm {
         #expect(world.mostInOnePosition <= (storm.order == .startFirst ? 2 : 1), "seed \(seed)")
         #expect(world.running.count == (storm.isGlobal ? 5 : 4), "seed \(seed)")
         #expect(world.running.allSatisfy { $0.spec == world.spec.task }, "seed \(seed)")
-        // Without one when all tasks had to be made anew anyway.
+        // There is no update status when all tasks had to be created again anyway.
         #expect(
             world.status.map { $0.state == .completed } ?? true, "seed \(seed): \(String(describing: world.status))")
-        // A program for each task and none beside: nothing runs twice once all nodes are back.
+        // Exactly one program per task: nothing runs twice once all nodes are back.
         #expect(
             Set(world.processes.values.joined()) == Set(world.running.map(\.id)), "seed \(seed)")
         #expect(world.isComplete, "seed \(seed)")
     }
 
-    /// More of them by `CONCLAVE_SEEDS=FIRST-LAST`.
+    /// The seeds to run; `CONCLAVE_SEEDS=FIRST-LAST` selects others.
     private static var seeds: ClosedRange<UInt64> {
         let told = (ProcessInfo.processInfo.environment["CONCLAVE_SEEDS"] ?? "").split(separator: "-").compactMap {
             UInt64($0)

@@ -5,7 +5,7 @@ import Testing
 @testable import Planning
 
 @Suite struct TimeLimitTests {
-    /// A task is in a state since second 100, and the leader plans since `begun`.
+    /// Judges a task that has been in a state since second 100, under a leader that has planned since `begun`.
     private func judge(
         _ state: TaskState, after seconds: UInt64, _ health: HealthCheck? = nil, begun: UInt64 = 0
     ) -> TimeLimits.Verdict? {
@@ -25,12 +25,12 @@ import Testing
                 begun: Timestamp(seconds: begun)))
     }
 
-    @Test func `a new leader gives a task all its time: that it runs may not have been reported yet`() {
+    @Test func `a new leader gives a task its full time, since its start may not have been reported yet`() {
         #expect(judge(.assigned, after: 1000, begun: 1099) == .inTime(until: Timestamp(seconds: 1159)))
         #expect(judge(.assigned, after: 1000, begun: 1040) == .overrun("task was stopped: assigned for more than 60 s"))
     }
 
-    @Test func `what runs for a long time goes on under a new leader`() {
+    @Test func `long-running tasks keep running under a new leader`() {
         var world = World(nodes: 3)
         world.create(World.spec(replicas: 4))
         world.settle(700)
@@ -41,7 +41,7 @@ import Testing
         #expect(Set(world.running.map(\.id)) == tasks)
     }
 
-    @Test func `each state on the way to running has its time`() {
+    @Test func `each state on the way to running has its own time limit`() {
         #expect(judge(.assigned, after: 59) == .inTime(until: Timestamp(seconds: 160)))
         #expect(judge(.assigned, after: 60) == .overrun("task was stopped: assigned for more than 60 s"))
         #expect(judge(.preparing, after: 599) == .inTime(until: Timestamp(seconds: 700)))
@@ -51,7 +51,7 @@ import Testing
         #expect(judge(.pending, after: 1_000_000) == nil)
     }
 
-    @Test func `a health check has the time that it asks for`() {
+    @Test func `a health check extends the time limit for starting`() {
         var health = HealthCheck()
         health.test = ["CMD", "true"]
         health.retries = 3
@@ -63,7 +63,7 @@ import Testing
         #expect(judge(.starting, after: 1_000_000, health) == .inTime(until: Timestamp(rawValue: .max)))
     }
 
-    @Test func `a task that is prepared without end is stopped, and the next one says how often`() {
+    @Test func `a task that hangs while preparing is stopped, and its successor counts the failure`() {
         var world = World(nodes: 1)
         world.create(World.spec(replicas: 1, .hangs))
         world.settle(6100)
@@ -74,7 +74,7 @@ import Testing
         #expect(world.mostInOnePosition == 1)
     }
 
-    @Test func `a node that does not begin with a task loses it`() {
+    @Test func `a task that its node never starts preparing is asked to stop`() {
         var world = World(nodes: 2)
         world.silent = [World.node(1)]
         world.create(World.spec(replicas: 1, constraints: ["node.id==\(World.node(1))"]))
@@ -82,7 +82,7 @@ import Testing
         #expect(
             world.store.allTasks.first?.status?.error == "task was stopped: assigned for more than 60 s")
         #expect(world.store.allTasks.first?.desired == .shutdown)
-        // It may have begun after all: only its end makes room for the next one.
+        // The task may have started after all: only its end makes room for the next one.
         #expect(world.store.allTasks.count == 1)
     }
 }

@@ -27,7 +27,7 @@ import Wire
     }
 
     @Test(arguments: 1...5 as ClosedRange<UInt64>)
-    func `an update goes from none over updating to completed, with Swarm's messages`(seed: UInt64) {
+    func `an update goes from no state through updating to completed, with Swarm's messages`(seed: UInt64) {
         var world = settled(World.spec(replicas: 4), seed: seed)
         #expect(world.status == nil)
         let before = world.now
@@ -47,7 +47,7 @@ import Wire
         #expect(world.isComplete)
     }
 
-    @Test func `an update is not over before its last task was watched`() {
+    @Test func `an update is not complete until its last task has been watched`() {
         let spec = World.spec(replicas: 1, update: World.config(monitor: 20_000))
         var world = settled(spec)
         world.update(changed(spec) { $0.task?.forceUpdate = 1 })
@@ -59,7 +59,7 @@ import Wire
     }
 
     @Test(arguments: [(1, 5), (2, 4), (0, 0)] as [(UInt64, Int)])
-    func `so many tasks are replaced at a time as the parallelism says`(parallelism: UInt64, least: Int) {
+    func `the parallelism sets how many tasks are replaced at a time`(parallelism: UInt64, least: Int) {
         let spec = World.spec(replicas: 6, update: World.config(parallelism: parallelism, monitor: 0))
         var world = settled(spec)
         world.update(changed(spec) { $0.task?.forceUpdate = 1 })
@@ -73,7 +73,7 @@ import Wire
         #expect(world.status?.state == .completed)
     }
 
-    @Test func `the delay lies between a task that runs and the next one`() {
+    @Test func `the update delay separates the start of one new task from the next`() {
         let spec = World.spec(replicas: 3, update: World.config(delay: 10_000, monitor: 0))
         var world = settled(spec)
         world.update(changed(spec) { $0.task?.forceUpdate = 1 })
@@ -112,11 +112,11 @@ import Wire
         #expect(world.store.task(failed)?.hasEnded == true)
         world.settle(600)
         #expect(world.status?.state == .paused)
-        // One that ran for a moment made room for the next.
+        // A new task that ran for a moment let the update move on to the next position.
         #expect(world.running.filter { $0.spec == spec.task }.count >= 2)
     }
 
-    @Test func `a paused update goes on with another spec, and with the same one again`() {
+    @Test func `a paused update resumes when a new spec or the same one is submitted`() {
         var world = settled(World.spec(replicas: 4))
         world.update(World.spec(replicas: 4, .rejected))
         #expect(world.settle(within: 300) { $0.status?.state == .paused })
@@ -129,7 +129,7 @@ import Wire
     }
 
     @Test(arguments: 1...5 as ClosedRange<UInt64>)
-    func `an update that fails is rolled back when it says so`(seed: UInt64) {
+    func `an update that fails is rolled back when its config says so`(seed: UInt64) {
         let spec = World.spec(replicas: 4, update: World.config(action: .rollback))
         var world = settled(spec, seed: seed)
         let before = Set(world.running.map(\.id))
@@ -142,7 +142,7 @@ import Wire
         #expect(world.status?.message == "rollback completed")
         #expect(world.states == [.updating, .rollbackStarted, .rollbackCompleted])
         #expect(world.running.count == 4)
-        // What was not yet replaced was never touched.
+        // Tasks that were not yet replaced were never touched.
         #expect(!before.isDisjoint(with: world.running.map(\.id)))
         #expect(world.mostInOnePosition == 1)
         #expect(world.isComplete)
@@ -160,7 +160,7 @@ import Wire
             world.status?.message.hasPrefix("rollback paused due to failure or early termination of task ") == true)
     }
 
-    @Test func `what is scaled during an update still goes back to what ran before it`() {
+    @Test func `a service that is scaled during an update still rolls back to the spec from before it`() {
         let spec = World.spec(replicas: 3, update: World.config(action: .rollback))
         var world = settled(spec)
         let bad = changed(spec) { $0.task?.program?.command = ["fails"] }
@@ -172,7 +172,7 @@ import Wire
         #expect(world.running.count == 5 && world.running.allSatisfy { $0.spec == spec.task })
     }
 
-    @Test func `an update ends though the tasks it counts from are followed by many others`() {
+    @Test func `an update completes even if the first new task of each position is restarted many times`() {
         var spec = World.spec(
             replicas: 2, update: World.config(delay: 60_000, action: .continue, monitor: 1000))
         spec.task?.restart = RestartPolicy()
@@ -190,13 +190,13 @@ import Wire
         world.update(changed(spec) { $0.task?.forceUpdate = 1 })
         #expect(world.settle(within: 100) { world in world.store.allTasks.contains { $0.desired == .shutdown } })
         world.setClock(world.now.adding(milliseconds: minutes * 60_000))
-        // The planner begins anew where the clock was set, as at another leader.
+        // A clock change gives the leader a new planner, as a change of leader does.
         world.elect(9)
         #expect(world.settle(within: 600) { $0.status?.state == .completed })
         #expect(world.states == [.updating, .completed])
     }
 
-    @Test func `an update does not notice that the clock is set right by less than a second`() {
+    @Test func `an update is unaffected by a clock correction of less than a second`() {
         let spec = World.spec(replicas: 3)
         var world = settled(spec)
         // Long after the leader began to plan.
@@ -222,7 +222,7 @@ import Wire
         #expect(world.settle(within: 900) { $0.status?.state == .completed })
     }
 
-    @Test func `a rollback by hand swaps the specs, so that the same again undoes it`() {
+    @Test func `a manual rollback swaps the specs, so that a second one undoes it`() {
         let first = World.spec(replicas: 2)
         let second = World.spec(replicas: 2, force: 7)
         var world = settled(first)
@@ -240,14 +240,14 @@ import Wire
         #expect(world.running.allSatisfy { $0.spec == second.task })
     }
 
-    @Test func `what is asked after a rollback has nothing to do with it`() {
+    @Test func `a change after a rollback is not treated as part of the rollback`() {
         let first = World.spec(replicas: 3)
         var world = settled(first)
         world.update(World.spec(replicas: 3, force: 7))
         #expect(world.settle(within: 600) { $0.status?.state == .completed })
         world.rollBack()
         #expect(world.settle(within: 600) { $0.status?.state == .rollbackCompleted })
-        // It is as wanted, and no rollback is why.
+        // The tasks already match the spec, and the status no longer mentions a rollback.
         world.update(first)
         #expect(world.status?.state == .completed)
         world.update(changed(first) { $0.replicated?.replicas = 5 })
@@ -268,7 +268,7 @@ import Wire
         #expect(world.settle(within: 600) { $0.running.count == 4 })
     }
 
-    @Test func `with the action continue an update ends though its tasks fail, and they are tried again`() {
+    @Test func `with the action continue, an update completes although its tasks fail, and they are retried`() {
         let spec = World.spec(replicas: 3, update: World.config(action: .continue))
         var world = settled(spec)
         world.update(changed(spec) { $0.task?.program?.command = ["fails"] })
@@ -277,7 +277,7 @@ import Wire
         #expect(world.store.allTasks.contains { $0.failures > 1 })
     }
 
-    @Test func `a task that fails after it was watched is no failure of the update`() {
+    @Test func `a task that fails after its monitoring period does not fail the update`() {
         let spec = World.spec(replicas: 2, update: World.config(delay: 60_000, monitor: 2000))
         var world = settled(spec)
         world.update(changed(spec) { $0.task?.forceUpdate = 1 })
@@ -293,7 +293,7 @@ import Wire
         #expect(world.status?.state == .updating)
     }
 
-    @Test func `a start first update that fails leaves the old tasks alone`() {
+    @Test func `a start-first update that fails leaves the old tasks alone`() {
         let spec = World.spec(replicas: 2, update: World.config(action: .rollback, order: .startFirst))
         var world = settled(spec)
         let before = Set(world.running.map(\.id))
@@ -315,7 +315,7 @@ import Wire
         #expect(world.store.allTasks.count == 2)
     }
 
-    @Test func `only what changes tasks restarts them`() {
+    @Test func `spec changes that do not affect tasks restart none of them`() {
         let spec = World.spec(replicas: 2)
         var world = settled(spec)
         let before = world.running.map(\.id)
@@ -372,7 +372,7 @@ import Wire
         #expect(world.mostInOnePosition == 1)
     }
 
-    @Test func `a newer update takes over from one that runs`() {
+    @Test func `a newer update takes over from a running one`() {
         var world = settled(World.spec(replicas: 4))
         world.update(World.spec(replicas: 4, force: 1))
         #expect(world.settle(within: 100) { $0.running.contains { $0.spec?.forceUpdate == 1 } })
@@ -394,7 +394,7 @@ import Wire
         #expect(world.running.count == 4)
     }
 
-    @Test func `an update without a previous spec to go back to is paused`() {
+    @Test func `a service that fails from the start has no update to pause or roll back`() {
         let spec = World.spec(replicas: 1, .fails, update: World.config(action: .rollback))
         var world = World(nodes: 1)
         world.create(spec)
@@ -405,9 +405,9 @@ import Wire
         #expect(world.status == nil)
     }
 
-    // MARK: - What counts as a failure
+    // MARK: - Counting failures
 
-    /// Four tasks on as many nodes, on one of which every program fails from now on, and an update of them.
+    /// Starts an update of four tasks on four nodes, on one of which every program fails from now on.
     private func failing(on node: UInt64, _ config: UpdateConfig) -> World {
         let spec = World.spec(replicas: 4, update: config)
         var world = settled(spec, nodes: 4)
@@ -416,15 +416,15 @@ import Wire
         return world
     }
 
-    @Test func `a position that fails again and again has failed once`() {
+    @Test func `a position that fails again and again counts as one failure`() {
         var world = failing(on: 4, World.config(monitor: 30_000, ratio: 0.25))
         #expect(world.settle(within: 300) { $0.store.allTasks.contains { $0.failures == 3 } })
         #expect(world.settle(within: 900) { $0.status?.state == .completed })
     }
 
-    @Test func `the ratio is that of all positions that the update concerns, however far they are`() {
+    @Test func `the failure ratio counts all positions that the update affects, whatever their stage`() {
         var world = failing(on: 1, World.config(parallelism: 2, ratio: 0.25))
-        // Of the two that are replaced first, the other one's old task does not stop.
+        // Of the two positions that are replaced first, one fails and the other's old task does not stop.
         world.silent = [World.node(2)]
         #expect(world.settle(within: 100) { $0.store.allTasks.contains { $0.state == .failed } })
         world.settle(2)
@@ -439,7 +439,7 @@ import Wire
     }
 
     @Test(arguments: [(.continue, 0), (.pause, 1)] as [(FailureAction, Double)])
-    func `a position that can't go on holds up no other when that is no reason to end the update`(
+    func `a stuck position holds up no other if its failure does not end the update`(
         action: FailureAction, ratio: Double
     ) {
         let spec = World.spec(replicas: 2, update: World.config(action: action, ratio: ratio))
@@ -452,7 +452,7 @@ import Wire
     // MARK: - Nodes in the middle of an update
 
     @Test(arguments: [Loss.node, .drain])
-    func `a new task that is taken away is watched again where it comes to run`(loss: Loss) {
+    func `a new task that a drain or a lost node moves is watched again on its new node`(loss: Loss) {
         let spec = World.spec(replicas: 1, update: World.config(monitor: 20_000))
         var world = settled(spec, nodes: 2)
         world.update(changed(spec) { $0.task?.forceUpdate = 1 })
@@ -478,7 +478,7 @@ import Wire
         #expect(world.settle(within: 300) { $0.status?.state == .completed }, "\(world.status?.message ?? "")")
     }
 
-    @Test func `start first: a new task for which there is no room beside the old one waits, and then says so`() {
+    @Test func `start first: a new task with no room beside the old one waits, and the update pauses and says why`() {
         var spec = World.spec(replicas: 1, update: World.config(order: .startFirst))
         spec.task?.reservations = Resources()
         spec.task?.reservations?.memoryBytes = 600 << 20
@@ -493,7 +493,7 @@ import Wire
         #expect(world.running.map(\.id) == before)
     }
 
-    @Test func `a scaling in the middle of an update does not end it`() {
+    @Test func `scaling in the middle of an update does not end the update`() {
         let spec = World.spec(replicas: 4)
         var world = settled(spec)
         world.update(changed(spec) { $0.task?.forceUpdate = 1 })
@@ -519,7 +519,7 @@ import Wire
         #expect(world.store.allTasks.isEmpty)
     }
 
-    @Test func `a rollback goes by its own config`() {
+    @Test func `a rollback follows its own config`() {
         var spec = World.spec(replicas: 3, update: World.config(order: .stopFirst))
         spec.rollback = World.config(parallelism: 0, order: .startFirst)
         var world = settled(spec)

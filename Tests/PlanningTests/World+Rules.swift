@@ -5,10 +5,10 @@ import Testing
 
 @testable import Planning
 
-// MARK: - What no plan may do, whatever happens (P2), nor leave (P3)
+// MARK: - Rules that no plan may break (P2), and work that no plan may leave (P3)
 
 extension World {
-    /// Holds what a plan changed against the rules.
+    /// Checks a plan's changes against the rules.
     mutating func check(since earlier: World) {
         guard store.allTasks.count < Self.most else { return }
         for task in store.allTasks {
@@ -19,43 +19,43 @@ extension World {
         checkProgress(earlier.status, status)
     }
 
-    /// Holds the planner, when it has no more to say, against one that knows nothing yet: one that only looks at what
-    /// changed overlooks nothing, and sleeps no longer.
+    /// Compares the idle planner with a fresh one: a planner that examines only changes must overlook nothing, and
+    /// sleep no longer.
     mutating func checkRest() {
         var fresh = Planner(generator: SplitMix(seed: 5))
         fresh.begun = planner.begun
         let plan = fresh.plan(store, observed: reported, at: now)
-        // A clock that was set back brings back what was over, and starts what waits for a time that will not come soon.
-        if !plan.isEmpty, now > latest { fault("P3: it overlooks \(plan.changes) \(plan.updates)") }
+        // A clock that was set back revives expired deadlines, and starts tasks whose start time is now far ahead.
+        if !plan.isEmpty, now > latest { fault("P3: the planner overlooks \(plan.changes) \(plan.updates)") }
         if let wake = plan.wakeAt, now > latest, wakeAt.map({ $0 > wake }) ?? true {
-            fault("P3: it sleeps until \(wakeAt?.rawValue ?? 0) in place of \(wake.rawValue)")
+            fault("P3: the planner sleeps until \(wakeAt?.rawValue ?? 0) instead of \(wake.rawValue)")
         }
         let ended = Dictionary(grouping: store.allTasks.filter { !$0.isAlive }, by: Position.init)
-        // An update counts from one more.
+        // A running update keeps one more task, from which it measures progress.
         let kept = PlanLimits.taskHistory + ([.updating, .rollbackStarted].contains(status?.state) ? 1 : 0)
         for (position, tasks) in ended where tasks.count > kept {
             fault("P2: \(position) keeps \(tasks.count) ended tasks")
         }
     }
 
-    /// A task is assigned to a node that is there for it, and has room.
+    /// Checks that a task was assigned to a node that is available, suits it and has room.
     private mutating func checkPlace(of task: StoredTask) {
         guard let node = store.node(task.nodeID), let spec = task.spec else { return fault("P2: no such node") }
         let others = store.tasks(on: node.id).filter { !$0.hasEnded }
         if node.status?.state != .ready || node.spec?.availability != .active {
-            fault("P2: \(node.name) takes none")
+            fault("P2: \(node.name) takes no tasks")
         }
-        if !spec.constraints.allSatisfy({ $0.matches(node) }) { fault("P2: \(node.name) does not suit") }
+        if !spec.constraints.allSatisfy({ $0.matches(node) }) { fault("P2: \(node.name) does not suit the task") }
         let memory = others.reduce(0) { $0 + ($1.spec?.reservations?.memoryBytes ?? 0) }
         if spec.reservations != nil, memory > node.description?.memoryBytes ?? 0 {
-            fault("P2: \(memory) bytes are promised on \(node.name)")
+            fault("P2: \(memory) bytes are reserved on \(node.name)")
         }
         let count = others.count { $0.serviceID == task.serviceID }
         if let most = spec.placement?.maxReplicas, most > 0, count > most { fault("P2: \(count) on \(node.name)") }
     }
 
-    /// What runs was in time. While an update is paused nothing is replaced: what is asked to stop has to leave its node,
-    /// or failed.
+    /// Checks that a running task is not stopped for a time limit, and that a paused update replaces nothing: a task
+    /// that is asked to stop then has to leave its node, or has failed.
     private mutating func checkStop(of task: StoredTask, _ earlier: World) {
         if earlier.observed[task.id]?.state == .running, let error = store.task(task.id)?.status?.error,
             error.contains("for more than")
@@ -67,7 +67,7 @@ extension World {
             let node = store.node(task.nodeID), node.status?.state == .ready, node.spec?.availability != .drain,
             task.boundNode == .none || spec.task?.constraints.allSatisfy({ $0.matches(node) }) == true
         else { return }
-        // One of two that the order start-first allowed.
+        // Stopping one of the two tasks that start-first allowed is fine.
         let beside = earlier.store.tasks(of: task.serviceID).filter {
             $0.slot == task.slot && $0.boundNode == task.boundNode && !$0.hasEnded && $0.desired <= .running
         }
@@ -87,7 +87,7 @@ extension World {
         fault("P2: an update goes from \(before) to \(after)")
     }
 
-    /// The first one says enough.
+    /// Records a violation; only the first one is reported.
     mutating func fault(_ what: String) {
         if !isFaulty { Issue.record("\(what)") }
         isFaulty = true

@@ -7,9 +7,9 @@ import Wire
 
 /// A store, a planner and agents that start and stop what is assigned to them, in small steps of a made-up clock.
 ///
-/// What a program does is its first word: see `Behaviour`.
+/// The first word of a program's command selects its `Behaviour`.
 struct World {
-    /// What a task does once it is assigned.
+    /// A task's behaviour once it is assigned.
     enum Behaviour: String {
         /// Starts, and runs until it is asked to stop.
         case runs
@@ -19,7 +19,7 @@ struct World {
         case ends
         /// Can't be prepared.
         case rejected
-        /// Is prepared without end.
+        /// Never finishes preparing.
         case hangs
         /// Runs, and does not stop.
         case stubborn
@@ -33,11 +33,11 @@ struct World {
     var generator: SplitMix
     /// Every program fails as soon as it runs.
     var fails = false
-    /// Nodes on which every program does.
+    /// Nodes on which every program fails.
     var failing: Set<NodeID> = []
-    /// Nodes that are cut off: their programs go on, nobody hears of them.
+    /// Nodes that are cut off: their programs keep running, but they send no reports.
     var silent: Set<NodeID> = []
-    /// Nodes that have not told this leader of their tasks yet, and when they do.
+    /// Nodes that have not reported their tasks to this leader yet, and when they will.
     private var unheard: [NodeID: Timestamp] = [:]
     /// Programs that really run, by node.
     var processes: [NodeID: Set<TaskID>] = [:]
@@ -45,16 +45,16 @@ struct World {
     var mostInOnePosition = 0
     /// The service's update states, in the order in which they were committed.
     var states: [UpdateState] = []
-    /// The planner did something against the rules; see `World+Rules`.
+    /// Whether the planner broke a rule; see `World+Rules`.
     var isFaulty = false
-    /// What the clock showed before it was set back.
+    /// The latest time that the clock showed before it was set back.
     private(set) var latest = Timestamp.zero
-    /// When the planner asked to be woken, and what it has seen.
+    /// When the planner asked to be woken, and the index that it has seen.
     private(set) var wakeAt: Timestamp?
     private var seen = Index.zero
     private var steps = 0
 
-    /// Of more tasks not everything is checked all the time.
+    /// With this many tasks or more, the per-step checks are skipped.
     static let most = 200
 
     static func node(_ number: UInt64) -> NodeID { NodeID(high: number, low: 0) }
@@ -77,9 +77,9 @@ struct World {
         for number in 1...nodes { set(number, .ready) }
     }
 
-    /// Another leader, whose planner knows nothing yet.
+    /// Elects another leader, with a fresh planner.
     ///
-    /// - Parameter silence: the milliseconds within which the nodes tell it of their tasks, one after the other.
+    /// - Parameter silence: the milliseconds within which the nodes report their tasks to it, one after the other.
     mutating func elect(_ seed: UInt64, silence: UInt64 = 0) {
         planner = Planner(generator: SplitMix(seed: seed))
         wakeAt = now
@@ -88,7 +88,7 @@ struct World {
         for node in store.allNodes { unheard[node.id] = now.adding(milliseconds: random.next() % silence) }
     }
 
-    /// What the leader knows of tasks that have not ended.
+    /// The statuses that the leader knows of tasks that have not ended.
     var reported: [TaskID: TaskStatus] {
         unheard.isEmpty ? observed : observed.filter { unheard[store.task($0.key)?.nodeID ?? .none] == nil }
     }
@@ -258,13 +258,13 @@ extension World {
 // MARK: - Time
 
 extension World {
-    /// Lets the planner plan until it has nothing more to say.
+    /// Runs the planner until it has no more changes.
     mutating func plan() {
         for _ in 0..<100 {
             let plan = planner.plan(store, observed: reported, news: news, at: now)
             news = []
             (wakeAt, seen) = (plan.wakeAt, store.index)
-            if let wakeAt, wakeAt <= now { fault("P3: it asks to be woken at once") }
+            if let wakeAt, wakeAt <= now { fault("P3: the planner asks to be woken at once") }
             guard !plan.isEmpty else { if plan.isPartial { continue } else { return } }
             let earlier = self
             defer { check(since: earlier) }
@@ -279,7 +279,7 @@ extension World {
         fatalError("the planner does not come to rest")
     }
 
-    /// Every agent takes each of its tasks one step further, or not, by chance.
+    /// Every agent advances each of its tasks by one step, or skips it at random.
     mutating func act() {
         var ended: [TaskChange] = []
         for task in store.allTasks where task.nodeID != .none && isHeard(task.nodeID) {
@@ -290,7 +290,7 @@ extension World {
             change.status = status
             ended.append(change)
         }
-        // What the store no longer asks for is stopped.
+        // Programs whose tasks have ended in the store are stopped.
         for node in processes.keys where isHeard(node) {
             processes[node] = processes[node]?.filter { store.task($0)?.hasEnded == false }
         }
@@ -300,7 +300,7 @@ extension World {
         run(.changeTasks(command))
     }
 
-    /// What an agent reports next of a task; its end is returned, what lies before is observed.
+    /// Advances a task by one state: a terminal status is returned, any earlier one is recorded as observed.
     private mutating func step(_ task: StoredTask) -> TaskStatus? {
         let behaviour = Behaviour(rawValue: task.spec?.program?.command.first ?? "") ?? .runs
         var status = TaskStatus()
@@ -343,12 +343,12 @@ extension World {
         return status
     }
 
-    /// Whether a leader would call the planner: something changed, or it asked for it.
+    /// Whether a leader would call the planner: something changed, or its wake-up is due.
     private var isPlanDue: Bool { store.index != seen || !news.isEmpty || wakeAt.map { $0 <= now } ?? false }
 
     mutating func setClock(_ time: Timestamp) {
         latest = max(latest, now)
-        // A leader sleeps by another clock, and nodes come by none.
+        // A leader sleeps by the monotonic clock, and nodes register regardless of the wall clock.
         unheard = unheard.mapValues { min($0, time.adding(milliseconds: 5000)) }
         if let wake = wakeAt, time < now, wake > now {
             wakeAt = Timestamp(rawValue: time.rawValue + wake.rawValue - now.rawValue)
@@ -356,7 +356,7 @@ extension World {
         now = time
     }
 
-    /// 100 ms.
+    /// Advances the world by 100 ms.
     mutating func step() {
         now = Timestamp(rawValue: now.rawValue + 100_000_000)
         register()
@@ -373,7 +373,7 @@ extension World {
 
     mutating func settle(_ steps: Int = 60) { for _ in 0..<steps { step() } }
 
-    /// Steps until something holds; `false`: it does not after `steps`.
+    /// Steps until a condition holds; `false`: it still does not after `steps`.
     mutating func settle(within steps: Int, until holds: (World) -> Bool) -> Bool {
         for _ in 0..<steps {
             if holds(self) { return true }
@@ -386,8 +386,8 @@ extension World {
         store.allTasks.filter { observed[$0.id]?.state == .running && $0.desired == .running && !$0.hasEnded }
     }
 
-    /// Whether a planner that knows nothing yet finds nothing to do either: the one that only looks at what changed
-    /// has overlooked nothing.
+    /// Whether a fresh planner finds nothing to do either, so that the one that examines only changes has overlooked
+    /// nothing.
     var isComplete: Bool {
         // As in `checkRest`.
         if now <= latest { return true }

@@ -25,7 +25,7 @@ private func shown(_ secret: borrowing SecretBytes) -> Bytes { unsafe secret.bor
     #expect(BLAKE2b.digest(Bytes()).bytes == empty)
 }
 
-@Test func `XChaCha opens what it sealed and nothing that was changed`() throws {
+@Test func `XChaCha opens its own ciphertext and refuses a changed or truncated one`() throws {
     var random = SecureGenerator()
     let key = Random.secret(32, from: &random)
     let sealed = XChaCha.seal(Bytes(utf8: "hello"), associated: Bytes(utf8: "place"), key: key, random: &random)
@@ -77,7 +77,7 @@ private func shown(_ secret: borrowing SecretBytes) -> Bytes { unsafe secret.bor
     #expect(throws: PrimitivesError.weakKey) { _ = shown(try one.agree(with: .zero)) }
 }
 
-@Test func `a signature holds for its message and its prefix alone`() throws {
+@Test func `a signature is valid only for its message and its prefix`() throws {
     var random = SecureGenerator()
     let key = SigningKey(random: &random)
     let signature = key.sign(Bytes(utf8: "text"), prefix: "one")
@@ -91,11 +91,11 @@ private func shown(_ secret: borrowing SecretBytes) -> Bytes { unsafe secret.bor
 }
 
 @Test(arguments: [(0, 256), (255, 256), (256, 512), (4095, 4096), (4096, 4352), (5000, 5120), (512_000, 516_096)])
-func `a length is padded to one of few`(count: Int, padded: Int) {
+func `a length is padded to one of a few sizes`(count: Int, padded: Int) {
     #expect(Padding.paddedCount(count) == padded)
 }
 
-@Test func `padding comes off, and only padding`() throws {
+@Test func `unpadding restores the value and refuses invalid padding`() throws {
     for count in [1, 2, 255, 256, 4096, 70_000] {
         let value = SecretBytes(copying: Bytes([UInt8](repeating: 0x80, count: count)))
         let padded = Padding.pad(value)
@@ -106,7 +106,7 @@ func `a length is padded to one of few`(count: Int, padded: Int) {
     }
 }
 
-@Test func `base32 reads what it spells, in any case, and refuses other characters`() throws {
+@Test func `base32 decodes its own output in lower case too, and refuses invalid text`() throws {
     for count in 1...40 {
         let value = Bytes((0..<count).map { UInt8(truncatingIfNeeded: $0 &* 37 &+ 200) })
         var text = [UInt8](repeating: 0, count: Base32.textCount(count))

@@ -3,7 +3,7 @@ import Model
 
 @testable import Raft
 
-/// A few members joined by an ordered bag of messages, with disks that are done at the end of each turn.
+/// A few members joined by a message queue, with disks that finish their writes at the end of each turn.
 struct Cluster {
     var members: [MemberID: Consensus] = [:]
     var order: [MemberID] = []
@@ -13,7 +13,7 @@ struct Cluster {
     var applied: [MemberID: [Entry]] = [:]
     var disks: [MemberID: Disk] = [:]
 
-    /// What a member finds when it starts again.
+    /// The state that a member finds when it restarts.
     struct Disk {
         var hardState = HardState()
         var mark: SnapshotMark
@@ -47,7 +47,7 @@ struct Cluster {
             id: id, settings: settings, hardState: HardState(), snapshot: mark, seed: id.rawValue)
     }
 
-    /// Power is lost and comes back; what is on its way to the member is lost too.
+    /// Simulates a power cut and a restart; messages in flight to the member are lost too.
     mutating func restart(_ id: UInt64) {
         let member = MemberID(id)
         bag.removeAll { $0.to == member }
@@ -60,7 +60,7 @@ struct Cluster {
 
     subscript(id: UInt64) -> Consensus { members[MemberID(id)]! }
 
-    /// One event and the end of the turn; disk and apply are done at once.
+    /// Delivers one event and ends the turn; writes and apply complete at once.
     mutating func step(_ id: UInt64, _ event: Consensus.Event) {
         let member = MemberID(id)
         var events = [event]

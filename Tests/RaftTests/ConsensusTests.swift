@@ -20,7 +20,7 @@ import Testing
     for id in [1, 2, 3] as [UInt64] { #expect(cluster.texts(id) == ["a"]) }
 }
 
-@Test func `a single member commits only what is on its disk`() {
+@Test func `a single member commits only entries that are on its disk`() {
     var consensus = Consensus(
         id: MemberID(1), hardState: HardState(),
         snapshot: SnapshotMark(index: .zero, term: .zero, configuration: Configuration(voters: [MemberID(1)])), seed: 1)
@@ -44,7 +44,7 @@ import Testing
     #expect(!sent)
 }
 
-@Test func `a follower that hears its leader listens to no candidate`() {
+@Test func `a follower that hears its leader ignores candidates`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.cuts = [(MemberID(1), MemberID(3))]
@@ -63,7 +63,7 @@ import Testing
     #expect(cluster[1].term == Term(1))
 }
 
-@Test func `the rest elects another, and the old leader's tail is overwritten`() {
+@Test func `the remaining members elect a new leader, and the old leader's tail is overwritten`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.cut(1)
@@ -108,7 +108,7 @@ import Testing
     #expect(consensus.commit == Index(2))
 }
 
-@Test func `a late, shorter append cuts nothing`() {
+@Test func `a late, shorter append truncates nothing`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.propose(1, "a")
@@ -120,14 +120,14 @@ import Testing
     #expect(cluster[2].last == last)
 }
 
-@Test func `a follower refuses with a hint to the leader`() {
+@Test func `a follower refuses a proposal and names the leader`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.step(2, .propose(Offer(context: 9, body: Bytes(utf8: "x"))))
     #expect(cluster.effects(2).contains(.refused(context: 9, .notLeader(leader: MemberID(1)))))
 }
 
-@Test func `proposals of one turn make one append a follower and one batch`() {
+@Test func `proposals of one turn make one append per follower and one batch`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     var effects: [Consensus.Effect] = []
@@ -139,7 +139,7 @@ import Testing
     #expect(effects.count { if case .persist = $0 { true } else { false } } == 1)
 }
 
-@Test func `an entry too large is refused`() {
+@Test func `an oversized entry is refused`() {
     var settings = Consensus.Settings()
     settings.maxEntryBytes = 100
     var cluster = Cluster(1, settings: settings)
@@ -148,7 +148,7 @@ import Testing
     #expect(cluster.effects(1).contains(.refused(context: 5, .tooLarge(bytes: 125))))
 }
 
-@Test func `a leader without followers stops taking proposals at its bound, but takes one`() {
+@Test func `a leader without followers refuses proposals beyond its bound, but always accepts one`() {
     var settings = Consensus.Settings()
     settings.maxUncommittedBytes = 10
     var cluster = Cluster(1, 2, 3, settings: settings)
@@ -160,7 +160,7 @@ import Testing
     #expect(!cluster.effects(1).contains(.refused(context: 1, .busy)))
 }
 
-@Test func `a read is served after a round that began later`() {
+@Test func `a read is served after a heartbeat round that began after it`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.step(1, .read(context: 4))
@@ -169,7 +169,7 @@ import Testing
     #expect(cluster.effects(1).contains(.readable(context: 4, index: Index(1))))
 }
 
-@Test func `a leader that was deposed unheard serves no read`() {
+@Test func `a leader that is cut off serves no read`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.cut(1)
@@ -216,7 +216,7 @@ import Testing
     #expect(cluster.effects(1).contains(.refused(context: 2, .changePending)))
 }
 
-@Test func `a removed leader hands over and goes`() {
+@Test func `a removed leader hands over and steps down`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.step(1, .change([.remove(MemberID(1))], note: Bytes(), context: 1))
@@ -225,7 +225,7 @@ import Testing
     #expect(cluster[2].isLeader || cluster[3].isLeader)
 }
 
-@Test func `two voters change through a joint configuration that is left by itself`() {
+@Test func `two voters change through a joint configuration that is left automatically`() {
     var cluster = Cluster(1, 2, 3, learners: [4])
     cluster.elect(1)
     cluster.tickAll(4)
@@ -236,13 +236,13 @@ import Testing
     #expect(cluster[1].configuration.voters == [MemberID(1), MemberID(2), MemberID(4)])
 }
 
-@Test func `a follower that was sent a snapshot goes on from the log, though its leader has taken newer ones`() {
+@Test func `a follower that was sent a snapshot continues from the log, though the leader has newer snapshots`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.cut(3)
     for number in 1...20 { cluster.propose(1, "\(number)") }
     cluster.settle()
-    // The log is kept for who was heard just now.
+    // The leader keeps the log for members that it heard from recently.
     cluster.tickAll(10)
     let mark = cluster[1].mark(at: cluster[1].applied)!
     cluster.step(1, .compact(mark.index))
@@ -250,7 +250,7 @@ import Testing
     cluster.tickAll(6)
     let offers = { (cluster: Cluster) in cluster.effects(1).count { $0 == .sendSnapshot(to: MemberID(3)) } }
     #expect(offers(cluster) == 1)
-    // While it is on its way there are more entries, and another snapshot covers them.
+    // While the snapshot is in transit more entries are added, and another snapshot covers them.
     for number in 21...40 { cluster.propose(1, "\(number)") }
     cluster.settle()
     cluster.step(1, .compact(cluster[1].applied))
@@ -269,7 +269,7 @@ import Testing
         cluster.propose(1, text)
         cluster.settle()
     }
-    // The log is kept for who was heard just now.
+    // The leader keeps the log for members that it heard from recently.
     cluster.tickAll(10)
     let mark = cluster[1].mark(at: cluster[1].applied)!
     cluster.step(1, .compact(mark.index))
@@ -303,11 +303,12 @@ import Testing
 
 /// The ticks until a leader has committed its first entry, or `nil`.
 ///
-/// - Parameter delays: for each member, the ticks that its disk takes for everything that waits; `nil`: the member is down.
+/// - Parameter delays: for each member, the ticks its disk takes to write all waiting batches; `nil`: the member is
+///   down.
 private func electionTime(delays: [Int?]) -> Int? {
     var cluster = Cluster(voters: Array(1...UInt64(delays.count)))
     func delay(_ id: MemberID) -> Int? { delays[Int(id.rawValue) - 1] }
-    /// What each disk is busy with, until when, and what waits.
+    /// For each disk: the batches being written, the tick at which they finish, and the batches that wait.
     var disks = [MemberID: (busy: [Consensus.Batch], until: Int, waiting: [Consensus.Batch])]()
     for id in cluster.order { disks[id] = ([], 0, []) }
     var mail: [RaftMessage] = []

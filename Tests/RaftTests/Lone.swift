@@ -3,7 +3,7 @@ import Model
 
 @testable import Raft
 
-/// One member among strangers: it is given messages, and shows what it answers.
+/// A single member with no real peers: a test feeds it messages and inspects its answers.
 struct Lone {
     var core: Consensus
 
@@ -21,7 +21,7 @@ struct Lone {
             known: known, seed: 1)
     }
 
-    /// One event and the end of the turn, with a disk that is done at once; what the member says.
+    /// Delivers one event and ends the turn, with writes that complete at once; returns the messages sent.
     @discardableResult
     mutating func step(_ event: Consensus.Event) -> [RaftMessage] {
         var said: [RaftMessage] = []
@@ -49,7 +49,7 @@ struct Lone {
         return step(.received(message))
     }
 
-    /// Becomes leader of the next term, by the votes of 2.
+    /// Becomes leader of the next term, with member 2's vote.
     mutating func lead() {
         step(.campaign)
         hear(.preVoteResponse, from: 2, term: core.term.next.rawValue)

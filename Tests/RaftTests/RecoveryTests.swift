@@ -19,7 +19,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
 
 // MARK: - A member that lost a part of its log
 
-@Test func `a member in doubt stands for no election, and votes only for a log that goes as far as its own did`() {
+@Test func `a member in doubt does not campaign, and votes only for a log that goes as far as its own did`() {
     var lone = Lone(term: 5, terms: [1, 1], doubt: position(4, 9))
     lone.step(.campaign)
     #expect(lone.core.role == .follower)
@@ -32,7 +32,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     }
 }
 
-@Test func `a doubt ends when the disk has as much again, and that is stored`() {
+@Test func `a doubt ends when the disk has caught up again, and its end is stored`() {
     var lone = Lone(term: 5, terms: [1, 1], doubt: position(4, 4))
     var effects: [Consensus.Effect] = []
     var append = RaftMessage(.append, from: MemberID(2), to: MemberID(1), term: Term(5))
@@ -50,7 +50,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(states.map(\.term) == [Term(5)] && states[0].doubt == nil)
 }
 
-@Test func `a commit past the own log is no reason to stop, but to doubt and to be sent everything anew`() {
+@Test func `a commit index past a member's log causes a doubt, not a halt`() {
     var lone = Lone(term: 5, terms: [1, 1], life: 7)
     // The leader has not heard of this life yet.
     let first = heartbeat(&lone, commit: 6, of: 4, life: 6)
@@ -59,21 +59,21 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(lone.core.vote == lone.core.id)
 }
 
-@Test func `a commit that the own log has in another term is a loss too`() {
+@Test func `a committed index at which the member's log has another term counts as a loss too`() {
     var lone = Lone(term: 5, terms: [1, 1, 2, 2])
     _ = heartbeat(&lone, commit: 3, of: 4, life: 0)
     #expect(lone.core.commit == .zero && lone.core.doubt == position(4, 3))
 }
 
-@Test func `a leader that knows of a later life makes an older copy take one later still`() {
+@Test func `a member on an older disk copy moves past the later life that the leader knows`() {
     var lone = Lone(term: 5, terms: [1, 1], life: 3)
     #expect(heartbeat(&lone, commit: 1, of: 1, life: 8)?.life == 9)
-    // What crossed the answer changes nothing more.
+    // A heartbeat that crossed the answer does not raise the life again.
     #expect(heartbeat(&lone, commit: 6, of: 4, life: 8)?.life == 9)
     #expect(heartbeat(&lone, commit: 7, of: 4, life: 9)?.life == 10)
 }
 
-@Test func `a leader forgets what it knew when a member starts anew, and hears no earlier life`() {
+@Test func `a leader resets a member's progress when it restarts, and ignores answers from an earlier life`() {
     var lone = Lone()
     lone.lead()
     func answer(_ index: UInt64, life: UInt64) -> (inout RaftMessage) -> Void {
@@ -93,12 +93,12 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(lone.core.members[2].match == .zero)
 }
 
-@Test func `a doubt that was set too high is lowered by the leader of its term, and keeps nobody from leading`() {
+@Test func `the leader of its term lowers a doubt that was too high, so that it blocks no later election`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.propose(1, "x")
     cluster.settle()
-    // Nobody could tell how much of the log was lost.
+    // The size of the loss is unknown.
     cluster.disks[MemberID(3)]!.hardState.doubt = position(1, 1_000_000)
     cluster.restart(3)
     cluster.tickAll(10)
@@ -108,19 +108,19 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(cluster[2].isLeader || cluster[3].isLeader)
 }
 
-@Test func `who can't tell how much of a term it lost votes for that term's leader`() {
+@Test func `a member that lost an unknown part of a term votes for that term's leader`() {
     for hasRestarted in [false, true] {
         var cluster = Cluster(1, 2)
         cluster.elect(1)
         cluster.propose(1, "x")
         cluster.settle()
-        // The other one is away until nobody leads any more.
+        // Member 2 is cut off until member 1 has stepped down.
         cluster.cut(2)
         cluster.tickAll(100)
         #expect(!cluster[1].isLeader)
         cluster.disks[MemberID(2)]!.hardState.doubt = position(1, 1_000_000)
         cluster.restart(2)
-        // A log that was started again may have had more.
+        // After a restart, member 1 can't be sure that its log never had more.
         if hasRestarted { cluster.restart(1) }
         cluster.cuts = []
         cluster.tickAll(100)
@@ -129,7 +129,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     }
 }
 
-@Test func `of two leaders of a term the one that votes alone halts, and nobody listens to it`() {
+@Test func `of two leaders in one term, the only voter halts and the other members ignore it`() {
     var alone = Cluster(1)
     alone.elect(1)
     var cluster = Cluster(1, 2, 3)
@@ -144,7 +144,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(alone[1].isHalted)
 }
 
-@Test func `a doubt is not lowered by what was said before the loss, nor of another term`() {
+@Test func `a doubt is not lowered by a heartbeat from before the loss or from another term`() {
     for (term, life, isLowered) in [(5, 7, true), (5, 6, false), (4, 7, false)] as [(UInt64, UInt64, Bool)] {
         var lone = Lone(term: 5, terms: [1, 1], doubt: position(term, 90), life: 7)
         lone.hear(.heartbeat, from: 2, term: 5) {
@@ -155,9 +155,9 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     }
 }
 
-// MARK: - What others know
+// MARK: - Positions known to other members
 
-@Test func `leaders tell how far everyone is with what is committed, and a new channel begins with it`() {
+@Test func `leaders announce every member's committed position, and a new channel begins with a reminder`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.propose(1, "a")
@@ -172,7 +172,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(cluster[3].doubt == nil)
 }
 
-@Test func `nobody is told to have what is not committed`() {
+@Test func `announced positions never include uncommitted entries`() {
     var cluster = Cluster(1, 2, 3, 4, 5)
     cluster.elect(1)
     for id in [3, 4, 5] as [UInt64] { cluster.cut(id) }
@@ -184,7 +184,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(cluster[2].known.map(\.position.index.rawValue).max() == 1)
 }
 
-@Test func `a reminder of what the own log does not have is a doubt, and a vote spent`() {
+@Test func `a reminder of entries that the log lacks causes a doubt and spends the vote`() {
     var lone = Lone(term: 3, terms: [1, 1])
     lone.hear(.reminder, from: 2, term: 6) { $0.positions = [MemberPosition(member: $0.to, position: position(4, 9))] }
     #expect(lone.core.doubt == position(4, 9) && lone.core.term == Term(6))
@@ -195,7 +195,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(answers.map(\.refused) == [true])
 }
 
-@Test func `what is known of a member never becomes less, whoever tells it`() {
+@Test func `a member's known position never goes back`() {
     var lone = Lone(term: 2)
     for index in [9, 5] as [UInt64] {
         lone.hear(.heartbeat, from: 2, term: 2) {
@@ -205,7 +205,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(lone.core.known.map(\.position) == [position(2, 9)])
 }
 
-@Test func `a reminder of what is there, or at a leader, changes nothing`() {
+@Test func `a reminder changes nothing at a leader or if the log has the entries`() {
     var lone = Lone(term: 3, terms: [1, 1])
     let remind = { (message: inout RaftMessage) in
         message.positions = [MemberPosition(member: message.to, position: position(1, 2))]
@@ -219,14 +219,14 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(lone.core.isLeader && lone.core.doubt == nil)
 }
 
-@Test func `what was stored of the own position tells of a loss, but not an only voter`() {
+@Test func `a member's own stored position reveals a loss, unless it is the only voter`() {
     let known = [MemberID(1): position(4, 9)]
     let member = Lone(term: 3, terms: [1, 1], known: known)
     #expect(member.core.doubt == position(4, 9) && member.core.term == Term(4) && member.core.vote == MemberID(1))
     #expect(Lone([1], learners: [2], term: 3, terms: [1, 1], known: known).core.doubt == nil)
 }
 
-@Test func `a leader that contradicts what is committed stops the member, also far below the commit`() {
+@Test func `a leader that contradicts a committed entry halts the member, even far below the commit index`() {
     var lone = Lone(term: 3, terms: [1, 1, 2, 2])
     _ = heartbeat(&lone, commit: 4, of: 2, life: 0)
     #expect(lone.core.commit == Index(4))
@@ -259,7 +259,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(lone.core.role == .leader && lone.core.durable == .zero)
 }
 
-@Test func `a hard state tells of no commit at a place where the disk may still have another entry`() {
+@Test func `a hard state's commit never covers an index at which the disk may still have another entry`() {
     var lone = Lone(term: 3, terms: [1, 1, 2])
     var append = RaftMessage(.append, from: MemberID(2), to: MemberID(1), term: Term(4))
     append.index = Index(2)
@@ -274,7 +274,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(states.map(\.commit) == [Index(2)])
 }
 
-@Test func `only votes may leave before the entries that were issued with them`() {
+@Test func `only votes may be sent before the entries issued with them are durable`() {
     let early = (0..<20 as Range<Int32>).map { number in
         var message = RaftMessage()
         message.kind = RaftMessageKind(rawValue: number)
@@ -283,7 +283,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(early.map(\.kind) == [.vote, .voteResponse])
 }
 
-@Test func `a leader without room takes nothing and hands over to a voter that has room, once that has the log`() {
+@Test func `a full leader refuses proposals and hands over to a voter with room once that voter has the log`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     cluster.tickAll(4)
@@ -304,7 +304,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(cluster.texts(3) == ["a"])
 }
 
-@Test func `a leader without room says so when nobody else has any, and goes on when it has`() {
+@Test func `a full leader with no successor refuses proposals as full, and resumes when it has room`() {
     var cluster = Cluster(1)
     cluster.elect(1)
     cluster.step(1, .room(false))
@@ -317,8 +317,8 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
 
 // MARK: - Members
 
-@Test func `a voter stands for as long as its removal is not committed: it may be the only one that has it`() {
-    // Member 1 led, removed 2, and lost the entry before it was written there.
+@Test func `a voter may campaign until its removal is committed, since it may be the only one with that entry`() {
+    // Member 1 led, removed 2, and lost that entry before its own disk had it.
     var lone = Lone([1, 2], id: 2, term: 1, terms: [1])
     let next = Configuration(voters: [MemberID(1)])
     lone.hear(.append, from: 1, term: 1) {
@@ -363,7 +363,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
         return .received(message)
     }
     #expect(offers(answer(.appendResponse, life: 1)) + offers(answer(.heartbeatResponse, life: 1)) == 1)
-    // Neither time, nor answers, nor a lost channel, nor a new start of the follower.
+    // No second offer follows from time, answers, a lost channel or a restart of the follower.
     for life in 1...3 as ClosedRange<UInt64> {
         #expect(offers(answer(.heartbeatResponse, life: life)) == 0)
         #expect(offers(answer(.appendResponse, life: life)) == 0)
@@ -382,7 +382,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(batches.last?.snapshot == mark && batches.last?.hardState?.term == Term(5))
 }
 
-@Test func `a member starts with a snapshot of a later term than it had stored, and its vote is free`() {
+@Test func `a member that starts with a snapshot of a later term than its stored one may still vote`() {
     let mark = SnapshotMark(
         index: Index(40), term: Term(20), configuration: Configuration(voters: [1, 2].map { MemberID($0) }))
     var state = HardState(term: Term(19), vote: MemberID(2))
@@ -411,10 +411,10 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
     #expect(throws: WireError.self) { try message.check() }
 }
 
-// MARK: - Disks that get on slowly, or not at all
+// MARK: - Slow and stalled disks
 
 extension Lone {
-    /// One event and the end of the turn, with a disk that is never done.
+    /// Delivers one event and ends the turn, with writes that never complete.
     fileprivate mutating func stall(_ event: Consensus.Event) -> [Consensus.Effect] {
         var effects: [Consensus.Effect] = []
         core.step(event, effects: &effects)
@@ -430,7 +430,7 @@ extension Lone {
     }
 }
 
-@Test func `what is refused is said at once, whatever waits for the disk`() {
+@Test func `an append is refused at once, even while writes wait for the disk`() {
     var lone = Lone(term: 2, terms: [1])
     let entry = Entry(term: Term(2), index: Index(2), kind: .command)
     _ = lone.stall(lone.append([entry], after: 1))
@@ -441,7 +441,7 @@ extension Lone {
     #expect(answers.map(\.kind) == [.appendResponse] && answers.allSatisfy(\.refused))
 }
 
-@Test func `acknowledgements that wait for the disk do not gather without end`() {
+@Test func `acknowledgements that wait for the disk do not pile up without bound`() {
     var lone = Lone(term: 2, terms: [1])
     let entry = Entry(term: Term(2), index: Index(2), kind: .command)
     var batches: [UInt64] = []
@@ -455,13 +455,13 @@ extension Lone {
     note(lone.stall(lone.append([entry], after: 1)))
     for _ in 0..<1000 { note(lone.stall(lone.append([], after: 2, of: 2))) }
     #expect(batches.count <= Consensus.mostTickets)
-    // Once the disk gets on, the last of them goes, too.
+    // Once the disk catches up, the last acknowledgement is issued too.
     let before = messages
     while !batches.isEmpty { note(lone.stall(.persisted(batches.removeFirst()))) }
     #expect(messages == before + 1)
 }
 
-@Test func `nothing is taken that no majority has room for`() {
+@Test func `a proposal is refused when no majority has room for it`() {
     var cluster = Cluster(1, 2, 3)
     cluster.elect(1)
     for member in [2, 3] as [UInt64] { cluster.step(member, .room(false)) }
@@ -470,7 +470,7 @@ extension Lone {
     #expect(cluster.effects(1).contains(.refused(context: 7, .full)))
 }
 
-@Test func `a leader whose disk does not get on takes no more than fits, and hands over`() {
+@Test func `a leader with a stalled disk accepts proposals only up to its bound, and hands over`() {
     var settings = Consensus.Settings()
     settings.maxUncommittedBytes = 10_000
     var lone = Lone(term: 1, settings: settings)

@@ -9,15 +9,15 @@ private let stories = [
     "handover", "joint", "learner", "minority", "old-term", "one-way", "removed-leader", "restart", "snapshot",
 ]
 
-/// A story's answers are what the members do.
+/// Each transcript's expected answers match the members' behaviour.
 @Test(arguments: stories)
-func `members behave as the story tells`(name: String) throws {
+func `members behave as the transcript says`(name: String) throws {
     let story = try Story(name, in: "Tests/RaftTests/Transcripts")
     var script = Script()
     #expect(try story.departure(of: script.play(story.told)) == nil)
 }
 
-/// Runs a story. Lines are commands; lines that begin with `=` are answers; `#` begins a remark.
+/// Runs a transcript. Lines are commands; lines that begin with `=` are answers; `#` begins a comment.
 private struct Script {
     private var cluster = Cluster(1)
     /// Refusals and reads since the last answer.
@@ -25,7 +25,7 @@ private struct Script {
 
     struct Unknown: Error { let line: String }
 
-    /// The story with the answers that the members give.
+    /// The transcript with the answers that the members actually give.
     mutating func play(_ story: String) throws -> String {
         var out = ""
         var isAnswered = false
@@ -104,7 +104,7 @@ private struct Script {
         }
     }
 
-    /// Runs until no message is left, and keeps what the member answers.
+    /// Runs until no message is left, and records the member's refusals and reads.
     private mutating func watch(_ id: UInt64, _ act: (inout Cluster) -> Void) throws {
         let before = cluster.effects(id).count
         act(&cluster)

@@ -29,7 +29,7 @@ import Testing
     }
 }
 
-@Test func `a follower names its last entry of a term not past the leader's`() {
+@Test func `a refusing follower names its last entry whose term is not past the leader's`() {
     var lone = Lone(term: 9, terms: [1, 1, 4, 4, 4, 6, 6])
     let answers = lone.hear(.append, from: 2, term: 9) {
         $0.index = Index(7)
@@ -42,7 +42,7 @@ import Testing
 @Test func `a leader skips a whole term at a refusal`() {
     var lone = Lone(term: 6, terms: [1, 2, 2, 2, 5, 5, 5, 5])
     lone.lead()
-    // The follower has 1, 3, 3, 3, 3: nothing of the leader's terms but the first.
+    // The follower has terms 1, 3, 3, 3, 3: only its first entry matches the leader's.
     let answers = lone.hear(.appendResponse, from: 3, term: 7) {
         $0.refused = true
         $0.index = Index(8)
@@ -52,7 +52,7 @@ import Testing
     #expect(answers.first { $0.to == MemberID(3) && $0.kind == .append }?.index == Index(4))
 }
 
-@Test func `a refusal of what is known to match changes nothing`() {
+@Test func `a refusal of an index that is known to match changes nothing`() {
     var lone = Lone(term: 1)
     lone.lead()
     lone.acknowledge(1, from: 2)
@@ -64,7 +64,7 @@ import Testing
     #expect(lone.core.members == before)
 }
 
-@Test func `a pre-vote of an older term is refused with the own term, not dropped`() {
+@Test func `a pre-vote of an older term is refused with the current term, not dropped`() {
     var lone = Lone(term: 5, terms: [1])
     let answers = lone.hear(.preVote, from: 2, term: 3) {
         $0.index = Index(7)
@@ -73,7 +73,7 @@ import Testing
     #expect(answers.count == 1 && answers[0].refused && answers[0].term == Term(5))
 }
 
-@Test func `a granted pre-vote changes neither term nor vote, and is granted to two`() {
+@Test func `a pre-vote changes neither term nor vote, and can be granted to two candidates`() {
     var lone = Lone(term: 1)
     for candidate in [2, 3] as [UInt64] {
         let answers = lone.hear(.preVote, from: candidate, term: 2)
@@ -82,7 +82,7 @@ import Testing
     #expect(lone.core.term == Term(1) && lone.core.vote == .none)
 }
 
-@Test func `a late pre-vote answer is no vote`() {
+@Test func `a late pre-vote answer does not count as a vote`() {
     var lone = Lone([1, 2, 3, 4, 5])
     lone.step(.campaign)
     lone.hear(.preVoteResponse, from: 2, term: 2)
@@ -124,7 +124,7 @@ import Testing
 }
 
 @Test(arguments: [[], [2, 3]] as [[UInt64]])
-func `who waits for its first state forgets a leader that is silent, and nobody else who can't be elected`(
+func `of the members that can't be elected, only one that awaits its first state forgets a silent leader`(
     voters: [UInt64]
 ) {
     var lone = Lone(voters)
@@ -135,17 +135,17 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     #expect(lone.core.role == .follower && lone.core.term == Term(2))
 }
 
-@Test func `an acknowledgement of an older term says nothing of this one`() {
+@Test func `an acknowledgement from an older term does not count in the current one`() {
     var lone = Lone(term: 1)
     lone.lead()
-    // What it acknowledged then may have been cut off since.
+    // The entry that member 2 acknowledged then may have been truncated since.
     lone.hear(.appendResponse, from: 2, term: 1) { $0.index = Index(1) }
     #expect(lone.core.members.allSatisfy { $0.id == lone.core.id || $0.match == .zero } && lone.core.commit == .zero)
     lone.acknowledge(1, from: 2)
     #expect(lone.core.commit == Index(1))
 }
 
-@Test func `an append of an older term is answered with the own term`() {
+@Test func `an append of an older term is answered with the current term`() {
     var lone = Lone(term: 5)
     let answers = lone.hear(.append, from: 2, term: 3)
     #expect(answers.map(\.term) == [Term(5)])
@@ -162,7 +162,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     #expect(sent.count == 2)
     let more = lone.hear(.heartbeatResponse, from: 3, term: 2).filter { $0.kind == .append }
     #expect(more.count == 1 && more[0].entries.isEmpty)
-    // The answer tells that nothing came: everything is sent anew.
+    // The answer shows that nothing arrived: every entry is sent again.
     let again = lone.hear(.appendResponse, from: 3, term: 2) {
         $0.refused = true
         $0.index = more[0].index
@@ -172,7 +172,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     #expect(again.first { $0.kind == .append }?.entries.first?.index == Index(2))
 }
 
-@Test func `a probe waits for an answer, or a heartbeat's`() {
+@Test func `a probing leader sends no more appends until a probe or a heartbeat is answered`() {
     var lone = Lone()
     lone.lead()
     #expect(lone.propose(3).allSatisfy { $0.kind != .append })
@@ -180,7 +180,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     #expect(probes.map(\.to) == [MemberID(3)])
 }
 
-@Test func `any acknowledgement that connects ends the wait for a snapshot`() {
+@Test func `any acknowledgement that connects to the log ends the wait for a snapshot`() {
     var lone = Lone()
     lone.lead()
     lone.acknowledge(1, from: 2)
@@ -196,13 +196,13 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     }
     lone.hear(.heartbeatResponse, from: 3, term: 2)
     #expect(lone.core.members[2].isReplicating == false)
-    // Not the snapshot's own index, but one that the log goes on from.
+    // Not the snapshot's own index, but one from which the log continues.
     lone.acknowledge(5, from: 3)
     #expect(lone.core.members[2].isReplicating)
     #expect(lone.core.members[2].next == Index(7))
 }
 
-@Test func `a heartbeat tells a commit no further than what matches`() {
+@Test func `a heartbeat's commit index never passes the follower's match`() {
     var lone = Lone()
     lone.lead()
     _ = lone.propose(3)
@@ -229,7 +229,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     #expect(effects == [.refused(context: 5, .changePending)])
 }
 
-@Test func `a handover that takes an election's time is given up`() {
+@Test func `a handover is abandoned after an election timeout`() {
     var lone = Lone()
     lone.lead()
     lone.acknowledge(1, from: 2)
@@ -247,7 +247,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
 }
 
 @Test func `a follower commits no further than an append covers`() {
-    // 3 and 4 are of a leader that is gone.
+    // Entries 3 and 4 are from a former leader.
     var lone = Lone(term: 1, terms: [1, 1, 1, 1])
     lone.hear(.append, from: 2, term: 2) {
         $0.index = Index(2)
@@ -257,8 +257,8 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     #expect(lone.core.commit == Index(2))
 }
 
-@Test func `an empty log is marked anew when it begins at a snapshot, apart from what comes next`() {
-    // The power was lost when the snapshot was kept and its mark was not.
+@Test func `an empty log that begins at a snapshot is marked again, in a batch of its own`() {
+    // The power failed after the snapshot was stored but before its mark was.
     let mark = SnapshotMark(
         index: Index(40), term: Term(2), configuration: Configuration(voters: [MemberID(1), MemberID(2)]))
     var core = Consensus(id: MemberID(1), hardState: HardState(term: Term(3)), snapshot: mark, seed: 1)
@@ -274,7 +274,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     #expect(batches.map(\.entries.count) == [0, 1])
 }
 
-@Test func `a batch of an older term that is done is no vote in a later one`() {
+@Test func `a completed batch of an older term does not count as the candidate's vote in a later term`() {
     var consensus = Consensus(
         id: MemberID(1), hardState: HardState(),
         snapshot: SnapshotMark(
@@ -288,7 +288,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     }
     consensus.step(.campaign, effects: &effects)
     hear(.preVoteResponse, 1)
-    // The disk is slow, and another term begins: what it brings is on its way behind the first vote.
+    // The disk is slow, and another term begins: its writes queue behind the first vote.
     hear(.heartbeatResponse, 5)
     consensus.step(.campaign, effects: &effects)
     hear(.preVoteResponse, 6)
@@ -300,11 +300,11 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     #expect(consensus.isLeader)
 }
 
-@Test func `nobody is taken away on whom a majority of the rest would wait for ever`() {
+@Test func `a voter is not removed while the remaining voters could not commit without it`() {
     var lone = Lone(term: 1)
     lone.lead()
     lone.hear(.appendResponse, from: 2, term: 2) { ($0.index, $0.life) = (Index(1), 1) }
-    // By its silence a new leader can't tell yet whether 3 runs.
+    // A new leader can't yet tell from its silence whether member 3 is running.
     #expect(lone.change(.remove(MemberID(2))) == .refused(context: 7, .changePending))
     for _ in 0..<lone.core.settings.electionTicks {
         lone.step(.tick)
@@ -312,7 +312,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     }
     #expect(lone.change(.remove(MemberID(2))) == .refused(context: 7, .losesQuorum))
     lone.hear(.heartbeatResponse, from: 3, term: 2) { $0.life = 1 }
-    // It may still need much of the log.
+    // Member 3 may still need much of the log.
     #expect(lone.change(.remove(MemberID(2))) == .refused(context: 7, .changePending))
     lone.hear(.appendResponse, from: 3, term: 2) { ($0.index, $0.life, $0.full) = (Index(1), 1, true) }
     #expect(lone.change(.remove(MemberID(2))) == .refused(context: 7, .full))
@@ -320,7 +320,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
     #expect(lone.change(.remove(MemberID(2))) == .accepted(context: 7, index: Index(2), term: Term(2)))
 }
 
-@Test func `a learner becomes no voter while much is still to be sent to it, in however few entries`() {
+@Test func `a learner is not promoted while it lags by many bytes, even in few entries`() {
     var lone = Lone(learners: [4], term: 1)
     lone.lead()
     for member in 2...4 as ClosedRange<UInt64> {
@@ -333,7 +333,7 @@ func `who waits for its first state forgets a leader that is silent, and nobody 
 }
 
 extension Lone {
-    /// What is answered to a change of the members.
+    /// The answer to a membership change.
     fileprivate mutating func change(_ change: MemberChange) -> Consensus.Effect? {
         var effects: [Consensus.Effect] = []
         core.step(.change([change], note: Bytes(), context: 7), effects: &effects)

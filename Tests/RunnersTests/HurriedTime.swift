@@ -1,7 +1,7 @@
 import Model
 import Seams
 
-/// The host's time, but a minute is over in a second: for what is given up after a while.
+/// The host's time, sped up so that a minute passes in a second: for testing timeouts.
 final class HurriedTime: Time {
     private let real: any Time
     private static let haste = 60

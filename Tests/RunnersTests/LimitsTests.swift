@@ -7,7 +7,7 @@ import Testing
 
 @testable import Runners
 
-/// Memory and processes by control groups of version 1, as little as these tests need.
+/// Minimal cgroups v1 support for memory and process limits, just enough for these tests.
 private final class TestCgroups: Cgroups {
     static let roots = ["/sys/fs/cgroup/memory", "/sys/fs/cgroup/pids"]
     static let isHere = geteuid() == 0 && roots.allSatisfy { exists("\($0)/cgroup.procs") }
@@ -60,7 +60,7 @@ private final class TestCgroup: Cgroup {
 @Suite(
     .enabled(if: canSandbox && TestCgroups.isHere, "needs user 0, bwrap and control groups of version 1"), .serialized)
 struct LimitsTests {
-    @Test func `a task over its memory is killed, and the reason is told`() throws {
+    @Test func `a task over its memory limit is killed, and the reason is reported`() throws {
         let node = try TestNode(cgroups: TestCgroups())
         var task = try node.launch("x=x; while :; do x=$x$x; done")
         task.limits.memoryBytes = 16 << 20
@@ -70,13 +70,13 @@ struct LimitsTests {
         #expect(node.host.cgroups.find(ProcessRunner.groupName(task.task)) == nil)
     }
 
-    @Test func `the program alone counts for the number of processes, and exec counts too`() throws {
+    @Test func `the process limit counts the program and execs, but not the sandbox`() throws {
         let node = try TestNode(cgroups: TestCgroups())
         var task = try node.launch("sleep 600 & echo ready; wait")
         task.limits.processes = 3
         try node.start(task)
         node.waitLog(task, "ready")
-        // The shell, its `sleep`, and one more: which may not fork.
+        // The shell, its `sleep` and the exec reach the limit, so the exec can't fork.
         let ran = node.exec(task, ExecLaunch("cat /proc/self/cgroup; echo done"))
         #expect(ran.errors.lowercased().contains("fork") && !ran.output.contains("done"), "\(ran)")
         node.runner.kill(task.task)
@@ -99,10 +99,10 @@ struct UsageTests {
             return (now.processorNanoseconds ?? .max) > (before.processorNanoseconds ?? 0)
         }
         let usage = try node.usage(task)
-        // The shell is alone in it: neither the sandbox nor its monitor counts.
+        // The shell is alone in the group: neither the sandbox nor its monitor counts.
         #expect(usage.processes == before.processes && (usage.processes ?? 1) == 1)
         #expect((usage.memoryBytes == nil) == (before.memoryBytes == nil))
-        // The next agent goes on counting where this one was.
+        // The next agent's counters continue from this agent's.
         node.replaceAgent()
         node.adopt(task)
         node.wait { node.isRunning(task) }
@@ -114,7 +114,7 @@ struct UsageTests {
         #expect(node.finish(task) == [])
     }
 
-    @Test func `without a control group nothing is told, and nothing is zero`() throws {
+    @Test func `without a control group usage is unknown rather than zero`() throws {
         let node = try TestNode(cgroups: NoCgroups())
         let task = try node.launch("exec sleep 600")
         try node.start(task)
@@ -137,7 +137,7 @@ struct WatchdogTests {
         node.wait { node.isRunning(task) }
         let record = TaskRecord(parsing: text("\(task.stateDirectory)/record") ?? "")
         #expect(record.watchdog != nil)
-        // A second one, without the patience of the first.
+        // A second watchdog, without the first one's delay.
         let reaper = try node.host.processes.adopt(pid: try #require(record.reaper).pid, startTime: nil)
         var request = SpawnRequest(
             program: try Helper.path(on: node.host),

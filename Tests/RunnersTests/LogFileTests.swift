@@ -36,7 +36,7 @@ import Wire
         }
     }
 
-    @Test func `a line has the time of the look that followed it`() {
+    @Test func `a line gets the modification time seen by the next check of the log`() {
         let log = LogFile(path: path, most: 1000)
         append("a\n", at: 10)
         log.look()
@@ -52,7 +52,7 @@ import Wire
         #expect(lines(log) { $0.tail = 0 } == [])
     }
 
-    @Test func `which lines were errors is known of those that were saved, as long as there are not too many`() {
+    @Test func `saved lines keep their error flag, except the oldest lines of a long log`() {
         let log = LogFile(path: path, most: 64 << 20)
         func line(_ number: Int) -> LogLine {
             var line = LogLine()
@@ -76,7 +76,7 @@ import Wire
         #expect(!told.prefix(1000).contains { $0.error })
     }
 
-    @Test func `a position of another keeper is none, and the time tells where to go on`() {
+    @Test func `a position from another source is ignored, and reading resumes by time`() {
         let log = LogFile(path: path, most: 1000)
         append("a\n", at: 10)
         log.look()
@@ -89,7 +89,7 @@ import Wire
         #expect(lines(log) { $0.position = 2 } == ["20 b"])
     }
 
-    @Test func `a log that grew too long goes on, and whoever was too slow is told how much is missing`() {
+    @Test func `a log that grew too long is trimmed, and a slow reader learns how many bytes it missed`() {
         let log = LogFile(path: path, most: 8)
         append("1\n2\n3\n4\n", at: 10)
         let early = log.range(LogQuery()).start
@@ -106,7 +106,7 @@ import Wire
         #expect(lines(log).last == "40 e")
     }
 
-    @Test func `a task that writes as fast as it can takes no more of the disk than is kept, and is read meanwhile`()
+    @Test func `a task that floods its log stays within the disk limit and can be read meanwhile`()
         throws
     {
         let log = LogFile(path: path, most: 1 << 20)
@@ -114,7 +114,7 @@ import Wire
         let writer = try Flood(path)
         var read = log.range(LogQuery()).start
         var (missed, lines, cuts) = (UInt64(0), 0, 0)
-        // A reader takes a piece now and then: it loses most, and is told of all that.
+        // The reader takes a piece now and then: it misses most output, and every missed byte is reported.
         while cuts < 50 || lines < 1000 {
             if log.look() { cuts += 1 }
             let piece = log.read(from: read, isOver: false)
@@ -134,7 +134,7 @@ import Wire
         #expect(last.lines.last?.data == Bytes([UInt8](repeating: UInt8(ascii: "x"), count: 79)))
     }
 
-    @Test func `a damaged beginning of the times costs times, never output`() throws {
+    @Test func `a damaged header in the times file loses times, never output`() throws {
         let log = LogFile(path: path, most: 1000)
         append("one\n", at: 10)
         log.look()
@@ -144,7 +144,7 @@ import Wire
         #expect(lines(log) == ["20 one", "20 two"])
     }
 
-    @Test func `whatever the times say, output is told`() throws {
+    @Test func `output is readable whatever the times file contains`() throws {
         let log = LogFile(path: path, most: 1000)
         append("one\n", at: 10)
         for place in 0..<4 {
@@ -156,7 +156,7 @@ import Wire
         }
     }
 
-    @Test func `a task that sets the length of its output harms itself alone`() throws {
+    @Test func `a task that sets the length of its log harms only itself`() throws {
         let folder = TemporaryFolder("length", below: "/dev/shm")
         let log = LogFile(path: folder["log"], most: 1000)
         for round in 1...5 {
@@ -170,7 +170,7 @@ import Wire
         }
     }
 
-    @Test func `any bytes are a line, and nothing is changed in them`() {
+    @Test func `a line may hold any bytes and is returned unchanged`() {
         let log = LogFile(path: path, most: 1000)
         let bytes = [UInt8]((0...255).filter { $0 != 10 })
         let file = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
@@ -180,7 +180,7 @@ import Wire
         #expect(piece.lines.map(\.data) == [Bytes(bytes), Bytes(bytes)])
     }
 
-    @Test func `a task that cuts its own output does not confuse its readers`() {
+    @Test func `a task that truncates its own log does not confuse its readers`() {
         let log = LogFile(path: path, most: 1000)
         append("one\ntwo\n", at: 10)
         log.look()
@@ -206,7 +206,7 @@ import Wire
         #expect(sizes == [16_384, 16_384, 7232] + [Int](repeating: 0, count: 10_000))
     }
 
-    @Test func `times of a log that is written for ever stay bounded, and the newest exact`() {
+    @Test func `the times of an endless log stay bounded, and the newest stay exact`() {
         guard var times = LogTimes("\(path).times") else { return _ = Issue.record("there is no file for times") }
         for second in 1...(LogTimes.most + 10) {
             times.append(.init(end: UInt64(second), time: Timestamp(seconds: UInt64(second))))
@@ -219,7 +219,7 @@ import Wire
     }
 }
 
-/// A program that appends lines to a file until it is ended.
+/// A program that appends lines to a file until it is killed.
 private final class Flood {
     private let process = Process()
 

@@ -32,7 +32,7 @@ struct PlanTests {
         ("bwrap: Can't chdir to /x: Permission denied", "bwrap: Can't chdir to /x: Permission denied"),
         ("helper: a: error 13 b", "a: error 13 b"), ("", ""),
     ])
-    func `the number of an error is told in words`(line: String, reason: String) {
+    func `an error number is translated into words`(line: String, reason: String) {
         #expect(HelperReport.reason(line[...]) == reason)
     }
 
@@ -48,7 +48,7 @@ struct PlanTests {
         #expect(reason.hasPrefix("the program was not found: ") && reason.contains(why) && reason.contains(program))
     }
 
-    @Test func `bwrap's status is read whatever is missing of it`() {
+    @Test func `bwrap's status is parsed even when it is incomplete`() {
         let full = """
             { "child-pid": 7637, "ipc-namespace": 4026532179, "pid-namespace": 4026532180 }
             { "exit-code": 5 }

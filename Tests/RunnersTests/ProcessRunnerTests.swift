@@ -19,7 +19,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    @Test func `a monitor that ends before it has told of its child leaves no child`() throws {
+    @Test func `a monitor that ends before reporting its child leaves no child behind`() throws {
         let scratch = Scratch()
         let monitor = "\(scratch.path)/bwrap"
         try SmallFile.replace(monitor, Array("#!/bin/sh\nsleep 100 & printf $! >$0.child\n".utf8), mode: 0o700)
@@ -36,7 +36,7 @@ struct ProcessRunnerTests {
     }
 
     @Test(arguments: [2, 9])
-    func `a sandbox is made again, a few times, when a mount of the host went meanwhile`(failures: Int) throws {
+    func `a sandbox is retried a few times when a host mount vanishes meanwhile`(failures: Int) throws {
         let scratch = Scratch()
         let script = """
             #!/bin/sh
@@ -54,7 +54,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    @Test func `a program that is not there or not executable fails with the reason`() throws {
+    @Test func `a program that is missing or not executable fails with the reason`() throws {
         let node = try TestNode()
         for (program, reason) in [("nonesuch", "not found"), ("/etc/passwd", "cannot be executed")] {
             var task = try node.launch("")
@@ -69,7 +69,7 @@ struct ProcessRunnerTests {
         }
     }
 
-    @Test func `a task has its user, no group beside its own, no capability and no way to one`() throws {
+    @Test func `a task has its user, no extra group, no capability and no way to gain one`() throws {
         let node = try TestNode()
         let task = try node.launch(
             "grep -E '^(Uid|Gid|Groups|Cap|NoNewPrivs|SigBlk|SigIgn)' /proc/self/status; ls /proc/self/fd")
@@ -84,12 +84,12 @@ struct ProcessRunnerTests {
             #expect(line(name).dropFirst() == ["0000000000000000"], "\(name)")
         }
         #expect(line("NoNewPrivs").dropFirst() == ["1"])
-        // The fourth is the folder that `ls` reads.
+        // The fourth descriptor is the folder that `ls` reads.
         #expect(lines.suffix(4).map { $0.joined() } == ["0", "1", "2", "3"])
         #expect(node.finish(task) == [])
     }
 
-    @Test func `of many tasks all start in their turn, but not one that is stopped before it`() throws {
+    @Test func `queued tasks all start in turn, except one that is stopped while it waits`() throws {
         let node = try TestNode()
         let tasks = try (0..<9).map { _ in try node.launch("echo ran") }
         for task in tasks { try node.prepare(task) }
@@ -104,7 +104,7 @@ struct ProcessRunnerTests {
         for task in tasks { #expect(node.finish(task) == []) }
     }
 
-    @Test func `a stopped task is asked by its signal first`() throws {
+    @Test func `a task that is stopped gets its stop signal first`() throws {
         let node = try TestNode()
         let task = try node.launch("trap 'exit 42' TERM; echo ready; while :; do sleep 0.05; done")
         try node.start(task)
@@ -114,7 +114,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    @Test func `a task that does not listen is killed after its grace`() throws {
+    @Test func `a task that ignores its stop signal is killed after the grace period`() throws {
         let node = try TestNode()
         let task = try node.launch("trap '' TERM; echo ready; while :; do sleep 0.05; done")
         try node.start(task)
@@ -137,7 +137,7 @@ struct ProcessRunnerTests {
     }
 
     @Test(arguments: [200_007, 0] as [UInt32])
-    func `a task sees nothing of a daemon's nor of another task's`(uid: UInt32) throws {
+    func `a task sees no files of a daemon or of another task`(uid: UInt32) throws {
         let node = try TestNode(allowsRoot: true)
         node.scratch.write("state/keyring", "a private key", mode: 0o644)
         let other = node.scratch.folder("other-daemon", mode: 0o755)
@@ -168,7 +168,7 @@ struct ProcessRunnerTests {
         // The mount of the neighbour is absent, not only covered.
         #expect(log.contains("\n0\n"), "\(log)")
         #expect(log.contains("Read-only file system"))
-        // Number 1, the shell, and its pipe.
+        // Process 1, the shell, and its pipeline.
         #expect(Int(log.split(separator: "\n").last ?? "").map { $0 <= 5 } == true, "\(log)")
         node.runner.kill(neighbour.task)
         #expect(node.end(neighbour) == .ended(code: 137, reason: ""))
@@ -190,7 +190,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    // MARK: - A further program
+    // MARK: - Exec
 
     @Test func `exec runs inside the task as its user, with its output and code`() throws {
         let node = try TestNode()
@@ -232,7 +232,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    @Test func `exec with a terminal has one of the sandbox, its size, and signals`() throws {
+    @Test func `exec with a terminal gets a sandbox terminal, its size, and signals`() throws {
         let node = try TestNode()
         let task = try node.launch("echo ready; exec sleep 600")
         try node.start(task)
@@ -251,7 +251,7 @@ struct ProcessRunnerTests {
         #expect(killed.end == .ended(code: 143))
         let left = node.exec(task, ExecLaunch("exec sleep 600")) { $0.kill() }
         #expect(left.end == .ended(code: 137))
-        // With all that it has started.
+        // A kill also ends the program's children.
         #expect(node.exec(task, ExecLaunch("sleep 601; true")) { $0.kill() }.end == .ended(code: 137))
         let rest = node.exec(task, ExecLaunch("cat /proc/[0-9]*/cmdline | tr '\\0' ' '")).output
         #expect(rest.contains("sleep 600") && !rest.contains("sleep 601 "), "\(rest)")
@@ -260,7 +260,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    @Test func `more may be pasted than a terminal holds`() throws {
+    @Test func `input larger than a terminal's buffer can be pasted`() throws {
         let node = try TestNode()
         let task = try node.launch("echo ready; exec sleep 600")
         try node.start(task)
@@ -278,7 +278,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    @Test func `a task ends while nobody reads the terminal of a program inside`() throws {
+    @Test func `a task can end while the terminal of an exec is not being read`() throws {
         let node = try TestNode()
         let task = try node.launch("until [ -e /tmp/full ]; do sleep 0.05; done; exit 4")
         try node.start(task)
@@ -312,7 +312,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    @Test func `a task that ended without an agent tells its code to the next`() throws {
+    @Test func `the next agent gets the exit code of a task that ended without an agent`() throws {
         let node = try TestNode()
         let task = try node.launch("exit 3")
         try node.start(task)
@@ -330,7 +330,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(unknown) == [])
     }
 
-    @Test func `a task whose monitor is killed does not go on unseen`() throws {
+    @Test func `a task whose monitor is killed does not keep running unmonitored`() throws {
         let node = try TestNode()
         let task = try node.launch("echo ready; exec sleep 600")
         try node.start(task)
@@ -340,7 +340,7 @@ struct ProcessRunnerTests {
         let monitor = try #require(record.monitor)
         #expect(Glibc.kill(monitor.pid, SIGKILL) == 0)
         guard case .ended(-1, _) = node.end(task) else {
-            Issue.record("the end of a lost task is not told")
+            Issue.record("the end of a lost task was not reported")
             return
         }
         let program = try #require(record.program)
@@ -348,7 +348,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    /// Starts a task, and loses its record and its agent; returns its program.
+    /// Starts a task, deletes its record and replaces the agent; returns the task's program.
     private func loseRecord(of task: TaskLaunch, on node: TestNode) throws -> TaskRecord.Process {
         try node.start(task)
         node.waitLog(task, "ready")
@@ -360,7 +360,7 @@ struct ProcessRunnerTests {
         return program
     }
 
-    @Test func `a program is adopted also when its record is gone`() throws {
+    @Test func `a program is adopted even when its record is gone`() throws {
         let node = try TestNode()
         let task = try node.launch("echo ready; exec sleep 600")
         let program = try loseRecord(of: task, on: node)
@@ -372,7 +372,7 @@ struct ProcessRunnerTests {
         #expect(node.finish(task) == [])
     }
 
-    @Test func `how a program without a record ended is known also when no agent saw it`() throws {
+    @Test func `the exit code of a program without a record is known even if no agent saw it end`() throws {
         let node = try TestNode()
         let task = try node.launch("trap 'exit 7' TERM; echo ready; while :; do sleep 0.01; done")
         let program = try loseRecord(of: task, on: node)

@@ -13,11 +13,11 @@ class RunnerNode<R: Runner> {
     let host: TestHost
     /// The daemon's state directory.
     let state: String
-    /// Where the tasks' file systems in memory are mounted.
+    /// The folder in which the tasks' in-memory file systems are mounted.
     let tasks: String
     private(set) var runner: R
     private(set) var events: [TaskID: [TaskEvent]] = [:]
-    /// What the runner said of each task that it prepared.
+    /// The runner's result for each task that it prepared.
     private(set) var facts: [TaskID: PreparedTask] = [:]
     /// The tasks that were not finished.
     private(set) var launches: [TaskID: TaskLaunch] = [:]
@@ -26,8 +26,8 @@ class RunnerNode<R: Runner> {
     private let patience: Duration
 
     /// - Parameters:
-    ///   - patience: how long a test waits for what must come.
-    ///   - makeRunner: makes a runner with the state directory in the folder; anew for each agent.
+    ///   - patience: how long a test waits for an expected event.
+    ///   - makeRunner: creates a runner from the scratch folder and state directory; called for each agent.
     init(host: TestHost, patience: Duration, makeRunner: @escaping (_ scratch: Scratch, _ state: String) -> R) throws {
         let scratch = Scratch()
         let state = scratch.folder("state")
@@ -63,7 +63,7 @@ class RunnerNode<R: Runner> {
         launches[launch.task] = launch
     }
 
-    /// Writes the task's file; for a program of the host only its user can read it.
+    /// Writes the task's file; for a host program, only the task's user can read it.
     func give(
         _ value: String, to launch: TaskLaunch, in tree: FileTree = .secrets, path: String = "db",
         mode: UInt32? = nil
@@ -73,7 +73,7 @@ class RunnerNode<R: Runner> {
         try files[launch.task]!.replace([file], in: tree, now: host.time.now)
     }
 
-    /// As when their retention is over.
+    /// Removes the old generations as if their retention had expired.
     func removeOldGenerations(of launch: TaskLaunch) {
         files[launch.task]?.collect(now: host.time.now + SecretsFileSystem.retention)
     }
@@ -90,7 +90,7 @@ class RunnerNode<R: Runner> {
         begin(launch)
     }
 
-    /// Of a task that is prepared.
+    /// Starts a task that is already prepared.
     func begin(_ launch: TaskLaunch) {
         runner.start(launch) { [weak self] in self?.events[launch.task, default: []].append($0) }
     }
@@ -102,7 +102,7 @@ class RunnerNode<R: Runner> {
         return try result!.get()
     }
 
-    /// The agent is gone and another has come: nothing is known but what is on disk and what an engine tells.
+    /// Replaces the agent with a new one, which knows only what is on disk and what an engine reports.
     func replaceAgent() {
         runner = makeRunner()
         events = [:]
@@ -119,7 +119,7 @@ class RunnerNode<R: Runner> {
         return result!
     }
 
-    /// Cleans up and wipes, and tells what is left of the task: what went wrong, and mounts.
+    /// Cleans up and wipes the task, and returns any leftovers: errors and mounts.
     func finish(_ launch: TaskLaunch) -> [String] {
         var left: [String] = []
         if case .failure(let error) = cleanUp(launch) { left.append("\(error)") }
@@ -131,10 +131,10 @@ class RunnerNode<R: Runner> {
         return left
     }
 
-    // MARK: What is seen of it
+    // MARK: Observing a task
 
     func wait(_ condition: () -> Bool) {
-        // What waits for the end of a turn needs a turn.
+        // Forces a turn of the loop, so that end-of-turn handlers run.
         host.time.after(.zero) {}
         precondition(host.linux.loop.run(until: condition, limit: patience), "waited for \(patience) in vain")
     }

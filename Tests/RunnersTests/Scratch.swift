@@ -7,7 +7,7 @@ import TestSupport
 
 @testable import Runners
 
-/// A folder of the test's own below `/var/tmp`: `/tmp` is private in a sandbox, and would hide what it must not.
+/// The test's own folder below `/var/tmp`: `/tmp` is private in a sandbox, which would hide files that tests look for.
 final class Scratch {
     private let temporary = TemporaryFolder("runners", below: "/var/tmp")
     var path: String { temporary.path }
@@ -25,7 +25,7 @@ final class Scratch {
     }
 
     deinit {
-        // Before the folder goes: deepest first.
+        // Unmounts everything before the folder is removed, deepest first.
         for mount in (MountTable.current()?.mounts ?? []).reversed() where mount.point.hasPrefix(path + "/") {
             _ = unsafe umount2(mount.point, 2)
         }

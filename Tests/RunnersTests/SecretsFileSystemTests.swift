@@ -6,7 +6,7 @@ import Testing
 
 @testable import Runners
 
-/// These mount real file systems, which user 0 alone may.
+/// These tests mount real file systems, which only user 0 may do.
 @Suite(.enabled(if: geteuid() == 0, "mounting needs user 0"))
 struct SecretsFileSystemTests {
     let scratch = Scratch()
@@ -45,12 +45,12 @@ struct SecretsFileSystemTests {
         try files.replace([file("a", "a2"), file("c", "c2")], in: .secrets, now: start)
         #expect(text("\(folder)/a") == "a2" && text("\(folder)/c") == "c2")
         #expect(!exists("\(folder)/sub"))
-        // Who holds the old folder still sees the old set, whole.
+        // A reader that holds the old folder still sees the whole old set.
         #expect(old.entries().map { $0.name } == ["a", "sub"])
         files.wipe()
     }
 
-    @Test func `an old generation stays for the retention and goes after it`() throws {
+    @Test func `an old generation is kept for the retention period and then removed`() throws {
         let files = try make()
         let folder = files.path(of: .secrets)
         try files.replace([file("a", "1")], in: .secrets, now: start)
@@ -77,7 +77,7 @@ struct SecretsFileSystemTests {
         files.wipe()
     }
 
-    @Test func `a staged generation is seen by nobody until it is flipped`() throws {
+    @Test func `a staged generation is not current until it is flipped`() throws {
         let files = try make()
         let folder = files.path(of: .secrets)
         try files.replace([file("a", "1")], in: .secrets, now: start)
@@ -91,7 +91,7 @@ struct SecretsFileSystemTests {
         files.wipe()
     }
 
-    @Test func `what could not be shown keeps no room`() throws {
+    @Test func `a generation whose flip failed takes up no space`() throws {
         let files = try make(capacity: 64 << 10)
         let folder = files.path(of: .secrets)
         let big = String(repeating: "x", count: 30 << 10)
@@ -106,7 +106,7 @@ struct SecretsFileSystemTests {
         files.wipe()
     }
 
-    @Test func `what does not fit is refused and leaves the current set`() throws {
+    @Test func `a set that does not fit is refused, and the current set stays`() throws {
         let files = try make(capacity: 64 << 10)
         let big = String(repeating: "x", count: 30 << 10)
         try files.replace([file("a", big)], in: .secrets, now: start)
@@ -123,7 +123,7 @@ struct SecretsFileSystemTests {
         files.wipe()
     }
 
-    @Test func `another process of the daemon takes over what is mounted`() throws {
+    @Test func `another process of the daemon takes over a mounted file system`() throws {
         let first = try make()
         try first.replace([file("a", "1")], in: .secrets, now: start)
         try first.replace([file("a", "2")], in: .secrets, now: start)
@@ -136,7 +136,7 @@ struct SecretsFileSystemTests {
         #expect(SecretsFileSystem.adopt(at: first.folder, capacity: first.capacity, now: start) == nil)
     }
 
-    @Test func `a sweep wipes what belongs to no task, and nothing else`() throws {
+    @Test func `a sweep wipes only the file systems that belong to no task`() throws {
         let tasks = scratch.folder("tasks")
         try TasksFolder.open(tasks)
         try TasksFolder.open(tasks)

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Runners
 
-/// What a program of the host can have beside its files, and what it can't.
+/// The settings that a host program can and can't have besides its files.
 @Suite(.enabled(if: canSandbox, "sandboxes need root and bubblewrap")) struct SurroundingsTests {
     private func bind(_ source: String, _ target: String, readOnly: Bool = true) -> Mount {
         var mount = Mount()
@@ -16,9 +16,9 @@ import Testing
         return mount
     }
 
-    @Test func `mounts, bounds, groups and lines of hosts are as they were asked for, also to exec`() throws {
+    @Test func `mounts, ulimits, groups and hosts entries are applied as requested, including for exec`() throws {
         let node = try TestNode()
-        // The folder of the test has the daemon's own in it: only what is beside them may be shown.
+        // The test's folder contains the daemon's folders, so only their siblings may be mounted.
         let beside = node.scratch.folder("beside", mode: 0o755)
         node.scratch.write("beside/shown", "from the host", mode: 0o644)
         let open = node.scratch.folder("open", mode: 0o777)
@@ -88,7 +88,7 @@ import Testing
 
     private func link(_ path: String, to target: String) { #expect(unsafe symlink(target, path) == 0) }
 
-    @Test func `no spelling and no link puts a mount over the sandbox's own places`() throws {
+    @Test func `no path spelling or link puts a mount over the sandbox's reserved paths`() throws {
         let node = try TestNode()
         let shared = node.scratch.folder("shared", mode: 0o777)
         link("\(shared)/up", to: "..")
@@ -124,7 +124,7 @@ import Testing
         #expect(exists("\(outer)/a") && !exists("\(inner)/b"), "\(said)")
     }
 
-    @Test func `a mount follows only the links that nobody but root can change`() throws {
+    @Test func `a mount follows only links that root alone can change`() throws {
         let node = try TestNode()
         let data = node.scratch.folder("data", mode: 0o755)
         node.scratch.write("data/file", "shown", mode: 0o644)
@@ -156,7 +156,7 @@ import Testing
         #expect(text("\(node.scratch.path)/report")?.contains("the path has a link in it") == true)
     }
 
-    @Test func `what a sandbox can't do is refused with its name`() throws {
+    @Test func `a feature that the sandbox does not support is refused by name`() throws {
         let rules = ProcessRules(masks: [])
         func refusal(_ change: (inout TaskSpec, inout ProgramSpec) -> Void) -> String {
             var spec = TaskSpec()

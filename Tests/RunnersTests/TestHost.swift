@@ -9,7 +9,7 @@ import Seams
 /// Whether sandboxes can be made here: user 0 and bubblewrap.
 let canSandbox = geteuid() == 0 && exists("/usr/bin/bwrap")
 
-/// The real host with control groups that a test chooses, and with time that passes faster if it wants that.
+/// The real host, with control groups that the test chooses and optionally with faster time.
 final class TestHost: Host {
     let caution = Caution()
     let linux = LinuxEnvironment()

@@ -38,7 +38,7 @@ final class TestNode: RunnerNode<ProcessRunner> {
     /// Waits until the task has written `text` to its log, or has ended.
     func waitLog(_ launch: TaskLaunch, _ text: String) {
         wait {
-            // The program may write before the runner has heard of its start, and until then takes no `exec`.
+            // The program may write before the runner learns of its start, and the runner refuses `exec` until then.
             events[launch.task] != nil && log(launch).contains(text)
                 || !(events[launch.task] ?? []).allSatisfy { if case .started = $0 { true } else { false } }
         }

@@ -16,7 +16,7 @@ private func isRefused(_ body: () throws -> Void) -> Bool {
     }
 }
 
-/// Every message that differs from `bytes` in one bit, by eight bits a byte in turn, or is cut.
+/// Two damaged copies of `bytes` per byte: one with a bit of that byte flipped, one cut off before it.
 private func damaged(_ bytes: Bytes) -> [Bytes] {
     (0..<bytes.count).flatMap { place -> [Bytes] in
         var array = bytes.array
@@ -43,7 +43,7 @@ private func damaged(_ bytes: Bytes) -> [Bytes] {
     }
 }
 
-@Test func `a value opens in its place alone, and its length does not show`() throws {
+@Test func `a value opens only for its secret and cluster, and its length is hidden`() throws {
     var random = SecureGenerator()
     let keys = ClusterKeyring(random: &random)
     let (cluster, id) = (ClusterID(random: &random), SecretID(random: &random))
@@ -75,7 +75,7 @@ private func damaged(_ bytes: Bytes) -> [Bytes] {
     }
 }
 
-@Test func `a delivery opens for its worker and its task alone, and names its sender`() throws {
+@Test func `a delivery opens only for its worker and its task, and names its sender`() throws {
     var random = SecureGenerator()
     let (manager, worker) = (AgreementKey(random: &random), AgreementKey(random: &random))
     let there = Destination(

@@ -9,7 +9,7 @@ struct BeginningTests {
     private let bench = Bench()
     private let end = LogPosition(term: Term(1), index: Index(4))
 
-    /// A log of two entries, with its tail as it is then: a power cut may leave no newer one.
+    /// A log of two entries, and its tail at that moment: a power cut may leave no newer tail.
     private func begin() throws -> (writer: LogWriter, tail: [UInt8]?) {
         let (writer, _) = try bench.open()
         try writer.append(LogBatch(hardState: HardState(term: Term(1)), configuration: Bench.three))
@@ -26,7 +26,7 @@ struct BeginningTests {
         }
     }
 
-    @Test func `the first batch of a segment is never taken for a torn end`() throws {
+    @Test func `the first batch of a segment is never mistaken for a torn end`() throws {
         let (writer, tail) = try begin()
         writer.current = nil
         try writer.append(Bench.batch(3...4))
@@ -40,7 +40,7 @@ struct BeginningTests {
     }
 
     @Test(arguments: [false, true])
-    func `the oldest segment is missed when the next holds only a vote`(isTailOld: Bool) throws {
+    func `the loss of the oldest segment is noticed when the next holds only a vote`(isTailOld: Bool) throws {
         let (writer, tail) = try begin()
         try writer.append(Bench.batch(3...4))
         writer.current = nil

@@ -13,7 +13,7 @@ struct Bench {
         cluster: ClusterID(high: 1, low: 2), member: MemberID(3), incarnation: Incarnation(high: 4, low: 5))
     var keys = LogKeys([key(1)])
     var seed: UInt64 = 1
-    /// Of the member that began the cluster.
+    /// The founding configuration, if this member founded the cluster.
     var founding: Configuration?
 
     static func key(_ id: UInt32, fill: UInt8 = 7) -> LogKey {
@@ -35,7 +35,7 @@ struct Bench {
     static let three = Configuration(voters: [MemberID(3), MemberID(4), MemberID(5)])
     static let one = Configuration(voters: [MemberID(3)])
 
-    /// Entries `range` of `term`, each a little text and a little that is sealed.
+    /// The entries `range` of `term`, each with a short body and a few sealed bytes.
     static func entries(_ range: ClosedRange<UInt64>, term: UInt64 = 1, bytes: Int = 100) -> [Entry] {
         range.map { index in
             Entry(

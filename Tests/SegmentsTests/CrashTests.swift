@@ -7,7 +7,7 @@ import Testing
 @testable import Segments
 
 struct CrashTests {
-    /// Appends random batches until the disk fails; returns the logs that were acknowledged and attempted last.
+    /// Appends random batches until the disk fails; returns the log and term that the failed append attempted.
     private func run(
         _ bench: Bench, _ writer: LogWriter, _ model: inout [Entry], _ term: inout UInt64, _ generator: inout SplitMix
     ) -> (attempt: [Entry], attemptTerm: UInt64) {
@@ -27,7 +27,7 @@ struct CrashTests {
         }
     }
 
-    @Test func `whatever a crash leaves, all that was acknowledged is found and nothing half`() throws {
+    @Test func `after any crash every acknowledged batch is found, and no batch is partial`() throws {
         for seed in 0..<80 as Range<UInt64> {
             var generator = SplitMix(seed: seed)
             var bench = Bench()
@@ -63,14 +63,14 @@ struct CrashTests {
         }
     }
 
-    @Test func `what a failing disk took and never stored is stored by the next start`() throws {
+    @Test func `the next start stores a batch that a failing disk accepted but never stored`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         try writer.append(Bench.batch(1...1))
         bench.disk.failsSync = true
         bench.disk.forgetsUnsynced = true
         #expect(throws: LogError.self) { try writer.append(Bench.batch(2...2)) }
-        // The system's cache has it, and takes it for stored.
+        // The page cache has the batch and treats it as stored.
         let (next, log) = try bench.open()
         #expect(log.lastIndex == Index(2))
         try next.append(Bench.batch(3...3))
@@ -79,14 +79,14 @@ struct CrashTests {
         #expect(try bench.open().log.entries == Bench.entries(1...3))
     }
 
-    @Test func `a copy that was put in place is stored before anything is said of it`() throws {
+    @Test func `a log that was just copied is made durable before it is used`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         for index in 1...200 as ClosedRange<UInt64> { try writer.append(Bench.batch(index...index, bytes: 4000)) }
         let written = try bench.open().log.entries
         #expect(written.count == 200)
 
-        // As `cp` leaves it: readable, and nowhere but in memory.
+        // As `cp` leaves the files: readable, but only in memory.
         let copy = SimulatedDisk()
         for name in try bench.disk.list() {
             let content = try bench.disk.read(name, at: 0, count: try bench.disk.size(name))
@@ -119,13 +119,13 @@ struct SnapshotTests {
         return all
     }
 
-    /// Of the only snapshot there is.
+    /// A reader of the only snapshot.
     private func reader(_ bench: Bench) throws(LogError) -> SnapshotReader {
         let name = (try? bench.snapshots.list().first) ?? "none"
         return try SnapshotReader(bench.snapshots, identity: bench.identity, keys: bench.keys, name: name)
     }
 
-    @Test func `a snapshot gives back its pieces, from any offset, and a receiver makes the same stream`() throws {
+    @Test func `a snapshot yields its pieces from any split stream, and a receiver writes the same stream`() throws {
         let bench = Bench()
         let mark = try bench.snapshot(9, pieces: pieces())
         #expect(mark.index == Index(9) && mark.configuration == Configuration(voters: [MemberID(3)]))
@@ -152,7 +152,7 @@ struct SnapshotTests {
         #expect(other.snapshots.content(receiver.name)?.count ?? 0 < all.count)
     }
 
-    @Test func `a receiver waits for its disk a few times, not for every portion`() throws {
+    @Test func `a receiver syncs only a few times, not for every portion`() throws {
         let (bench, other) = (Bench(), Bench())
         let piece = SnapshotPieces.Piece(Bytes([UInt8](repeating: 7, count: 1 << 20)), isRaw: true)
         _ = try bench.snapshot(9, pieces: Array(repeating: piece, count: 3))
@@ -165,7 +165,7 @@ struct SnapshotTests {
         #expect(other.snapshots.syncs - before <= 2)
     }
 
-    @Test func `small secrets share chunks with their records, and much that can shrink is compressed`() throws {
+    @Test func `small secrets share chunks with their records, and long compressible runs are compressed`() throws {
         let bench = Bench()
         let record = Bytes([UInt8](repeating: 7, count: 200))
         var generator = SplitMix(seed: 2)
@@ -205,7 +205,7 @@ struct SnapshotTests {
         #expect(throws: LogError.self) { _ = try stream(try reader(bench)) }
     }
 
-    @Test func `a snapshot from the leader voids the log, an own one keeps what is behind it`() throws {
+    @Test func `a snapshot from the leader voids the log, and a local one keeps the entries after it`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         try writer.append(Bench.batch(1...12))

@@ -22,7 +22,7 @@ struct DamageTests {
         return (bench, names, Bench.entries(1...5), writer.offset)
     }
 
-    /// What the damaged `disk` opens as: all that there was, or less with a doubt that says how much there was.
+    /// Checks that the damaged `disk` opens with all entries, or with fewer and a doubt that says how many there were.
     private func check(_ bench: Bench, _ disk: SimulatedDisk, _ entries: [Entry], _ place: String) throws {
         let (bare, keyed) = (try survey(disk, nil), try survey(disk, bench.keys))
         let log = try bench.open(disk).log
@@ -39,7 +39,7 @@ struct DamageTests {
         }
     }
 
-    /// What a tool finds: the first damage, and the entries that it can read.
+    /// The findings of a survey: the first damage, and the entries that can be read.
     private func survey(
         _ disk: SimulatedDisk, _ keys: LogKeys?
     ) throws -> (damage: RecoveredLog.Place?, entries: [Index]) {
@@ -57,7 +57,7 @@ struct DamageTests {
 
     private var places: [Int] { Array(stride(from: 0, to: 200, by: 3)) + [1000, 4000] }
 
-    @Test func `whichever byte is damaged, a member with others knows what it lacks`() throws {
+    @Test func `whichever byte is damaged, a member with peers knows how far its log went`() throws {
         let (bench, names, entries, end) = try written()
         for name in names {
             for offset in places + Array(stride(from: 4090, to: end, by: 3)) {
@@ -68,8 +68,8 @@ struct DamageTests {
         }
     }
 
-    /// Whoever changes a file can make its sums right.
-    @Test(arguments: [16, 24]) func `numbers at their ends are a damage like any other`(field: Int) throws {
+    /// An attacker who changes a file can also fix its checksums.
+    @Test(arguments: [16, 24]) func `extreme numbers in a record count as ordinary damage`(field: Int) throws {
         let (bench, names, entries, _) = try written()
         let name = names[names.count - 1]
         var content = try #require(bench.disk.content(name))
@@ -87,7 +87,7 @@ struct DamageTests {
         try check(bench, bench.disk, entries, "\(field)")
     }
 
-    @Test func `whichever byte is damaged, a member alone opens all or nothing`() throws {
+    @Test func `whichever byte is damaged, a lone member opens the whole log or fails`() throws {
         let (bench, names, entries, end) = try written(Bench.one)
         var losses = 0
         for name in names {
@@ -109,7 +109,7 @@ struct DamageTests {
         #expect(losses > 100)
     }
 
-    @Test func `a segment of another length is read as far as it goes`() throws {
+    @Test func `a segment of the wrong length is read as far as it goes`() throws {
         let (bench, names, entries, end) = try written()
         var whole = 0
         for name in names {
@@ -138,8 +138,9 @@ struct DamageTests {
         #expect(try bench.open(bench.disk).log.damage == nil)
     }
 
-    @Test func `zeros from any place on are a damage`() throws {
+    @Test func `a segment zeroed from any offset onward counts as damaged`() throws {
         let (bench, names, entries, end) = try written()
+        try #require(end > 4096)
         for from in stride(from: 4096, to: end, by: 24) {
             let disk = bench.disk.copy()
             var content = try #require(disk.content(names[1]))
@@ -150,7 +151,7 @@ struct DamageTests {
         }
     }
 
-    @Test func `swapped records and segments are refused, a missing segment is a damage`() throws {
+    @Test func `swapped records and segments are refused, and a missing segment counts as damage`() throws {
         let (bench, names, _, _) = try written()
         let first = try #require(bench.disk.content(names[0]))
         let second = try #require(bench.disk.content(names[1]))
@@ -179,7 +180,7 @@ struct DamageTests {
         #expect(throws: LogError.forged(file: names[1], offset: one.lowerBound)) { try bench.open(records) }
     }
 
-    @Test func `one bad bounds page is survived, two are not`() throws {
+    @Test func `a log survives one bad bounds page, but not two`() throws {
         let (bench, _, entries, _) = try written()
         let disk = bench.disk.copy()
         disk.flip("meta-B", at: 140, mask: 1)
@@ -195,7 +196,7 @@ struct DamageTests {
         #expect(throws: LogError.corrupt(file: "meta-A", offset: 0)) { try bench.open(disk) }
     }
 
-    @Test func `a torn tail that nothing proves was stored begins a new segment, with ordinals never used before`()
+    @Test func `after a torn batch that was never proved durable, a new segment begins with unused ordinals`()
         throws
     {
         let (bench, names, entries, end) = try written()

@@ -7,7 +7,7 @@ import Testing
 @testable import Segments
 
 struct LogTests {
-    @Test func `what was appended is found after a restart`() throws {
+    @Test func `appended entries are found after a restart`() throws {
         let bench = Bench()
         let (writer, fresh) = try bench.open()
         #expect(fresh.entries.isEmpty && fresh.hardState == HardState() && fresh.cut == nil)
@@ -23,7 +23,7 @@ struct LogTests {
         #expect(again.segmentCount == 1)
     }
 
-    @Test func `an entry in the place of another implies the truncation`() throws {
+    @Test func `an entry that replaces another implies a truncation`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         try writer.append(Bench.batch(1...5))
@@ -34,7 +34,7 @@ struct LogTests {
         #expect(writer.lastIndex == Index(1))
     }
 
-    @Test func `random batches over many segments come back`() throws {
+    @Test func `random batches over many segments are read back`() throws {
         var generator = SplitMix(seed: 11)
         let bench = Bench()
         var (writer, _) = try bench.open()
@@ -58,7 +58,7 @@ struct LogTests {
         #expect(try bench.open().log.entries == model)
     }
 
-    @Test func `a batch larger than a segment is several, in order`() throws {
+    @Test func `a batch larger than a segment is split and stored in order`() throws {
         var bench = Bench()
         bench.seed = 4
         let (writer, _) = try bench.open()
@@ -71,7 +71,7 @@ struct LogTests {
         #expect(try bench.open().log.entries == entries)
     }
 
-    @Test func `sealed bytes and names are nowhere in the files`() throws {
+    @Test func `no plaintext of entries or snapshots appears in the files`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         let canary = Bytes(utf8: "canary-4711-canary")
@@ -81,6 +81,7 @@ struct LogTests {
                 entries: [Entry(term: Term(1), index: Index(1), kind: .command, body: canary, sealed: canary)]))
         _ = try bench.snapshot(1, pieces: [.init(canary, isRaw: true), .init(canary, isRaw: false)])
         for disk in [bench.disk, bench.snapshots] {
+            #expect(try !disk.list().isEmpty)
             for name in try disk.list() {
                 let content = try #require(disk.content(name))
                 #expect(!content.indices.dropLast(6).contains { Array(content[$0..<$0 + 6]) == Array("canary".utf8) })
@@ -88,7 +89,7 @@ struct LogTests {
         }
     }
 
-    @Test func `after a snapshot segments are recycled, and their old records are not taken for new`() throws {
+    @Test func `after a snapshot segments are recycled, and their old records are not mistaken for new ones`() throws {
         let bench = Bench()
         var (writer, _) = try bench.open()
         for index in 1...200 as ClosedRange<UInt64> {
@@ -170,13 +171,13 @@ struct LogTests {
         #expect(throws: LogError.self) { try writer.append(Bench.batch(2...2)) }
     }
 
-    @Test func `a lost greater term is spent on the member itself`() throws {
+    @Test func `the vote of a greater term that was lost is spent on the member itself`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         let doubt = LogPosition(term: Term(1), index: Index(8))
         try writer.append(
             LogBatch(hardState: HardState(term: Term(1), doubt: doubt), entries: Bench.entries(1...1)))
-        // The page of term 5 is stored, its record is not.
+        // The bounds page of term 5 is stored, but its record is not.
         bench.disk.failsAt = bench.disk.operations + 2
         #expect(throws: LogError.self) { try writer.append(LogBatch(hardState: HardState(term: Term(5)))) }
         var generator = SplitMix(seed: 1)

@@ -8,21 +8,21 @@ import Testing
 
 /// Random histories, each ended by a kill or a power cut and then damaged at one place.
 ///
-/// Whatever comes of it: what was acknowledged is there, or the member knows that it is not. Only after a power cut, and
-/// only for what came since the tail was synchronised, a damage may pass for a write that never finished.
+/// In every case the acknowledged entries are found, or the member knows that they are missing. Damage may pass for an
+/// unfinished write only after a power cut, and only in records written since the tail was last synchronised.
 struct LossTests {
     enum Damage: CaseIterable {
         case flip, sector, page, end
     }
 
-    /// One member's disk at its end, and what it had promised.
+    /// One member's disk at the end of a history, and the entries that it had acknowledged.
     private struct History {
         var bench = Bench()
         var entries: [Entry] = []
-        /// How many of them a kill, and a power cut, must leave a sign of.
+        /// How many entries the synchronised tail covers: their loss must be noticed even after a power cut.
         var witnessed = 0
         var term: UInt64 = 1
-        /// Places in the files that hold records.
+        /// The offset at which the records end, for each segment.
         var ends: [String: Int] = [:]
 
         var position: LogPosition {
@@ -75,7 +75,7 @@ struct LossTests {
         return "\(kind) at \(place) of \(name)"
     }
 
-    @Test func `records behind a damaged header count for the doubt, though a power cut took the tail's word of them`()
+    @Test func `records after a damaged header count for the doubt, even if a power cut left an older tail`()
         throws
     {
         let bench = Bench()
@@ -91,7 +91,7 @@ struct LossTests {
     }
 
     @Test(arguments: [Bench.one, Bench.three], [true, false])
-    func `no damage takes away in silence what was stored`(configuration: Configuration, isKill: Bool) throws {
+    func `no damage silently removes stored entries`(configuration: Configuration, isKill: Bool) throws {
         var (losses, torn) = (0, 0)
         for seed in 40..<64 as Range<UInt64> {
             var generator = SplitMix(seed: seed)

@@ -7,7 +7,7 @@ import Wire
 
 @testable import Segments
 
-/// What a member does about a damage, and what it remembers of it.
+/// How a member recovers from damage, and what it remembers of the loss.
 struct RecoveryTests {
     private static func position(_ term: UInt64, _ index: UInt64) -> LogPosition {
         LogPosition(term: Term(term), index: Index(index))
@@ -21,7 +21,7 @@ struct RecoveryTests {
         var mark: LogMark?
         var generator = SplitMix(seed: 9)
         for number in 1...40 as ClosedRange<UInt64> {
-            // Nothing that a compressor makes smaller.
+            // Incompressible bytes.
             let sealed = Random.bytes(6000, from: &generator)
             let entry = Entry(term: Term(1), index: Index(number), kind: .command, sealed: sealed)
             try writer.append(LogBatch(entries: [entry]))
@@ -38,7 +38,7 @@ struct RecoveryTests {
         try disk.list().filter { $0.hasPrefix("seg-") }
     }
 
-    @Test func `a crash during recovery changes nothing of what comes out`() throws {
+    @Test func `a crash during recovery does not change the result`() throws {
         let bench = try written().bench
         let names = try segments(bench.disk)
         #expect(names.count > 3)
@@ -59,7 +59,7 @@ struct RecoveryTests {
         #expect(isThrough)
     }
 
-    @Test func `what a damage made void stays until the doubt has ended`() throws {
+    @Test func `segments that damage made void are kept until the doubt has ended`() throws {
         let bench = try written().bench
         let names = try segments(bench.disk)
         bench.disk.flip(names[0], at: 20_000, mask: 1)
@@ -87,7 +87,7 @@ struct RecoveryTests {
         #expect(again.damage != nil && again.hardState.doubt == doubt)
     }
 
-    @Test func `without its snapshot a member begins anew, and knows its peers and how far it was`() throws {
+    @Test func `a member that lost its snapshot starts empty, but knows its peers and how far its log went`() throws {
         let (bench, mark) = try written(snapshotAt: 30)
         let name = SnapshotFile.name(try #require(mark))
         let content = bench.snapshots.content(name)
@@ -98,7 +98,7 @@ struct RecoveryTests {
         #expect(log.damage?.file == name && log.snapshot == nil && log.entries.isEmpty)
         #expect(log.configuration == Bench.three && log.hardState.doubt == Self.position(1, 40))
         #expect(log == distrusted)
-        // It doesn't come back to life with the file.
+        // Restoring the file does not bring the snapshot back.
         bench.snapshots.replace(name, with: content)
         let (writer, again) = try bench.open()
         #expect(again.snapshot == nil && again.configuration == Bench.three)
@@ -109,7 +109,7 @@ struct RecoveryTests {
         #expect(try bench.open().log.snapshot?.index == Index(45))
     }
 
-    @Test func `a damage that a later snapshot covers costs only what is behind the snapshot`() throws {
+    @Test func `damage that a later snapshot covers costs only the entries after the snapshot`() throws {
         let (bench, mark) = try written(snapshotAt: 30)
         bench.disk.flip(try segments(bench.disk)[0], at: 20_000, mask: 1)
         let log = try bench.open().log
@@ -119,7 +119,7 @@ struct RecoveryTests {
         #expect(try bench.open().log.snapshot?.file == mark?.file)
     }
 
-    @Test func `a log that had a record once is never taken for a new one`() throws {
+    @Test func `a log that once had a record is never mistaken for a new one`() throws {
         let bench = Bench()
         #expect(throws: LogError.missing(file: "log")) { try bench.open(hasBegun: true) }
         #expect(try bench.disk.list().isEmpty)
@@ -131,7 +131,7 @@ struct RecoveryTests {
     }
 
     @Test(arguments: [Bench.one, Configuration(voters: [MemberID(3)], learners: [MemberID(4)])])
-    func `a member alone says that its snapshot is gone`(configuration: Configuration) throws {
+    func `a lone member reports a lost snapshot as an error`(configuration: Configuration) throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         var batch = Bench.batch(1...9)
@@ -143,7 +143,7 @@ struct RecoveryTests {
         #expect(try bench.open().log.snapshot == mark)
     }
 
-    @Test func `the newest members count, also those that a lost entry named`() throws {
+    @Test func `the newest configuration counts, even if it comes after the damage`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         var batch = Bench.batch(1...2)
@@ -159,14 +159,14 @@ struct RecoveryTests {
         #expect(log.entries == Bench.entries(1...2) && log.hardState.doubt == Self.position(1, 5))
     }
 
-    @Test func `what was committed behind a damage says nothing of the entries before it`() throws {
+    @Test func `a commit index stored after the damage does not apply to the entries before it`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         try writer.append(LogBatch(hardState: HardState(term: Term(1)), configuration: Bench.three))
         let state = HardState(term: Term(1), vote: .none, commit: Index(2))
         try writer.append(LogBatch(hardState: state, entries: Bench.entries(1...5)))
         let place = writer.offset
-        // Entries of another leader take the places of 3 to 5, and are committed.
+        // Another leader's entries replace 3 to 5, and are committed.
         try writer.append(Bench.batch(3...5, term: 2))
         try writer.append(LogBatch(hardState: HardState(term: Term(2), vote: .none, commit: Index(5))))
         bench.disk.flip(try #require(segments(bench.disk).last), at: place + 90, mask: 1)
@@ -186,7 +186,7 @@ struct RecoveryTests {
         #expect(log.damage != nil && log.hardState.term == Term(7) && log.hardState.vote == MemberID(3))
     }
 
-    @Test func `every opening is another life, and the tail keeps what the leader told`() throws {
+    @Test func `every opening starts a new life, and the tail keeps the positions that the leader reported`() throws {
         let bench = Bench()
         var lives: [UInt64] = []
         for round in 0..<5 {
@@ -194,7 +194,7 @@ struct RecoveryTests {
             lives.append(log.life)
             #expect(log.known == (round == 0 ? [:] : [MemberID(4): Self.position(2, UInt64(round))]))
             try writer.witness([MemberID(4): Self.position(2, UInt64(round + 1))])
-            // The newer page of the bounds may be the damaged one.
+            // The newer bounds page may be the damaged one.
             if round == 2 { bench.disk.flip(writer.bounds.name, at: 140, mask: 1) }
         }
         #expect(lives == lives.sorted() && Set(lives).count == 5 && lives[0] == 1)
@@ -216,7 +216,7 @@ struct RecoveryTests {
         }
     }
 
-    @Test func `an own snapshot may be marked before the entries that it covers are written`() throws {
+    @Test func `a local snapshot may be marked before the entries that it covers are written`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         try writer.append(Bench.batch(1...5))
@@ -226,7 +226,7 @@ struct RecoveryTests {
         #expect(log.snapshot?.index == Index(8) && log.entries == Bench.entries(9...10) && log.damage == nil)
     }
 
-    @Test func `on a full disk the last segment is for what the cluster can't do without`() throws {
+    @Test func `on a full disk the last segment is reserved for essential entries and votes`() throws {
         let bench = Bench()
         var (writer, _) = try bench.open()
         try writer.append(Bench.batch(1...1))
@@ -234,7 +234,7 @@ struct RecoveryTests {
         var index: UInt64 = 2
         while (try? writer.append(Bench.batch(index...index, bytes: 4000))) != nil { index += 1 }
         let opening = Entry(term: Term(2), index: Index(index + 1), kind: .opening)
-        // What precedes the entry in the log goes with it.
+        // Commands that precede the opening entry in its batch are stored with it.
         let first = Bench.entries(index...index, bytes: 4000)
         try writer.append(LogBatch(hardState: HardState(term: Term(2)), entries: first + [opening]))
         writer = try bench.open().writer
@@ -258,7 +258,7 @@ struct RecoveryTests {
         #expect(try bench.open().log.lastIndex == Index(last))
     }
 
-    @Test func `what is unfinished gives its room back`() throws {
+    @Test func `unfinished files give their space back`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         var index: UInt64 = 1
@@ -290,7 +290,7 @@ struct RecoveryTests {
 
     // MARK: - A disk that can't read
 
-    @Test func `pages that the disk can't read are damage, and the rest is of use`() throws {
+    @Test func `unreadable pages count as damage, and the rest of the log stays usable`() throws {
         let bench = try written(snapshotAt: 20).bench
         let names = try segments(bench.disk)
         let whole = try bench.open(bench.disk.copy()).log
@@ -301,7 +301,7 @@ struct RecoveryTests {
             #expect(log.damage?.file == names[1], "page at \(page)")
             #expect(log.hardState.doubt == Self.position(1, 40))
         }
-        // Of these there are two pages.
+        // The bounds and the tail each have a second page.
         for name in ["meta-A", "meta-B", "tail"] {
             let disk = bench.disk.copy()
             disk.spoil(name, 0..<4096)
@@ -310,13 +310,13 @@ struct RecoveryTests {
         }
     }
 
-    @Test func `a page that can't be read at the log's end may have held what was promised`() throws {
+    @Test func `an unreadable page at the log's end may have held acknowledged data`() throws {
         let bench = Bench()
         let (writer, _) = try bench.open()
         let vote = HardState(term: Term(5))
         try writer.append(LogBatch(hardState: vote, entries: Bench.entries(1...1), configuration: Bench.three))
         try writer.witness([:])
-        // What a power cut leaves: the newest record is stored, and what says so is not.
+        // The state after a power cut: the newest record is stored, but the tail that witnesses it is not.
         let tail = bench.disk.content("tail")
         let begin = writer.offset
         var generator = SplitMix(seed: 9)
@@ -341,7 +341,7 @@ struct RecoveryTests {
         #expect(log.damage == nil && log.lastIndex == Index(2))
     }
 
-    @Test func `a disk that reads a page at the second time has damaged nothing`() throws {
+    @Test func `a page that can be read on a retry is not damage`() throws {
         let bench = try written().bench
         let whole = try bench.open(bench.disk.copy()).log
         bench.disk.spoil(try segments(bench.disk)[1], 4096..<8192, reads: 3)
@@ -349,7 +349,7 @@ struct RecoveryTests {
         #expect(log.damage == nil && log.entries == whole.entries)
     }
 
-    @Test func `a snapshot that the disk can't read is missed like one that is gone`() throws {
+    @Test func `an unreadable snapshot is treated as missing`() throws {
         let (bench, mark) = try written(snapshotAt: 20)
         let name = SnapshotFile.name(try #require(mark))
         bench.snapshots.spoil(name, 0..<(try bench.snapshots.size(name)))
@@ -357,7 +357,7 @@ struct RecoveryTests {
         #expect(log.damage?.file == name && log.snapshot == nil)
     }
 
-    @Test func `a disk that can't read anything damages nothing`() throws {
+    @Test func `a wholly unreadable disk fails the opening and is left unchanged`() throws {
         let bench = try written().bench
         let disk = bench.disk.copy()
         for name in try disk.list() { disk.spoil(name, 0..<(try disk.size(name))) }
@@ -371,7 +371,7 @@ struct RecoveryTests {
 }
 
 extension RecoveredLog {
-    /// Equal but for the life.
+    /// Equal except for `life`.
     fileprivate static func == (left: RecoveredLog, right: RecoveredLog) -> Bool {
         left.entries == right.entries && left.hardState == right.hardState && left.snapshot == right.snapshot
             && left.configuration == right.configuration && left.damage == right.damage

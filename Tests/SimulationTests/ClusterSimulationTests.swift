@@ -4,7 +4,7 @@ import Testing
 
 /// Real daemons, with users and faults; longer ones by `Tools/simulate --cluster`.
 @Test(arguments: 1...4)
-func `a cluster under faults keeps what it acknowledged, sends values to those that need them, and comes to rest`(
+func `a cluster under faults keeps acknowledged changes, sends values only where needed, and settles`(
     seed: Int
 ) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed))
@@ -12,21 +12,25 @@ func `a cluster under faults keeps what it acknowledged, sends values to those t
     #expect(simulation.acknowledged > 0)
 }
 
-/// Under updates of services and secrets; in the world's time. More seeds by `Tools/simulate --lost-node`.
+/// Under updates of services and secrets; in simulated time. More seeds by `Tools/simulate --lost-node`.
 @Test(arguments: 1...4)
-func `what ran on a lost node runs elsewhere within the lease and a second, and nothing twice when the node returns`(
+func `a lost node's tasks run elsewhere within the lease and a second, and none runs twice after it returns`(
     seed: Int
 ) throws {
-    try ClusterSimulation(seed: UInt64(seed)).loseNode()
+    let simulation = ClusterSimulation(seed: UInt64(seed))
+    try simulation.loseNode()
+    #expect(simulation.started > 0)
 }
 
 /// More seeds by `Tools/simulate --absence`.
 @Test(arguments: 1...2)
 func `a manager that was away while all others were replaced finds the new ones`(seed: Int) throws {
-    try ClusterSimulation(seed: UInt64(seed), managers: 5).replaceOthers()
+    let simulation = ClusterSimulation(seed: UInt64(seed), managers: 5)
+    try simulation.replaceOthers()
+    #expect(simulation.replaced == 4)
 }
 
-@Test func `a seed repeats a whole cluster to the event`() throws {
+@Test func `a seed reproduces a whole cluster run, event for event`() throws {
     let first = ClusterSimulation(seed: 77)
     let second = ClusterSimulation(seed: 77)
     try first.run(seconds: 5)
@@ -38,16 +42,22 @@ func `a manager that was away while all others were replaced finds the new ones`
 /// More seeds by `Tools/simulate --slow-disks`.
 @Test(arguments: 1...3)
 func `managers whose disks take seconds for a write elect a leader and keep it`(seed: Int) throws {
-    try ClusterSimulation(seed: UInt64(seed), managers: 3).electOnSlowDisks()
+    let simulation = ClusterSimulation(seed: UInt64(seed), managers: 3)
+    try simulation.electOnSlowDisks()
+    #expect(simulation.replaced == 1)
 }
 
 /// More by `Tools/simulate --greed`.
 @Test(arguments: 1...2)
-func `a greedy user and a hostile worker end no daemon and harm no other user`(seed: Int) throws {
-    try ClusterSimulation(seed: UInt64(seed), managers: 3).bearGreed(requests: 30)
+func `a greedy user and a hostile worker crash no daemon and harm no other user`(seed: Int) throws {
+    let simulation = ClusterSimulation(seed: UInt64(seed), managers: 3)
+    try simulation.bearGreed(requests: 30)
+    #expect(simulation.acknowledged > 0)
 }
 
 @Test(arguments: [Duty.Kind.planning, .assigning, .sending, .listening, .running, .saving])
-func `daemons that crash on one object start careful, say so, and let it be removed`(kind: Duty.Kind) throws {
-    try ClusterSimulation(seed: 1, managers: 3).survive(faultIn: kind)
+func `daemons that crash on one object make a careful start, report it, and allow its removal`(kind: Duty.Kind) throws {
+    let simulation = ClusterSimulation(seed: 1, managers: 3)
+    try simulation.survive(faultIn: kind)
+    #expect(simulation.crashes > 0)
 }

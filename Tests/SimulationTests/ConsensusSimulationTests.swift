@@ -9,7 +9,7 @@ func `a cluster stays safe under faults and agrees once they end`(seed: Int) thr
     #expect(simulation.committed.count > 5)
 }
 
-@Test func `a seed repeats to the step`() throws {
+@Test func `a seed reproduces a run, step for step`() throws {
     var first = ConsensusSimulation(seed: 77)
     var second = ConsensusSimulation(seed: 77)
     try first.run(steps: 2000)
@@ -18,7 +18,7 @@ func `a cluster stays safe under faults and agrees once they end`(seed: Int) thr
     #expect(first.committed.map(\.hash) == second.committed.map(\.hash))
 }
 
-@Test func `a few seeds meet every kind of fault`() throws {
+@Test func `a few seeds cover every kind of fault`() throws {
     var counts = ConsensusSimulation.Counts()
     for seed in 97...120 as ClosedRange<UInt64> {
         var simulation = ConsensusSimulation(seed: seed)
@@ -31,9 +31,9 @@ func `a cluster stays safe under faults and agrees once they end`(seed: Int) thr
 }
 
 @Test(arguments: Exploration.Bounds.all.indices)
-func `three members come to no state in which an invariant is broken`(search: Int) throws {
+func `three members reach no state that breaks an invariant`(search: Int) throws {
     var exploration = try Exploration(bounds: Exploration.Bounds.all[search].bounds)
-    // The first one has a little of all.
+    // The first search has a little of everything.
     let states = search == 0 ? 100_000 : 25_000
     try exploration.run(states: states)
     #expect(exploration.stateCount >= states)

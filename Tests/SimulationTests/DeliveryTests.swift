@@ -7,8 +7,8 @@ import TestSupport
 import Testing
 import Wire
 
-/// A leader's store and dispatcher under commands in random order, with workers that come, go and come back, and
-/// values whose sealing takes a while, during which anything may change.
+/// A leader's store and dispatcher under commands in random order, with workers that leave and return, and values whose
+/// sealing takes a while, during which anything may change.
 private struct Deliveries {
     private static let nodes = (1...4).map { NodeID(high: 2, low: $0) }
     private static let secrets = (1...5).map { SecretID(high: 3, low: $0) }
@@ -48,7 +48,7 @@ private struct Deliveries {
         proposal.command = command
         let entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: sealed)
         guard (try? store.apply(entry)) != nil else { return wrong.append("entry \(entry.index) can't be applied") }
-        // More often than a driver would: whoever might be concerned is looked at.
+        // More often than a driver would: every node that might be affected is checked.
         step(.changed(Self.nodes))
     }
 
@@ -94,7 +94,7 @@ private struct Deliveries {
             step(.registered(pick(Self.nodes), channels, from: "127.0.0.1:1", register))
         case 12: step(.wake)
         case 13 where random.next() % 16 == 0:
-            // Another leader: nothing is known but the store.
+            // A new leader knows only the store.
             dispatcher = Dispatcher(
                 lease: .seconds(3), store: store, at: now,
                 generator: SplitMix(seed: random.next()))
@@ -191,7 +191,7 @@ private struct Deliveries {
 }
 
 @Test(arguments: 1...12)
-func `a worker is sent no value but those that a task assigned to it needs`(seed: Int) {
+func `a worker is sent only the values that its assigned tasks need`(seed: Int) {
     var deliveries = Deliveries(seed: UInt64(seed))
     for _ in 0..<700 { deliveries.advance() }
     #expect(deliveries.wrong.isEmpty)

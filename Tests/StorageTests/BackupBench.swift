@@ -14,14 +14,14 @@ struct BackupBench {
     let keys: ClusterKeyring
     var store = ReplicatedStore()
     let reader: AgreementKey
-    /// What made the store, from the first one on.
+    /// The entries that made the store, from the first.
     private(set) var entries: [Entry] = []
 
     static let clusterID = ClusterID(high: 1, low: 1)
     static let managers = (1...3).map { NodeID(high: 2, low: $0) }
     static let worker = NodeID(high: 3, low: 1)
 
-    /// - Parameter values: of secrets `s0`, `s1` …
+    /// - Parameter values: the values of secrets `s0`, `s1` …
     init(values: [Bytes] = [Bytes(utf8: "one"), Bytes(utf8: "two")]) throws {
         keys = ClusterKeyring(random: &random)
         reader = AgreementKey(random: &random)
@@ -63,7 +63,10 @@ struct BackupBench {
         command.id = SecretID(random: &random)
         command.spec = SecretSpec()
         command.spec?.name = name
-        guard let key = keys.payloadKeys.key(of: 1) else { return }
+        guard let key = keys.payloadKeys.key(of: 1) else {
+            Issue.record("the keyring has no payload key of epoch 1")
+            return
+        }
         let envelope = key.lend { key in
             ValueEnvelope(
                 sealing: SecretBytes(copying: value), secretID: command.id, clusterID: Self.clusterID, epoch: 1,
@@ -123,7 +126,7 @@ struct BackupBench {
 }
 
 extension ReplicatedStore {
-    /// Equal stores have equal ones.
+    /// The store's saved bytes; equal stores have equal streams.
     var stream: [UInt8] {
         var saved = snapshot()
         var stream: [UInt8] = []

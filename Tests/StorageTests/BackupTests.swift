@@ -13,7 +13,7 @@ import Wire
 
 @Suite struct BackupTests {
     @Test(arguments: [1, 7, 1000, Int.max])
-    func `a backup holds the store and its keys, however it is cut`(portion: Int) throws {
+    func `a backup holds the store and its keys, in whatever portions it is read`(portion: Int) throws {
         var bench = try BackupBench()
         let backup = try BackupBench.read(bench.backup(), bench.reader, portion: portion)
         #expect(backup.head == bench.head)
@@ -22,7 +22,7 @@ import Wire
         #expect(try backup.openAll() == 2)
     }
 
-    @Test func `a large state comes in portions of at most 64 KiB and shrinks where it may`() throws {
+    @Test func `a large state comes in portions of at most 64 KiB and is compressed where possible`() throws {
         var generator = SecureGenerator(insecureSeed: 3)
         var bench = try BackupBench(values: [Random.bytes(300_000, from: &generator)])
         for number in 0..<4 {
@@ -45,7 +45,7 @@ import Wire
         #expect(try BackupBench.read(Bytes(file), bench.reader).store.stream == bench.store.stream)
     }
 
-    @Test func `a store that goes on is backed up as it was`() throws {
+    @Test func `a store that keeps changing is backed up as it was at the start`() throws {
         var bench = try BackupBench()
         let before = bench.store.stream
         let writer = try BackupWriter(
@@ -57,7 +57,7 @@ import Wire
         #expect(try BackupBench.read(Bytes(file), bench.reader).store.stream == before)
     }
 
-    @Test func `no value and no key shows in a backup`() throws {
+    @Test func `no value and no key appears in a backup`() throws {
         let value = Bytes(utf8: "a value that nobody else has")
         var bench = try BackupBench(values: [value])
         let file = try bench.backup().array
@@ -70,9 +70,10 @@ import Wire
 
     // MARK: - Damage
 
-    @Test func `no beginning of a backup is one`() throws {
+    @Test func `every truncated backup is refused as incomplete`() throws {
         var bench = try BackupBench()
         let file = try bench.backup()
+        try #require(file.count > BackupHeader.byteCount)
         for count in 0..<file.count {
             #expect(throws: BackupError.cut, "\(count) bytes") {
                 _ = try BackupBench.read(file.slice(0..<count), bench.reader)
@@ -83,21 +84,22 @@ import Wire
     @Test func `a changed bit is refused as damage wherever it is`() throws {
         var bench = try BackupBench()
         let file = try bench.backup()
+        try #require(file.count > BackupHeader.byteCount)
         for place in 0..<file.count {
-            // Every bit of what is in the clear, one of each byte of the rest.
+            // Every bit of the unencrypted beginning, and one bit of each later byte.
             for bit in place < BackupHeader.byteCount + 16 ? 0..<8 : place % 8..<place % 8 + 1 {
                 var changed = file.array
                 changed[place] ^= 1 << bit
                 let error = #expect(throws: BackupError.self, "bit \(bit) of byte \(place)") {
                     _ = try BackupBench.read(Bytes(changed), bench.reader)
                 }
-                // A chunk whose length grew ends behind the file.
+                // A chunk whose length grew ends past the end of the file.
                 #expect(error == .damaged || error == .cut, "bit \(bit) of byte \(place)")
             }
         }
     }
 
-    @Test func `chunks open at their own place alone`() throws {
+    @Test func `a chunk opens only at its own position in its own backup`() throws {
         var bench = try BackupBench(values: [Bytes([UInt8](repeating: 1, count: 200_000))])
         let (file, other) = (try bench.backup(), try bench.backup())
         let places = BackupBench.chunks(file)
@@ -126,16 +128,16 @@ import Wire
         #expect(!isRead(chunks + chunks))
     }
 
-    // MARK: - For whom
+    // MARK: - Recipients
 
-    @Test func `another key does not open it`() throws {
+    @Test func `another key does not open a backup`() throws {
         var bench = try BackupBench()
         let file = try bench.backup()
         let other = AgreementKey(random: &bench.random)
         #expect(throws: BackupError.otherKey) { _ = try BackupBench.read(file, other) }
     }
 
-    @Test func `a passphrase opens what was sealed to it, and no other does`() throws {
+    @Test func `only the right passphrase opens a backup sealed to it`() throws {
         var bench = try BackupBench()
         let right = SecretBytes(copying: Bytes(utf8: "correct horse"))
         let (recipient, _) = try BackupRecipient.make(
@@ -160,7 +162,7 @@ import Wire
         #expect(throws: BackupError.cut) { _ = try BackupBench.read(Bytes(), bench.reader) }
     }
 
-    /// Made by `conclave backup create` of a cluster that lived for this alone.
+    /// The vector was made by `conclave backup create` from a throwaway cluster.
     @Test func `a backup of version 1 still opens`() throws {
         func content(_ name: String) throws -> Bytes {
             Bytes([UInt8](try Data(contentsOf: Repository.root.appending(path: "Tests/StorageTests/Vectors/\(name)"))))
@@ -171,7 +173,7 @@ import Wire
         #expect(isSame)
     }
 
-    @Test func `a header can't ask for hours or for all memory`() throws {
+    @Test func `a header can't demand hours of work or all memory`() throws {
         var bench = try BackupBench()
         var recipient = BackupRecipient(bench.reader.publicKey)
         recipient.salt = Bytes([UInt8](repeating: 1, count: 16))
@@ -188,7 +190,7 @@ import Wire
         #expect(throws: BackupError.self) { _ = try bench.backup(for: recipient) }
     }
 
-    @Test func `keys are read as they are written`() throws {
+    @Test func `keys survive their text form, and mistyped ones are refused`() throws {
         var random = SecureGenerator(insecureSeed: 1)
         let key = AgreementKey(random: &random)
         let text = BackupKey.text(of: key.publicKey)
@@ -204,7 +206,7 @@ import Wire
         }
     }
 
-    // MARK: - Going back
+    // MARK: - Restoring
 
     @Test func `a rehearsal finds a value that does not open`() throws {
         var bench = try BackupBench()

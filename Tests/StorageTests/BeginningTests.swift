@@ -20,7 +20,7 @@ import Testing
         return node
     }
 
-    @Test func `a cluster that begins anew keeps all but the other managers`() throws {
+    @Test func `a cluster that starts over keeps everything but the other managers`() throws {
         var bench = try BackupBench()
         let secrets = bench.store.secrets.map(\.key)
         var store = bench.store
@@ -32,17 +32,17 @@ import Testing
         #expect(store.secrets.map(\.key) == secrets)
         #expect(store.cluster?.issuingKeys.map(\.nodeID) == [new])
         #expect(store.cluster?.certificateEpoch == 2)
-        // Nothing of the old cluster can be taken for something of the new one.
+        // No index or member ID of the old cluster can be mistaken for one of the new cluster.
         #expect(store.index == Index(1_000_000_000))
         #expect(store.configuration == Configuration(voters: [row.member]))
         #expect(!ReplicatedStore.areOfOneBeginning(row.member, MemberID(3)))
-        // Nor of another one that began from the same.
+        // The same holds for another cluster that started from the same store.
         #expect(!ReplicatedStore.areOfOneBeginning(row.member, manager(bench, new, seed: 2).member))
         try bench.put("s2", [3])
         #expect(bench.store.cluster?.lastMember == MemberID(3))
     }
 
-    @Test func `a survivor keeps its row and what is wanted of it`() throws {
+    @Test func `a surviving manager keeps its row and its spec`() throws {
         var bench = try BackupBench()
         let id = BackupBench.managers[1]
         var update = UpdateNode()
@@ -60,7 +60,7 @@ import Testing
         #expect(store.node(id)?.member == row.member)
     }
 
-    @Test func `a log begins with a store, and is found again as it was written`() throws {
+    @Test func `a log that is started from a store reads back as it was written`() throws {
         let bench = try BackupBench()
         var store = bench.store
         let row = manager(bench, NodeID(high: 9, low: 9))
@@ -72,7 +72,7 @@ import Testing
         let (log, snapshots) = (SimulatedDisk(), SimulatedDisk())
         try Beginning.write(
             store, log: log, snapshots: snapshots, identity: identity, keys: keys, random: random)
-        // All of it is stored: a power cut takes nothing.
+        // Everything is durable: a power cut loses nothing.
         var generator = SplitMix(seed: 1)
         log.crash(&generator)
         snapshots.crash(&generator)

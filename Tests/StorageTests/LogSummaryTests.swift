@@ -7,7 +7,7 @@ import Storage
 import Testing
 import Wire
 
-/// What the tools for a stopped manager say.
+/// The summary that tools show for a stopped manager.
 struct LogSummaryTests {
     private let log = SimulatedDisk()
     private let snapshots = SimulatedDisk()
@@ -16,7 +16,7 @@ struct LogSummaryTests {
         return LogKeys([LogKey(id: 1, secret: SecretBox(Random.secret(32, from: &random)))])
     }()
 
-    /// Three commands and a change of members behind a snapshot, of a manager with another one.
+    /// Writes a snapshot, then three commands and a membership change, for a manager with one peer.
     @discardableResult
     private func write() throws -> LogWriter {
         let identity = LogIdentity(
@@ -44,7 +44,7 @@ struct LogSummaryTests {
         return writer
     }
 
-    @Test func `the oldest segment is missed when no snapshot covers it`() throws {
+    @Test func `the loss of the oldest segment is noticed when no snapshot covers it`() throws {
         let writer = try write()
         while writer.segmentCount < 2 { try writer.append(LogBatch(hardState: HardState(term: Term(4)))) }
         #expect(try LogSummary(log: log, snapshots: snapshots, keys: keys).damage.isEmpty)
@@ -52,7 +52,7 @@ struct LogSummaryTests {
         for keys in [keys, nil] { #expect(try !LogSummary(log: log, snapshots: snapshots, keys: keys).damage.isEmpty) }
     }
 
-    @Test func `with keys a summary counts entries by kind, without them records`() throws {
+    @Test func `a summary counts entries by kind with keys, and only records without them`() throws {
         try write()
         let open = try LogSummary(log: log, snapshots: snapshots, keys: keys)
         #expect(open.damage.isEmpty && open.torn == nil && open.isOpen)
@@ -65,7 +65,7 @@ struct LogSummaryTests {
         #expect(bare.snapshots == open.snapshots)
     }
 
-    @Test func `a damage is found in the log and in a snapshot, and nothing is changed`() throws {
+    @Test func `damage is found in the log and in a snapshot, and nothing is changed`() throws {
         try write()
         let segment = try #require(try log.list().first { $0.hasPrefix("seg-") })
         log.flip(segment, at: 4500, mask: 1)

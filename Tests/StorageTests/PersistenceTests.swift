@@ -6,7 +6,7 @@ import Testing
 @testable import Raft
 @testable import Storage
 
-/// A member's storage whose consensus and disk are the test: it says what happened, and sees what is to be done.
+/// A member's storage, with the test playing consensus and disk: it delivers events and inspects the effects.
 private struct Bench {
     var core = Persistence(named: nil)
     private var batches: UInt64 = 0
@@ -41,7 +41,7 @@ private struct Bench {
             entries: range.map { Self.entries($0, term: term) } ?? [], messages: messages)
     }
 
-    /// The log on disk holds all through `last`.
+    /// Stores and applies all entries through `last`.
     mutating func store(through last: UInt64) {
         _ = step(.issued(batch(1...last)))
         _ = step(.written)
@@ -79,7 +79,7 @@ extension [Persistence.Effect] {
     }
 }
 
-/// What a write says, as numbers.
+/// The content of a write, as numbers.
 private struct LogBatchView: Equatable {
     var term: UInt64?
     var cut: UInt64?
@@ -107,7 +107,7 @@ private struct LogBatchView: Equatable {
 @Suite struct PersistenceTests {
     // MARK: - The log
 
-    @Test func `what queues up while the disk is busy is one write, without what was taken back`() {
+    @Test func `batches that queue while the disk is busy become one write, without truncated entries`() {
         var bench = Bench()
         #expect(bench.step(.issued(bench.batch(1...2))).written == LogBatchView(entries: [1, 2]))
         #expect(bench.step(.issued(bench.batch(3...6))).isEmpty)
@@ -118,7 +118,7 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.written).storedBatches == [2, 3])
     }
 
-    @Test func `messages that wait for nothing of their own go with what was issued before them`() {
+    @Test func `a batch with only messages completes with the writes issued before it`() {
         var bench = Bench()
         #expect(bench.step(.issued(bench.batch(messages: [Bench.message(.appendResponse)]))).storedBatches == [1])
         _ = bench.step(.issued(bench.batch(1...1)))
@@ -126,7 +126,7 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.written).storedBatches == [2, 3])
     }
 
-    @Test func `on a full disk a vote passes the entries that are refused`() {
+    @Test func `on a full disk a vote overtakes the refused entries`() {
         var bench = Bench()
         _ = bench.step(.issued(bench.batch(1...5, messages: [Bench.message(.appendResponse)])))
         #expect(bench.step(.refused) == [.room(false), .makeRoom])
@@ -134,7 +134,7 @@ private struct LogBatchView: Equatable {
         let state = HardState(term: Term(7), vote: MemberID(2))
         #expect(bench.step(.issued(bench.batch(state: state, messages: [vote]))).written == LogBatchView(term: 7))
         #expect(bench.step(.written) == [.promised(Term(7), [vote])])
-        // Once there is space all comes in its order, and the acknowledgement with it.
+        // Once there is space, the entries are written in order and the acknowledgement follows.
         var effects: [Persistence.Effect] = []
         while effects.written == nil { effects = bench.step(.tick) }
         #expect(effects.written == LogBatchView(entries: [1, 2, 3, 4, 5]))
@@ -142,7 +142,7 @@ private struct LogBatchView: Equatable {
         #expect(last.first == .room(true) && last.storedBatches == [1, 2])
     }
 
-    @Test func `what was taken back while it waited is not written behind a snapshot`() {
+    @Test func `entries truncated while they waited are not written after a snapshot`() {
         var bench = Bench()
         bench.core.snapshotEntries = 1
         bench.store(through: 5)
@@ -156,7 +156,7 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.written).written?.entries ?? [] == [])
     }
 
-    @Test func `a hard state that passed is not followed by an older one`() {
+    @Test func `a hard state that was written ahead is not followed by an older one`() {
         var bench = Bench()
         _ = bench.step(.issued(bench.batch(1...5, state: HardState(term: Term(1)))))
         _ = bench.step(.issued(bench.batch(6...6, term: 2, state: HardState(term: Term(2)))))
@@ -168,7 +168,7 @@ private struct LogBatchView: Equatable {
         #expect(effects.written == LogBatchView(entries: [1, 2, 3, 4, 5, 6]))
     }
 
-    // MARK: - Own snapshots
+    // MARK: - Local snapshots
 
     @Test func `there is never a second snapshot before the log on disk names the first`() {
         var bench = Bench()
@@ -188,7 +188,7 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.applied(Index(43), bytes: 100, weight: 10)).contains(.take))
     }
 
-    @Test func `a member without others has its newest snapshot twice`() {
+    @Test func `a lone member keeps a copy of its newest snapshot`() {
         var bench = Bench()
         func copies() -> Int {
             (0..<3).flatMap { _ in bench.step(.tick) }.count { if case .copy = $0 { true } else { false } }
@@ -197,7 +197,7 @@ private struct LogBatchView: Equatable {
         bench.core.isAlone = true
         bench.store(through: 5)
         #expect(copies() == 0)
-        // Taken while there were others.
+        // This snapshot was taken while the member had peers.
         bench.core.isAlone = false
         var mark = Bench.mark(5)
         mark.configuration = Configuration(voters: (1...3).map { MemberID($0) })
@@ -206,12 +206,12 @@ private struct LogBatchView: Equatable {
         #expect(copies() == 0)
         bench.core.isAlone = true
         #expect(copies() == 1)
-        // One that could not be made is tried again, after a while.
+        // A copy that failed is retried after a while.
         _ = bench.step(.notCopied)
         #expect(copies() == 0)
         for _ in 0..<Persistence.ticksAfterFailure { _ = bench.step(.tick) }
         #expect(bench.core.copied == mark.file)
-        // On a full disk it goes, and comes again only after a while.
+        // On a full disk the copy is removed, and made again only after a while.
         _ = bench.step(.issued(bench.batch(6...6)))
         _ = bench.step(.refused)
         var effects: [Persistence.Effect] = []
@@ -232,7 +232,7 @@ private struct LogBatchView: Equatable {
         }
     }
 
-    @Test func `a file goes only when the log on disk names a newer snapshot, and nobody reads it`() {
+    @Test func `a snapshot file is removed only when the log on disk names a newer one and it has no readers`() {
         var bench = Bench()
         bench.core.snapshotEntries = 1
         bench.store(through: 5)
@@ -247,17 +247,17 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.read(Bench.mark(5))).removed == [SnapshotFile.name(Bench.mark(5))])
     }
 
-    @Test func `entries that a snapshot covers and that still wait are not written behind it`() {
+    @Test func `waiting entries that a snapshot covers are not written after it`() {
         var bench = Bench()
         bench.core.snapshotEntries = 1
         _ = bench.step(.issued(bench.batch(1...5)))
         _ = bench.step(.written)
         _ = bench.step(.issued(bench.batch(6...10)))
         _ = bench.step(.refused)
-        // The others have committed them: they are applied here although this disk has no space for them.
+        // The other members committed these entries, so they are applied here although this disk has no space for them.
         #expect(bench.step(.applied(Index(8), bytes: 100, weight: 10)).contains(.take))
         #expect(bench.step(.taken(Bench.mark(8))).written == LogBatchView(mark: 8, resets: true))
-        // Its mark frees segments: the rest is tried at once.
+        // The snapshot's mark frees segments, so the remaining entries are tried at once.
         #expect(bench.step(.written).written == LogBatchView(entries: [9, 10]))
         #expect(bench.step(.written).storedBatches == [2])
     }
@@ -269,7 +269,7 @@ private struct LogBatchView: Equatable {
         return bench.step(.offered(mark, offer: offer, from: MemberID(2), term: Term(3)))
     }
 
-    @Test func `a snapshot that was cut goes on where it was`() {
+    @Test func `an interrupted snapshot transfer resumes where it stopped`() {
         var bench = Bench()
         #expect(Self.arrive(&bench, 50) == [.receiving(true), .accept(offer: 1, offset: 0, isNew: true)])
         #expect(bench.step(.portion(offer: 1, offset: 0, count: 100, isLast: false)) == [.append])
@@ -280,7 +280,7 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.portion(offer: 2, offset: 100, count: 0, isLast: true)) == [.append])
     }
 
-    @Test func `a snapshot whose sender fell silent keeps nobody from taking an own one`() {
+    @Test func `a snapshot whose sender fell silent does not block a local snapshot`() {
         var bench = Bench()
         bench.core.snapshotEntries = 10
         _ = Self.arrive(&bench, 50)
@@ -291,7 +291,7 @@ private struct LogBatchView: Equatable {
                 == [.answer(offer: 1, isSettled: true), .receiving(false), .discard, .take])
     }
 
-    @Test func `a newer offer does not take the place of one that is being loaded`() {
+    @Test func `a newer offer does not replace a snapshot that is being loaded`() {
         var bench = Bench()
         _ = Self.arrive(&bench, 50)
         _ = bench.step(.portion(offer: 1, offset: 0, count: 0, isLast: true))
@@ -301,7 +301,7 @@ private struct LogBatchView: Equatable {
         #expect(effects.count == 3)
     }
 
-    @Test func `a disk without space for a leader's snapshot is spared the next ones for a while`() {
+    @Test func `after a leader's snapshot fails to load, further offers are refused for a while`() {
         var bench = Bench()
         _ = Self.arrive(&bench, 50)
         #expect(bench.step(.notLoaded) == [.answer(offer: 1, isSettled: false), .discard, .receiving(false)])
@@ -327,14 +327,14 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.written).removed == [SnapshotFile.name(Bench.mark(5))])
     }
 
-    @Test func `what the member has already is not sent to it`() {
+    @Test func `a snapshot that the member has already applied is not sent to it`() {
         var bench = Bench()
         bench.core.snapshotEntries = 100
         bench.store(through: 50)
         #expect(Self.arrive(&bench, 50) == [.answer(offer: 1, isSettled: true)])
     }
 
-    @Test func `what a leader's snapshot makes void is not written first, however much it is`() {
+    @Test func `entries that a leader's snapshot makes void are not written first, however large they are`() {
         var bench = Bench()
         for index in 1...3 as ClosedRange<UInt64> {
             var batch = bench.batch()
@@ -353,7 +353,7 @@ private struct LogBatchView: Equatable {
         batch.snapshot = SnapshotMark(
             index: Index(50), term: Term(1), configuration: Configuration(voters: [MemberID(1)]))
         #expect(bench.step(.issued(batch)).written == LogBatchView(mark: 50))
-        // Where there is no room even for its mark, that is tried again after a while.
+        // If there is no room even for the snapshot's mark, the mark is retried after a while.
         #expect(bench.step(.refused).written == nil)
         var effects: [Persistence.Effect] = []
         for _ in 0..<100 where effects.written == nil { effects = bench.step(.tick) }
@@ -362,9 +362,9 @@ private struct LogBatchView: Equatable {
         #expect(!bench.core.isFull)
     }
 
-    // MARK: - Ways out
+    // MARK: - Recovering from failures
 
-    @Test func `a disk without space is tried again though nothing but a mark waits`() {
+    @Test func `a full disk is retried even if only a mark waits`() {
         var bench = Bench()
         bench.core.snapshotEntries = 1
         bench.store(through: 5)
@@ -377,7 +377,7 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.written).contains(.room(true)))
     }
 
-    @Test func `a snapshot that can't be read any more is taken anew at once`() {
+    @Test func `an unreadable snapshot is replaced at once`() {
         var bench = Bench()
         bench.core.snapshotEntries = 1
         bench.store(through: 5)
@@ -403,7 +403,7 @@ private struct LogBatchView: Equatable {
         }
     }
 
-    @Test func `the newest snapshot is scrubbed again and again, once at a time`() {
+    @Test func `the newest snapshot is scrubbed repeatedly, one scrub at a time`() {
         var bench = Bench()
         bench.core = Persistence(named: Bench.mark(5))
         for _ in 0..<2 {

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Storage
 
-/// What is left of a damaged manager is a state that it once had, and as late a one as can be.
+/// Salvaging a damaged manager yields a state that it once had, and the latest one possible.
 @Suite struct SalvageTests {
     private let identity = LogIdentity(
         cluster: BackupBench.clusterID, member: MemberID(1), incarnation: Incarnation(high: 1, low: 1))
@@ -16,7 +16,7 @@ import Testing
     private let log = SimulatedDisk()
     private let snapshots = SimulatedDisk()
     private let entries: [Entry]
-    /// Of the store behind each entry, by index.
+    /// The store's hash after each entry, by index.
     private let hashes: [UInt64]
     /// The index of the snapshot.
     private let middle = 20
@@ -57,21 +57,21 @@ import Testing
     private var segments: [String] { get throws { try log.list().filter { $0.hasPrefix("seg-") } } }
     private var last: Index { entries[entries.count - 1].index }
 
-    @Test func `of what is whole all is found`() throws {
+    @Test func `an intact log is salvaged in full`() throws {
         let found = try salvage()
         #expect(found.damage == nil && found.store.index == last && found.reached == last)
     }
 
-    @Test func `a damaged snapshot costs nothing while the log has all`() throws {
+    @Test func `a damaged snapshot costs nothing while the log has every entry`() throws {
         let name = try #require(snapshots.list().first)
         snapshots.flip(name, at: 5000, mask: 1)
         let found = try salvage()
         #expect(found.damage?.file == name && found.store.index == last)
     }
 
-    @Test func `what a start went on without is found all the same`() throws {
+    @Test func `segments that a start set aside after damage are still salvaged`() throws {
         let log = log.copy()
-        // Others vote, too: so it starts, and waits for them.
+        // With another voter the member starts despite the damage, and waits for that voter.
         let writer = try LogWriter.open(
             log, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: 65_536, random: SplitMix(seed: 1)
         ).writer
@@ -84,7 +84,7 @@ import Testing
         #expect(try salvage(log).store.index == last)
     }
 
-    @Test func `entries of an earlier leader than the snapshot's are not taken behind it`() throws {
+    @Test func `entries from an earlier term than the snapshot's are not applied after it`() throws {
         var store = ReplicatedStore()
         for var entry in entries.prefix(30) {
             if entry.index.rawValue == 30 { entry.term = Term(2) }
@@ -100,12 +100,12 @@ import Testing
         #expect(found.store.index == Index(30) && found.store.term == Term(2))
     }
 
-    @Test func `a snapshot that the log names and that is gone is a damage`() throws {
+    @Test func `a missing snapshot that the log names counts as damage`() throws {
         let found = try salvage(nil, SimulatedDisk())
         #expect(found.damage?.file.hasSuffix(".csnap") == true && found.store.index == last)
     }
 
-    @Test func `all is found though nothing tells how far it went`() throws {
+    @Test func `the whole log is salvaged even if the tail is unreadable`() throws {
         log.spoil("tail", 0..<(try log.size("tail")))
         #expect(try salvage().store.index == last)
     }
@@ -115,7 +115,7 @@ import Testing
             log.copy(), snapshots: snapshots, identity: identity, keys: keys, segmentBytes: 65_536)
     }
 
-    @Test func `a member without others starts with the copy of its snapshot, whatever is damaged`() throws {
+    @Test func `a lone member starts from its snapshot's copy, whichever byte of the original is damaged`() throws {
         let name = try #require(snapshots.list().first)
         let copy = SnapshotCopy(snapshots, of: name)
         while try !copy.next() {}
@@ -134,7 +134,7 @@ import Testing
         #expect(try open(snapshots).store.stateHash == hashes[middle])
     }
 
-    @Test func `a damage that the snapshot covers costs nothing`() throws {
+    @Test func `damage that the snapshot covers costs nothing`() throws {
         for offset in [9, 5000, 20_000] {
             let disk = log.copy()
             disk.flip(try segments[0], at: offset, mask: 1)
@@ -143,12 +143,12 @@ import Testing
         }
     }
 
-    @Test func `without any log the snapshot is left`() throws {
+    @Test func `without any log the snapshot is still salvaged`() throws {
         let found = try salvage(SimulatedDisk())
         #expect(found.damage?.file == "log" && found.store.index == Index(UInt64(middle)))
     }
 
-    @Test func `whatever is damaged, what is found was once the state`() throws {
+    @Test func `whichever byte is damaged, the salvaged state is one that the store once had`() throws {
         let content = try segments.map { ($0, try #require(log.content($0)).count) }
         var losses = 0
         for (name, count) in content {

@@ -11,7 +11,7 @@ import Wire
         "withexclamation!", "with space", "with\nnewline", "with@splat", "with:colon", "with;semicolon", "snowman☃",
         String(repeating: "a", count: 65),
     ])
-    func `a secret's name has only what Swarm allows`(name: String) {
+    func `a secret name that Swarm forbids is refused`(name: String) {
         var hand = Hand()
         #expect(hand.secret(name).failure?.message.hasPrefix("invalid name, only 64") == true)
     }
@@ -20,7 +20,7 @@ import Wire
         "0", "a", "A", "name-with--dashes", "name.with..dots", "name_with__underscores", "name.with-all_special",
         String(repeating: "a", count: 64),
     ])
-    func `a good name is taken`(name: String) {
+    func `a valid secret name is accepted`(name: String) {
         var hand = Hand()
         #expect(hand.secret(name).failure == nil)
     }
@@ -37,7 +37,7 @@ import Wire
                 == "name conflicts with an existing object: service web already exists")
     }
 
-    @Test func `sizes are bounded from both sides`() {
+    @Test func `sizes have a lower and an upper bound`() {
         var hand = Hand()
         #expect(hand.secret("a", sealed: Bytes()).failure?.code == .invalid)
         #expect(hand.config("none", bytes: 0).failure?.code == .invalid)
@@ -47,7 +47,7 @@ import Wire
                 == "config data must be larger than 0 and less than 1024000 bytes")
     }
 
-    @Test func `versions count up and ten are kept, and those that are pinned`() throws {
+    @Test func `versions count up, and the last ten and the pinned ones are kept`() throws {
         var hand = Hand()
         _ = hand.secret("db")
         _ = hand.service(hand.spec("web", [hand.reference("db", version: 1)]))
@@ -108,7 +108,7 @@ import Wire
     }
 
     @Test(arguments: [TaskState.complete, .failed, .rejected, .shutdown])
-    func `a task that ended is meant to run no more`(state: TaskState) throws {
+    func `an ended task's desired state becomes shutdown`(state: TaskState) throws {
         var hand = Hand()
         _ = hand.service(hand.spec("web"))
         let id = try hand.task(of: "web")
@@ -122,7 +122,7 @@ import Wire
         #expect(hand.store.task(id)?.desired == .shutdown)
     }
 
-    @Test func `what only a previous spec names may go, and the rollback is then refused`() throws {
+    @Test func `a secret that only a previous spec names can be removed, and that spec is then refused`() throws {
         var hand = Hand()
         _ = hand.secret("db")
         let old = hand.spec("web", [hand.reference("db")])
@@ -160,7 +160,7 @@ import Wire
         #expect(service.spec?.task?.program?.secrets.first?.target?.name == "sub/f")
     }
 
-    @Test func `references to what is not there are all named`() {
+    @Test func `all missing references are named`() {
         var hand = Hand()
         #expect(
             hand.service(hand.spec("web", [hand.reference("x"), hand.reference("y")])).failure?.message
@@ -175,7 +175,7 @@ import Wire
         #expect(hand.update("web", hand.spec("web", replicas: 2), expected: Index(2)).failure == nil)
     }
 
-    @Test func `member IDs are never given twice, and only who holds the keys may vote`() {
+    @Test func `member IDs are never reused, and only a manager that holds the keys may vote`() {
         var hand = Hand()
         var add = AddNode()
         for number in 2...3 as ClosedRange<UInt64> {
@@ -207,7 +207,7 @@ import Wire
         #expect(hand.run(.removeNode(remove)).failure?.code == .conflict)
     }
 
-    @Test func `a prefix finds one, and of several none`() throws {
+    @Test func `an ID prefix finds one secret, and an ambiguous prefix is refused`() throws {
         var hand = Hand()
         _ = hand.secret("a")
         let id = try hand.store.findSecret("A").id

@@ -5,7 +5,7 @@ import Wire
 
 @testable import Store
 
-/// A service is accepted with all the tasks that it stands for, or not at all (S11).
+/// A service is accepted only if there is room for all its tasks (S11).
 struct FootprintTests {
     private var hand = Hand()
 
@@ -25,7 +25,7 @@ struct FootprintTests {
         #expect(outcomes[0].failure?.message == "the managers have no room for service huge")
     }
 
-    @Test mutating func `an entry without a bound applies as it did, and a store beyond the bound can be mended`()
+    @Test mutating func `an entry without a bound applies as before, and a store past the bound can be shrunk`()
         throws
     {
         hand.footprintBytes = 0
@@ -54,13 +54,13 @@ struct FootprintTests {
         #expect(hand.store.footprint == 0)
     }
 
-    @Test func `a stream that has crashed its daemon three times is refused the fourth`() {
+    @Test func `saving a stream is refused after it has crashed the daemon three times`() {
         var saved = hand.store.snapshot(
             Caution(after: Array(repeating: Crash(in: SavedStore.duty, at: .zero), count: 3)))
         #expect(throws: Failure.self) { try saved.next() }
     }
 
-    @Test mutating func `a refusal that quotes much is remembered with its beginning and its verdict`() throws {
+    @Test mutating func `a refusal with a long quotation keeps its beginning and its verdict`() throws {
         var spec = hand.spec("web")
         spec.task?.container = ContainerSpec()
         spec.task?.container?.image = String(repeating: "é", count: 60_000)

@@ -113,7 +113,7 @@ struct Hand {
         return run(.updateService(command))
     }
 
-    /// What the planner would say of the service's update.
+    /// Applies the progress that the planner would report for the service's update.
     mutating func progress(
         _ name: String, _ state: UpdateState, rollback: Bool = false, revision: Index? = nil
     ) throws {

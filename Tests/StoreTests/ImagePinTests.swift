@@ -37,7 +37,7 @@ import Testing
         return try hand.store.findService("web")
     }
 
-    @Test func `the first digest holds, and is no new spec`() throws {
+    @Test func `the first digest wins, and pinning it does not change the spec`() throws {
         var hand = make("app:1")
         let before = try hand.store.findService("web")
         #expect(before.image == "app:1")
@@ -48,7 +48,7 @@ import Testing
         #expect(try pin(&hand, Self.second).imageDigest == Self.first)
     }
 
-    @Test func `a digest is left out that is of an older spec, or none, or of no use`() throws {
+    @Test func `a digest is ignored if it is for an older spec, malformed or unnecessary`() throws {
         var hand = make("app:1")
         let old = try hand.store.findService("web").meta?.specRevision
         _ = hand.update("web", spec(hand, "app:2"))
@@ -63,7 +63,7 @@ import Testing
         #expect(named.image == "app:1@\(Self.second)")
     }
 
-    @Test func `a scale and a restart keep the digest; another image and a lookup find it anew`() throws {
+    @Test func `scaling and restarting keep the digest; a new image or a lookup clears it`() throws {
         var hand = make("app:1")
         _ = try pin(&hand, Self.first)
         _ = hand.update("web", spec(hand, "app:1", replicas: 3))
@@ -77,7 +77,7 @@ import Testing
         #expect(try hand.store.findService("web").imageDigest.isEmpty)
     }
 
-    @Test func `a rollback leads to what ran before, wherever the tag has gone`() throws {
+    @Test func `a rollback returns to the image that ran before, even if the tag has moved`() throws {
         var hand = make("app:1")
         _ = try pin(&hand, Self.first)
         _ = hand.update("web", spec(hand, "app:1", lookup: 1))

@@ -28,7 +28,7 @@ import Wire
         return hand.store
     }
 
-    @Test func `a taken name is refused, except to its own node and to a manager that follows one that is gone`() {
+    @Test func `a taken name is refused, except to its own node and to a manager that replaces a lost one`() {
         let rows = [node(1, "db1")]
         #expect(refusal(node(2, "DB1"), rows)?.code == .conflict)
         #expect(refusal(node(1, "db1"), rows) == nil)
@@ -37,7 +37,7 @@ import Wire
     }
 
     @Test(arguments: ["", "..", "a/../b", "db1 ", "d\u{42c}1", "a\nb", "a#b", String(repeating: "a", count: 254)])
-    func `a name that no host has is refused`(_ name: String) {
+    func `a name that is not a valid host name is refused`(_ name: String) {
         #expect(refusal(node(1, name), [])?.code == .invalid)
     }
 
@@ -49,7 +49,7 @@ import Wire
         #expect(refusal(node(0, "new", role == .worker ? .manager : .worker), rows) == nil)
     }
 
-    @Test func `rows of one name are shown apart, and found as they are shown`() throws {
+    @Test func `rows with the same name are shown distinctly, and found by their shown names`() throws {
         let (one, two, three) = (node(1, "db"), node(2, "DB"), node(3, "db2"))
         let store = store(one, two, three)
         #expect([one, two, three].map(store.shownName) == ["db#\(one.id.short)", "DB#\(two.id.short)", "db2"])
@@ -58,7 +58,7 @@ import Wire
         #expect(failure?.advice == "one of these IDs: \(one.id), \(two.id)")
     }
 
-    @Test func `a node named as another's short ID is not taken for it`() {
+    @Test func `a node named after another node's short ID is not mistaken for that node`() {
         let real = node(1, "db")
         let store = store(real, node(2, real.id.short))
         #expect(throws: Failure.self) { try store.findNode(real.id.short) }

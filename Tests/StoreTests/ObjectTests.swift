@@ -17,7 +17,7 @@ import Wire
         return hand.run(.createSecret(command), sealed: [1]).failure
     }
 
-    @Test func `a driver has a name, and must be there`() {
+    @Test func `a driver must have a name and must exist`() {
         #expect(created { $0.driver = Driver() }?.message == "secret driver must have a name")
         let failure = created { spec in
             spec.driver = Driver()
@@ -26,7 +26,7 @@ import Wire
         #expect(failure == Failure(.notFound, "plugin \"vault\" not found"))
     }
 
-    @Test func `a secret of the same spec exists already`() {
+    @Test func `creating the same secret or config twice is a conflict`() {
         var hand = Hand()
         #expect(hand.secret("db").failure == nil)
         #expect(hand.secret("db").failure == Failure(.conflict, "secret db already exists"))
@@ -34,7 +34,7 @@ import Wire
         #expect(hand.config("db").failure == Failure(.conflict, "config db already exists"))
     }
 
-    @Test func `labels of a secret change, its name does not`() throws {
+    @Test func `a secret's labels can change, but its name can't`() throws {
         var hand = Hand()
         _ = hand.secret("db")
         let secret = try hand.store.findSecret("db")
@@ -51,7 +51,7 @@ import Wire
         #expect(hand.run(.updateSecret(update)).failure?.code == .notFound)
     }
 
-    @Test func `what nobody uses goes, what somebody uses does not, for configs as for secrets`() throws {
+    @Test func `a config can be removed only when no service uses it`() throws {
         var hand = Hand()
         _ = hand.config("conf")
         let config = try hand.store.findConfig("conf")

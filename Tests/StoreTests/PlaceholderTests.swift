@@ -51,7 +51,7 @@ import Wire
         ("{{.Service.Labels.tier | upper}}", "FRONT"), ("{{join \"-\" .Service.Name .Task.Slot}}", "web-2"),
         ("a{{\"{{\"}}b", "a{{b"), ("{\"a\":{\"b\":1}}", "{\"a\":{\"b\":1}}"),
     ])
-    func `a task's own facts stand where its spec names them`(text: String, expected: String) throws {
+    func `placeholders are replaced with the task's own facts`(text: String, expected: String) throws {
         let hand = Hand()
         let spec = spec(
             hand, environment: ["A=\(text)", "{{.B}}=b"],
@@ -82,7 +82,7 @@ import Wire
             "16384 bytes"
         ),
     ])
-    func `what is no placeholder is refused when the service is created or changed`(text: String, why: String) throws {
+    func `a malformed placeholder is refused when a service is created or changed`(text: String, why: String) throws {
         var hand = Hand()
         var spec = spec(hand, environment: ["A=1", "B=\(text)"])
         spec.labels["long"] = String(repeating: "y", count: 100)
@@ -96,7 +96,7 @@ import Wire
         #expect(hand.update("web", spec).failure?.code == .invalid)
     }
 
-    @Test func `what a placeholder makes must be what may stand there`() {
+    @Test func `a placeholder's result must be valid for its field`() {
         var hand = Hand()
         #expect(
             hand.service(spec(hand, hostname: "{{.Service.ID}}/x")).failure?.message.hasPrefix("invalid hostname")
@@ -110,19 +110,19 @@ import Wire
     }
 
     @Test(arguments: [
-        // Each escapes what the one before it made: twice as long every time.
+        // Each `json` escapes the previous result, which doubles its length.
         "{{\"x\"" + String(repeating: " | json", count: 64) + "}}",
         "{{join (split \"" + String(repeating: "a", count: 1500) + "\" \"a\") \""
             + String(repeating: "b", count: 1500) + "\"}}",
     ])
-    func `no text is made that no task may have`(text: String) {
+    func `a template whose output is too long is refused`(text: String) {
         var hand = Hand()
         let failure = hand.service(spec(hand, environment: ["A=\(text)"])).failure
         #expect(failure?.code == .invalid)
         #expect(failure?.why.contains("output is too long") == true, "\(failure?.why ?? "")")
     }
 
-    @Test func `nor is much looked through to make little`() {
+    @Test func `a template with large intermediate results is refused even if its output is short`() {
         var hand = Hand()
         let text = "{{.Service.Labels" + String(repeating: "|or", count: 1300) + "|len}}"
         var spec = spec(hand, environment: (0..<200).map { "A\($0)=\(text)" })

@@ -5,8 +5,8 @@ import Wire
 
 @testable import Store
 
-/// What a service may say, and what becomes of its specs: SwarmKit's own cases of `controlapi/service_test.go` and
-/// beyond.
+/// The rules for services and the handling of their specs: SwarmKit's cases from `controlapi/service_test.go`, and
+/// more.
 @Suite struct ServiceTests {
     private func refusal(_ edit: (inout ServiceSpec) -> Void) -> String {
         var hand = Hand()
@@ -42,22 +42,22 @@ import Wire
     // MARK: - Names and modes
 
     @Test(arguments: ["web", "a", "A9", "web-1", "web_1", "a--b", String(repeating: "a", count: 63)])
-    func `a name that is a DNS label is taken`(name: String) {
+    func `a name that is a DNS label is accepted`(name: String) {
         #expect(refusal { $0.name = name } == "none")
     }
 
     @Test(arguments: ["-web", "web-", "_web", "web.1", "web 1", "wéb", "web/1"])
-    func `a name that is none is refused`(name: String) {
+    func `a name that is not a DNS label is refused`(name: String) {
         #expect(refusal { $0.name = name } == "name must be valid as a DNS name component")
     }
 
-    @Test func `a name is given, and not too long`() {
+    @Test func `a name is required and must not be too long`() {
         #expect(refusal { $0.name = "" } == "meta: name must be provided")
         #expect(
             refusal { $0.name = String(repeating: "a", count: 64) } == "name must be 63 characters or fewer")
     }
 
-    @Test func `a mode is one of two`() {
+    @Test func `a service is either replicated or global`() {
         #expect(refusal { $0.replicated = nil } == "Unrecognized service mode")
         #expect(refusal { $0.global = GlobalMode() } == "Unrecognized service mode")
         #expect(
@@ -74,7 +74,7 @@ import Wire
             } == "replicas-max-per-node can only be used with replicated mode")
     }
 
-    @Test func `the mode and the name of a service stay`() {
+    @Test func `a service's mode and name can't change`() {
         var hand = Hand()
         _ = hand.service(hand.spec("web"))
         var other = hand.spec("web")
@@ -83,14 +83,14 @@ import Wire
         #expect(
             hand.update("web", other).failure == Failure(.unimplemented, "service mode change is not allowed"))
         #expect(hand.update("web", hand.spec("api")).failure?.message == "renaming services is not supported")
-        // A sign that is a K to Swift, and not to the index of names.
+        // The Kelvin sign equals K in Swift, but not in the name index.
         _ = hand.service(hand.spec("K"))
         #expect(hand.update("K", hand.spec("\u{212A}")).failure != nil)
     }
 
     // MARK: - Updates
 
-    @Test func `a rollback has no rollback`() {
+    @Test func `a rollback's failure action can't be rollback`() {
         #expect(
             refusal { spec in
                 spec.rollback = UpdateConfig()
@@ -98,7 +98,7 @@ import Wire
             } == "the failure action of a rollback can't be rollback")
     }
 
-    @Test func `an update keeps the spec before it, and forgets how the last update went`() throws {
+    @Test func `an update keeps the previous spec and clears the last update's status`() throws {
         var hand = Hand()
         _ = hand.service(hand.spec("web"))
         let first = try hand.store.findService("web").spec
@@ -143,7 +143,7 @@ import Wire
         #expect(hand.update("web", labelled).failure == nil)
     }
 
-    @Test func `while an update runs, what it may go back to is in use`() throws {
+    @Test func `while an update runs, the previous spec's secrets are in use`() throws {
         var hand = Hand()
         _ = hand.secret("old")
         _ = hand.secret("new")
@@ -170,7 +170,7 @@ import Wire
         #expect(try hand.store.findService("web").previousSpec == nil)
     }
 
-    @Test func `the same spec again changes nothing, but tries a paused update again`() throws {
+    @Test func `resending the same spec changes nothing, but retries a paused update`() throws {
         var hand = Hand()
         _ = hand.service(hand.spec("web"))
         _ = hand.update("web", hand.spec("web", replicas: 2))
@@ -187,7 +187,7 @@ import Wire
 
     // MARK: - References
 
-    @Test func `a reference names what there is, under its name`() {
+    @Test func `a reference must name an existing secret by its right name`() {
         #expect(refusal { $0.task?.program?.secrets[0].secretID = .none } == "malformed secret reference")
         #expect(refusal { $0.task?.program?.secrets[0].secretName = "" } == "malformed secret reference")
         #expect(
@@ -207,7 +207,7 @@ import Wire
     }
 
     @Test(arguments: [("x", "/run/secrets/x"), ("x", "./x"), ("a/b", "a/b"), ("a", "a/b"), ("x", "x")])
-    func `two secrets at one place are refused, however it is written`(first: String, second: String) {
+    func `two secrets at one path are refused, however the path is written`(first: String, second: String) {
         let said = refusal { spec in
             var other = spec.task!.program!.secrets[0]
             spec.task?.program?.secrets[0].target?.name = first
@@ -246,7 +246,7 @@ import Wire
         #expect(said.hasPrefix("secret and config references 'db' and 'conf' have a conflicting target: '/etc/key'"))
     }
 
-    @Test func `a template driver that is not known is refused where it is named, not where a task starts`() {
+    @Test func `an unknown template driver is refused when the secret is created, not when a task starts`() {
         var hand = Hand()
         var spec = SecretSpec()
         spec.name = "x"
@@ -259,7 +259,7 @@ import Wire
         #expect(failure?.message == "template driver 'bogus' is not known")
     }
 
-    @Test func `a stale update is a conflict, not an internal error, and a change of state makes none stale`() throws {
+    @Test func `a stale update is a conflict, not an internal error; a status change makes no update stale`() throws {
         var hand = Hand()
         _ = hand.service(hand.spec("web"))
         let read = try hand.store.findService("web").meta?.specRevision ?? .zero
@@ -274,12 +274,12 @@ import Wire
         "centos", "centos:latest", "library/centos", "localhost:5000/a/b_c:1.0", "host.example/x",
         "x@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
     ])
-    func `an image's name is taken`(image: String) {
+    func `a valid image name is accepted`(image: String) {
         #expect(container { $0.container?.image = image } == "none")
     }
 
     @Test(arguments: ["CENTOS", "a b", "a//b", "-a", "a:", "a:b:c", "x@sha256:short", "/a", "a/"])
-    func `what is no image's name is refused`(image: String) {
+    func `an invalid image name is refused`(image: String) {
         #expect(
             container { $0.container?.image = image } == "ContainerSpec: \"\(image)\" is not a valid repository/tag")
     }
@@ -290,7 +290,7 @@ import Wire
         #expect(refusal { $0.task?.program = nil } == "TaskSpec: missing runtime")
     }
 
-    @Test func `what a process can't have is refused, not ignored`() {
+    @Test func `settings that a host program can't have are refused, not ignored`() {
         var network = NetworkAttachment()
         network.network = "host"
         #expect(refusal { $0.task?.networks = [network] } == "a host program can't have a network")
@@ -302,7 +302,7 @@ import Wire
         #expect(refusal { $0.task?.program?.capabilitiesAdded = ["ALL"] } == "a host program can't have a capability")
     }
 
-    @Test func `resources have a least`() {
+    @Test func `processor and memory amounts have a minimum`() {
         #expect(
             refusal { spec in
                 spec.task?.reservations = Resources()
@@ -323,7 +323,7 @@ import Wire
         return mount
     }
 
-    @Test func `mounts are absolute, of a kind, and one at a place`() {
+    @Test func `mounts need absolute paths, a known type and distinct targets`() {
         func said(_ mounts: Mount...) -> String { container { $0.program?.mounts = mounts } }
         #expect(said(mount(.bind, "/a", "/x"), mount(.volume, "v", "/y"), mount(.tmpfs, "", "/z")) == "none")
         #expect(
@@ -338,7 +338,7 @@ import Wire
         #expect(said(mount(.tmpfs, "", "/run/secrets")).hasPrefix("invalid mount target /run/secrets"))
     }
 
-    @Test func `health checks, limits, capabilities, networks and preferences have forms`() {
+    @Test func `health checks, limits, capabilities, networks and preferences must be well formed`() {
         func health(_ test: String...) -> String {
             container { task in
                 task.program?.health = HealthCheck()
@@ -388,7 +388,7 @@ import Wire
             } == "invalid placement preference 'spread=node.role'")
     }
 
-    @Test func `a directory is absolute, a host's name is one, and a signal is known`() {
+    @Test func `the directory must be absolute, the host name valid and the signal known`() {
         #expect(container { $0.program?.directory = "/srv" } == "none")
         #expect(
             container { $0.program?.directory = "srv" }
@@ -415,13 +415,13 @@ import Wire
         #expect(said("node.ip==nonsense") == "no node can match the constraint 'node.ip==nonsense'")
     }
 
-    @Test func `an update that goes on needs no previous spec that can't be used`() throws {
+    @Test func `a running update does not count an unusable previous spec as in use`() throws {
         var hand = Hand()
         _ = hand.secret("old")
         _ = hand.service(hand.spec("web", [hand.reference("old")]))
         _ = hand.update("web", hand.spec("web"))
         #expect(hand.removeSecret("old").failure == nil)
-        // Such as one that was paused, and is tried again.
+        // For example, a paused update that is retried.
         try hand.progress("web", .updating)
         #expect(hand.store.fault() == nil)
     }

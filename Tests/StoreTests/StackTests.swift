@@ -8,7 +8,7 @@ import Wire
 @Suite struct StackTests {
     private static let deployment = DeploymentID(high: 6, low: 1)
 
-    /// Stages a secret as the leader would: under the ID that it has, or a new one.
+    /// Stages a secret as the leader would: under its existing ID, or a new one.
     @discardableResult
     private static func stage(
         _ hand: inout Hand, secret name: String, sealed: Bytes, _ id: DeploymentID = deployment
@@ -33,7 +33,7 @@ import Wire
         service.id = ServiceID(high: 7, low: hand.number)
         var spec = hand.spec(name, [])
         spec.labels[StackLabel.namespace] = "shop"
-        // By name alone: the secret may be of the same deployment.
+        // By name only: the secret may belong to the same deployment.
         spec.task?.program?.secrets = secrets.map { name in
             var reference = SecretReference()
             reference.secretName = name
@@ -67,7 +67,7 @@ import Wire
         return hand.run(.publishStack(publish))
     }
 
-    @Test func `nothing is seen of a stack until all of it is`() throws {
+    @Test func `no part of a stack is visible until all of it is published`() throws {
         var hand = Hand()
         Self.stage(&hand, service: "shop_web", secrets: ["shop_key"])
         Self.stage(&hand, secret: "shop_key", sealed: [1])
@@ -78,7 +78,7 @@ import Wire
         #expect(hand.store.deployments.isEmpty)
     }
 
-    @Test func `one piece that is refused refuses all, and none of them waits any longer`() {
+    @Test func `one refused piece fails the whole deployment, and all its pieces are dropped`() {
         var hand = Hand()
         _ = hand.secret("shop_other")
         let weight = hand.store.weight
@@ -93,19 +93,19 @@ import Wire
         #expect(Self.publish(&hand, pieces: 3).failure?.code == .notFound)
     }
 
-    @Test func `a deployment that is not whole, or not there, is refused`() {
+    @Test func `an incomplete or unknown deployment is refused`() {
         var hand = Hand()
         Self.stage(&hand, secret: "shop_key", sealed: [1])
         #expect(Self.publish(&hand, pieces: 2).failure?.code == .conflict)
         #expect(Self.publish(&hand, pieces: 1, DeploymentID(high: 6, low: 2)).failure?.code == .notFound)
-        // One that is not whole is given up.
+        // The incomplete deployment was dropped.
         #expect(Self.publish(&hand, pieces: 1).failure?.code == .notFound)
         Self.stage(&hand, secret: "shop_key", sealed: [1])
         #expect(Self.publish(&hand, pieces: 1).failure == nil)
         #expect(Self.publish(&hand, pieces: 1).failure?.code == .notFound)
     }
 
-    @Test func `a value that is new makes a version, and the same one none`() throws {
+    @Test func `a new value creates a version, and an unchanged value does not`() throws {
         var hand = Hand()
         Self.stage(&hand, secret: "shop_key", sealed: [1])
         _ = Self.publish(&hand, pieces: 1)
@@ -119,7 +119,7 @@ import Wire
         #expect(try hand.store.findSecret("shop_key").versions.map(\.number) == [1, 2])
     }
 
-    @Test func `a deployment of the same file replaces nothing that was asked for by hand`() throws {
+    @Test func `redeploying the same file does not undo a forced update`() throws {
         var hand = Hand()
         Self.stage(&hand, service: "shop_web")
         _ = Self.publish(&hand, pieces: 1)
@@ -144,7 +144,7 @@ import Wire
         #expect(try hand.store.findSecret("shop_key").current?.sealed == [3])
     }
 
-    @Test func `what belongs to nobody or to another stack is not touched`() {
+    @Test func `a secret that does not belong to the stack is not touched`() {
         var hand = Hand()
         _ = hand.secret("shop_key")
         Self.stage(&hand, secret: "shop_key", sealed: [2])
@@ -164,16 +164,17 @@ import Wire
         #expect(Set(hand.store.services.map(\.value.name)) == ["apart", "shop_web"])
     }
 
-    @Test func `what nobody publishes is dropped after ten minutes, with its weight`() {
+    @Test func `an unpublished deployment is dropped after ten minutes, and its weight is released`() {
         var hand = Hand()
         let weight = hand.store.weight
         Self.stage(&hand, secret: "shop_key", sealed: Bytes([UInt8](repeating: 1, count: 5000)))
         #expect(hand.store.weight > weight + 5000)
-        // The hand's clock goes on by a second an entry.
+        // The hand's clock advances one second per entry.
         for _ in 0..<600 { hand.run(.removeSecret(RemoveSecret())) }
         #expect(Self.publish(&hand, pieces: 1).failure?.code == .notFound)
         Self.stage(&hand, service: "shop_web", DeploymentID(high: 6, low: 2))
         #expect(hand.store.deployments.count == 1)
+        #expect(hand.store.weight < weight + 5000)
     }
 
     @Test func `deployments under way are bounded`() {

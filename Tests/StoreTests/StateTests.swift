@@ -26,8 +26,8 @@ import Wire
         #expect(pieces(other) == pieces(hand.store))
     }
 
-    @Test func `what a worker may say of itself can be read in the log, and in what is saved`() throws {
-        // As many unknown groups inside each other as any message may bring.
+    @Test func `a worker's most deeply nested description can still be read in a log entry`() throws {
+        // As many nested unknown groups as a message may have.
         let levels = [UInt8](repeating: 0x5b, count: Limits.depth) + [UInt8](repeating: 0x5c, count: Limits.depth)
         var observation = NodeObservation()
         observation.description = try NodeDescription.decode(Bytes(levels))
@@ -39,7 +39,7 @@ import Wire
         #expect(!ReplicatedStore.canRead(proposal: Proposal().encoded()))
     }
 
-    @Test func `an actor of a kind that nobody knows is as good as any`() {
+    @Test func `an actor of an unknown kind is accepted`() {
         for kind in [Int32.min, -1, .max] {
             var hand = Hand()
             var proposal = Proposal()
@@ -52,7 +52,7 @@ import Wire
         }
     }
 
-    @Test func `a loaded store is the saved one, in portions of any size`() throws {
+    @Test func `a loaded store equals the saved one, whatever the size of the portions`() throws {
         let hand = Self.filled()
         let saved = stream(pieces(hand.store))
         for size in [7, 4096, saved.count] {
@@ -70,7 +70,7 @@ import Wire
         }
     }
 
-    @Test func `a snapshot does not see what is written after it`() throws {
+    @Test func `a snapshot does not see later writes`() throws {
         var hand = Self.filled()
         let expected = pieces(hand.store)
         var snapshot = hand.store.snapshot()
@@ -124,7 +124,7 @@ import Wire
         #expect(hand.run(.createSecret(command), sealed: [1], request: id, digest: [2]).failure?.code == .conflict)
     }
 
-    @Test func `an old request of which nothing is known is not executed`() {
+    @Test func `a request that is too old to be remembered is not executed`() {
         var hand = Hand()
         hand.store.requests = RequestMemory(capacity: 4)
         for number in 1...3000 as ClosedRange<UInt64> {
@@ -153,7 +153,7 @@ import Wire
         #expect(hand.store.index == Index(1))
     }
 
-    @Test func `watchers see the changes since an index, or that they must list`() {
+    @Test func `watchers see the changes since an index, or learn that they must list again`() {
         var hand = Hand()
         _ = hand.secret("a")
         let index = hand.store.index
@@ -167,7 +167,7 @@ import Wire
         #expect(hand.store.changes(after: index) == nil)
     }
 
-    @Test func `a change says what its object was, also when it is gone`() {
+    @Test func `a change carries its object's name, even after the object is removed`() {
         var hand = Hand()
         _ = hand.secret("a")
         _ = hand.removeSecret("a")
@@ -184,7 +184,7 @@ import Wire
         #expect(!hand.store.changes(since: last).isWhole)
     }
 
-    @Test func `a shelf keeps order and its copies keep what they had`() {
+    @Test func `a shelf keeps its keys in order, and its copies are unaffected by changes`() {
         var generator = SystemRandomNumberGenerator()
         var shelf = Shelf<UInt64, Int>()
         var model: [UInt64: Int] = [:]
@@ -204,7 +204,7 @@ import Wire
         #expect(copy.map(\.value) == before.map(\.value))
     }
 
-    // MARK: - Whatever was accepted is saved and loaded
+    // MARK: - Every accepted state can be saved and loaded
 
     private static func load(_ saved: [SavedPiece]) throws -> ReplicatedStore {
         var loader = StoreLoader()
@@ -222,7 +222,7 @@ import Wire
         #expect(failure?.why.hasPrefix("service \(twin.id)") == true)
     }
 
-    @Test func `a cluster begins anew from a store in which a row has the founder's member ID`() {
+    @Test func `a cluster can be recreated from a store in which a row has the founder's member ID`() {
         var store = Hand().store
         var (old, founder) = (Node(), Node())
         (old.id, founder.id) = (NodeID(high: 5, low: 1), NodeID(high: 5, low: 2))
@@ -232,7 +232,7 @@ import Wire
         #expect(store.allNodes.map(\.id) == [founder.id])
     }
 
-    @Test func `numbers at their ends, as a forged backup may have them, are refused`() throws {
+    @Test func `extreme numbers, as a forged backup may have them, are refused`() throws {
         var hand = Hand()
         _ = hand.secret("s")
         var update = UpdateSecret()
@@ -253,7 +253,7 @@ import Wire
         }
     }
 
-    @Test func `no piece is larger than a snapshot takes, whatever comes together in it`() throws {
+    @Test func `no piece exceeds a snapshot's limit, whatever records it holds`() throws {
         var hand = Hand()
         #expect(hand.config("a", bytes: 60_000).failure == nil)
         #expect(hand.config("b", bytes: StoreLimits.configBytes - 1).failure == nil)
@@ -278,7 +278,7 @@ import Wire
         #expect(try Self.load(pieces(hand.store)).findService("web").previousSpec != nil)
     }
 
-    @Test func `refusals are remembered with few words, however many they had`() throws {
+    @Test func `long refusals are remembered in abridged form`() throws {
         var hand = Hand()
         let references = (0..<StoreLimits.references).map { number in
             hand.reference("none-\(String(repeating: "x", count: 50))\(number)")
@@ -297,7 +297,7 @@ import Wire
         #expect(pieces(try Self.load(saved)) == saved)
     }
 
-    @Test func `a request and what it changes may have more parts together than one message`() {
+    @Test func `a command may have more elements than one message may`() {
         var hand = Hand()
         _ = hand.secret("s")
         var command = UpdateSecret()
@@ -308,7 +308,7 @@ import Wire
         #expect(hand.run(.updateSecret(command)).failure?.code == .invalid)
     }
 
-    @Test func `two versions may refuse in other words`() {
+    @Test func `the verdict ignores the wording of a refusal`() {
         var (one, other) = (Outcome(), Outcome())
         one.failure = Failure(.conflict, "secret db already exists")
         other.failure = Failure(.conflict, "there is a secret db", try: "another name")

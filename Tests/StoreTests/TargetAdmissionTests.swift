@@ -24,7 +24,7 @@ private func refusal(_ targets: String..., propagation: String = "") -> String? 
 
 @Suite struct TargetAdmissionTests {
     @Test(arguments: ["/srv", "/srv//data", "/run", "/run/secrets", "/run/configs", "/var/run/secrets", "/dev"])
-    func `a folder is no target`(_ target: String) {
+    func `a folder is refused as a target`(_ target: String) {
         #expect(refusal(target)?.contains("is a folder") == true)
     }
 

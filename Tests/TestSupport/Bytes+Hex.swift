@@ -1,7 +1,7 @@
 import Bytes
 
 extension Bytes {
-    /// What `hex` spells. Bug: it spells no bytes.
+    /// The bytes that `hex` spells. Precondition: `hex` is valid hexadecimal.
     package init(hex: String) {
         guard let bytes = Hex.bytes(hex) else { preconditionFailure("\(hex) is not hexadecimal") }
         self.init(bytes)

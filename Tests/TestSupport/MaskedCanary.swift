@@ -1,8 +1,8 @@
 import Bytes
 import Glibc
 
-/// Random bytes that are looked for in this process's own memory, which holds them only where somebody put them: here
-/// they are masked.
+/// Random bytes to search for in this process's own memory. The canary stores them masked, so they are found only where
+/// the code under test put them.
 package struct MaskedCanary: Sendable {
     package static let byteCount = 32
     private static let mask: UInt8 = 0x5a
@@ -21,13 +21,13 @@ package struct MaskedCanary: Sendable {
             })
     }
 
-    /// The bytes themselves `times` times, in memory that nobody wipes by itself.
+    /// The bytes themselves, repeated `times` times, in ordinary memory that is not wiped automatically.
     package func repeated(_ times: Int) -> Bytes {
         Bytes((0..<masked.count * times).map { masked[$0 % masked.count] ^ Self.mask })
     }
 
-    /// How often they are in memory, as `/proc/self/mem` shows it: in mappings that are locked and left out of core
-    /// files, and anywhere else that can be written.
+    /// The number of copies in memory, as `/proc/self/mem` shows it: in mappings that are locked and excluded from core
+    /// files, and in all other writable ones.
     package func count() throws -> (locked: Int, elsewhere: Int) {
         let file = unsafe open("/proc/self/mem", O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw SearchFailed(what: "/proc/self/mem can't be opened") }
@@ -46,12 +46,12 @@ package struct MaskedCanary: Sendable {
                 let want = min(window.count, Int(mapping.end - start))
                 let got = unsafe pread(file, window.baseAddress, want, off_t(start))
                 guard got >= masked.count else { break }
-                // The window sees itself: what was read into it is no place of its own.
+                // The search also reads its own window; copies there do not count.
                 let places = unsafe places(in: UnsafeRawBufferPointer(rebasing: window[..<got]))
                     .filter { !own.contains(start + UInt64($0)) }
                 if mapping.isLocked { found.locked += places.count } else { found.elsewhere += places.count }
                 if got < want || start + UInt64(got) >= mapping.end { break }
-                // What lies across the border of two windows is whole in the second.
+                // Windows overlap, so a copy that straddles two is whole in the second.
                 start += UInt64(got - masked.count + 1)
             }
         }

@@ -1,15 +1,15 @@
 import Foundation
 
-/// A folder of published or frozen data that is not in this repository: beside it, or where a variable says.
-/// `Tests/README.md` lists them.
+/// A folder of published or frozen data that is not in this repository: beside it, or at the path in an environment
+/// variable. `Tests/README.md` lists them.
 package struct PublishedFolder: Sendable {
     package let url: URL
-    /// Whether its tests run: a folder that somebody names must be there, the usual one may be absent.
+    /// Whether the folder's tests run: a folder named by the variable must exist; the default one may be absent.
     package let isExpected: Bool
 
     /// - Parameters:
-    ///   - name: its path below the usual place; `noise-vectors` can be replaced by `CONCLAVE_NOISE_VECTORS`.
-    ///   - file: what is in it when it is there.
+    ///   - name: the path below the default location; `CONCLAVE_NOISE_VECTORS` overrides `noise-vectors`.
+    ///   - file: a file whose presence shows that the folder exists.
     package init(_ name: String, file: String) {
         let variable = "CONCLAVE_" + name.uppercased().replacing(#/[-/]/#, with: "_")
         if let path = ProcessInfo.processInfo.environment[variable] {

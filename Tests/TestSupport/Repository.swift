@@ -1,6 +1,6 @@
 import Foundation
 
-/// The repository that is tested, and what was built of it.
+/// The repository under test, and its build products.
 package enum Repository {
     package static let root = URL(filePath: #filePath).appending(path: "../../..").standardized
 

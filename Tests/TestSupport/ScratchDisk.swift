@@ -1,17 +1,17 @@
 import Foundation
 import Glibc
 
-/// A small disk of a test's own that can fail, as real ones do: ext4 in a file. For root; goes with its last reference.
+/// A test's own small disk that can fail as real ones do: ext4 in a file. Needs root; removed with its last reference.
 package final class ScratchDisk: Sendable {
     private let folder = TemporaryFolder("disk")
-    /// Where it is mounted.
+    /// The mount point.
     package let path: String
 
     private struct Refusal: Error, CustomStringConvertible { let description: String }
 
-    /// Makes it and mounts it.
+    /// Creates and mounts the disk.
     ///
-    /// - Parameter path: an empty folder; `nil`: one of its own.
+    /// - Parameter path: an empty folder; `nil`: a new temporary one.
     package init(at path: String? = nil, megabytes: Int = 512) throws {
         self.path = path ?? folder["disk"]
         if path == nil {
@@ -29,7 +29,7 @@ package final class ScratchDisk: Sendable {
 
     package func mount(readOnly: Bool = false) throws {
         try run("mount", "-o", "loop", folder["image"], path)
-        // Afterwards: a disk that has failed must be written to before it can be read.
+        // Remounted afterwards: a failed disk must be written to before it can be read.
         guard readOnly else { return }
         let flags = UInt(MS_REMOUNT | MS_RDONLY)
         try whileBusy("made read-only") { unsafe Glibc.mount(nil, path, nil, flags, nil) }
@@ -37,7 +37,8 @@ package final class ScratchDisk: Sendable {
 
     package func unmount() throws { try whileBusy("unmounted") { unsafe umount2(path, 0) } }
 
-    /// Nobody may have a file of it open; a child that another test is starting has them until its program begins.
+    /// Retries `call` while the disk is busy: a child that another test is starting holds our open files until it
+    /// execs.
     private func whileBusy(_ what: String, _ call: () -> Int32) throws {
         let end = Date(timeIntervalSinceNow: 20)
         while call() != 0 {
@@ -49,7 +50,7 @@ package final class ScratchDisk: Sendable {
         }
     }
 
-    /// Answers every change with `EIO` until it is mounted anew. What was synchronised is there then.
+    /// Fails every change with `EIO` until the disk is mounted again. Synced data survives.
     package func fail() throws {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         defer { close(descriptor) }

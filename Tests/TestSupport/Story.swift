@@ -1,10 +1,10 @@
 import Foundation
 
-/// A transcript in a file: what is done, and below it the answers.
+/// A transcript in a file: actions, each followed by its answers.
 ///
-/// `Tools/transcripts --accept` writes the answers anew, to be reviewed.
+/// `Tools/transcripts --accept` rewrites the answers, for review.
 package struct Story {
-    /// What the file says.
+    /// The file's content.
     package let told: String
     private let file: URL
 
@@ -14,7 +14,8 @@ package struct Story {
         told = try String(contentsOf: file, encoding: .utf8)
     }
 
-    /// Where `seen`, the same story as it was played, is another one; `nil`: nowhere, or what was seen is accepted.
+    /// The first difference between the file and `seen`, the story as it was played; `nil`: there is none, or `seen` is
+    /// accepted.
     package func departure(of seen: String) throws -> String? {
         if ProcessInfo.processInfo.environment["CONCLAVE_ACCEPT"] != nil {
             try seen.write(to: file, atomically: true, encoding: .utf8)

@@ -1,13 +1,13 @@
 import Foundation
 
-/// A folder of a test's own, which goes with all that is in it when the last reference does.
+/// A test's own folder, removed with all its content when the last reference is released.
 package final class TemporaryFolder: Sendable {
     package let path: String
     package var url: URL { URL(filePath: path, directoryHint: .isDirectory) }
 
     /// - Parameters:
     ///   - use: what the folder is for; part of its name.
-    ///   - parent: where it is made. A task sees nothing of `/tmp`, but of `/var/tmp`.
+    ///   - parent: the folder to create it in. A task can't see `/tmp`, but can see `/var/tmp`.
     package init(_ use: String = "test", below parent: String = "/tmp") {
         var template = Array("\(parent)/conclave-\(use)-XXXXXX".utf8CString)
         guard let made = unsafe mkdtemp(&template) else { preconditionFailure("no folder can be made in \(parent)") }

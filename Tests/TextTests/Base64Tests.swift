@@ -9,7 +9,7 @@ import Text
     #expect(Base64.text(Bytes()) == "")
 }
 
-@Test func `base64 is read as it is written, and nothing else is`() {
+@Test func `base64 survives a round trip, and invalid text is refused`() {
     for count in 0...20 {
         let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 * 89 + 200) }
         #expect(Base64.bytes(Base64.text(Bytes(bytes))) == bytes)

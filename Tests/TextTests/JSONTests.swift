@@ -19,7 +19,7 @@ import Text
     #expect(value.text == #"[{"ID":"x","Version":{"Index":980},"Labels":{},"None":[]}]"#)
 }
 
-@Test func `what is written reads back as the same value`() throws {
+@Test func `written JSON reads back as the same value`() throws {
     let value: JSON = ["a": [1, -2, 1.5, nil, true], "b\n\"\\": "ü😀\u{1}\u{2028}", "c": ["d": [:]]]
     #expect(try JSON.read(value.text) == value)
     #expect(try JSON.read(value.indentedText) == value)

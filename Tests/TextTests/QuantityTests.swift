@@ -10,7 +10,7 @@ private let second: Int64 = 1_000_000_000
         (48 * 3600, "2 days"),
         (14 * 86400, "2 weeks"), (60 * 86400, "2 months"), (730 * 86400, "2 years"),
     ] as [(Int64, String)])
-func `a duration reads as Docker says it`(seconds: Int64, words: String) {
+func `a duration is worded as Docker words it`(seconds: Int64, words: String) {
     #expect(Moments.humanDuration(seconds * second) == words)
 }
 

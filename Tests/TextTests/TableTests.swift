@@ -18,7 +18,7 @@ import Text
     #expect(Table(["ID", "NAME", "PORTS"]).text == "ID        NAME      PORTS\n")
 }
 
-@Test func `a cell can't move the cursor and a wide one keeps the columns`() {
+@Test func `a cell can't move the cursor, and wide characters keep the columns aligned`() {
     #expect(Table.layOut([["a\u{1B}[2J\n", "b"]]) == "a\\x1b[2J\\n   b\n")
     #expect(Table.layOut([["日本", "b"], ["a", "b"]]) == "日本      b\na         b\n")
 }
@@ -33,7 +33,7 @@ private let tasks: Table = {
 
 private let fits: [Table.Fit] = [.cut(12), .keepingEnd(8), .cut(8), .cut(8), .cut(10), .below, .cut(8)]
 
-@Test func `on a wide terminal a table is as it is in a file`() {
+@Test func `a wide terminal shows a table exactly as a file does`() {
     #expect(tasks.text(fitting: 120, fits) == tasks.text)
     #expect(Table(["ID", "NAME"]).text(fitting: 80, [.cut(1), .cut(1)]) == "ID        NAME\n")
     #expect(Table(["ID", "NAME"]).text(fitting: 10, [.cut(1), .cut(1)]) == "ID  NAME\n")
@@ -63,7 +63,7 @@ private let fits: [Table.Fit] = [.cut(12), .keepingEnd(8), .cut(8), .cut(8), .cu
     #expect(table.text(fitting: 20, [.keepingEnd(8), .cut(8)]).hasSuffix("shop…nd.12  Running…\n"))
 }
 
-@Test func `a text is cut to columns, not to letters`() {
+@Test func `a text is truncated by columns, not by characters`() {
     #expect("abc".truncated(toColumns: 3) == "abc")
     #expect("abcd".truncated(toColumns: 3) == "ab…")
     #expect("日本語".truncated(toColumns: 5) == "日本…")

@@ -67,7 +67,7 @@ func `a template is filled as Go fills it`(template: String, expected: String) t
     #expect(complaint("{{join .Pid 1}}") == "invalid template: join needs a list, or strings")
 }
 
-@Test func `the fields of a template are known for its headings`() throws {
+@Test func `a template lists its fields, for use as headings`() throws {
     #expect(try Template("{{.ID}}\t{{upper .Name}}").fields == ["ID", "Name"])
 }
 

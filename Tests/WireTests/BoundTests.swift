@@ -2,9 +2,9 @@ import Bytes
 import Testing
 import Wire
 
-/// Each bound of the codec from both sides.
+/// Tests each bound of the codec from both sides.
 @Suite struct BoundTests {
-    /// `count` bytes after a tag and their length.
+    /// A field: a tag, a length and `content`.
     private func field(_ number: UInt32, _ content: [UInt8]) -> [UInt8] {
         varint(UInt64(number << 3 | 2)) + varint(UInt64(content.count)) + content
     }
@@ -17,7 +17,7 @@ import Wire
         try #require(throws: WireError.self) { try M.decode(Bytes(input)) }.reason
     }
 
-    @Test func `a message keeps as many unknown bytes as the bound, over all its unknown fields`() throws {
+    @Test func `the bound on unknown bytes applies to the sum of a message's unknown fields`() throws {
         let first = field(100, [UInt8](repeating: 1, count: 1000))
         // A tag of two bytes and a length of three.
         let rest = field(101, [UInt8](repeating: 2, count: Limits.unknownBytes - first.count - 5))
@@ -28,13 +28,13 @@ import Wire
         #expect(try refusal(Sample.self, [0xf0, 0x07, 0] + most) == .tooLarge)
     }
 
-    @Test func `what is dropped has no bound of its own`() throws {
+    @Test func `unknown fields that are dropped have no bound of their own`() throws {
         let large = field(100, [UInt8](repeating: 1, count: Limits.unknownBytes + 1))
         #expect(try Leaf.decode(Bytes(large)) == Leaf())
     }
 
     @Test func `elements that own memory are bounded, wherever they are in one message`() throws {
-        // A leaf, a label, and two leaves inside a message inside.
+        // A leaf, a label, and two more leaves.
         let input = field(5, []) + field(8, []) + field(5, []) + field(5, [])
         #expect(try Sample.decode(Bytes(input), elements: 4).leaves.count == 3)
         let error = try #require(throws: WireError.self) { try Sample.decode(Bytes(input), elements: 3) }
@@ -44,18 +44,18 @@ import Wire
         #expect(try refusal(Sample.self, most + field(5, [])) == .tooLarge)
     }
 
-    @Test func `numbers are no elements: they take at most eight times their bytes`() throws {
+    @Test func `numbers do not count as elements: they take at most eight times their bytes`() throws {
         let packed = field(10, [UInt8](repeating: 1, count: Limits.elements + 1))
         #expect(try Sample.decode(Bytes(packed), elements: 0).counts.count == Limits.elements + 1)
     }
 
-    @Test func `a secret has at most as many bytes as the bound`() throws {
+    @Test func `a secret may be as large as the bound, and no larger`() throws {
         let most = field(3, [UInt8](repeating: 7, count: Limits.secretBytes))
         #expect(try Leaf.decode(Bytes(most)).secret?.count == Limits.secretBytes)
         #expect(try refusal(Leaf.self, field(3, [UInt8](repeating: 7, count: Limits.secretBytes + 1))) == .tooLarge)
     }
 
-    @Test func `a hundred levels lie below the outermost message, be they messages or unknown groups`() throws {
+    @Test func `messages and unknown groups each nest up to a hundred levels deep`() throws {
         var message: [UInt8] = []
         for _ in 0..<Limits.depth { message = field(3, message) }
         #expect(try VectorMessages.Node.decode(Bytes(message)).encoded() == Bytes(message))
@@ -66,7 +66,7 @@ import Wire
         }
         #expect(try VectorMessages.Node.decode(Bytes(groups(Limits.depth))).encoded() == Bytes(groups(Limits.depth)))
         #expect(try refusal(VectorMessages.Node.self, groups(Limits.depth + 1)) == .malformed)
-        // What was taken once is taken inside every other message, too.
+        // A message that was accepted once is also accepted inside any other message.
         var inner = groups(Limits.depth)
         for _ in 0..<Limits.depth { inner = field(3, inner) }
         #expect(try VectorMessages.Node.decode(Bytes(inner)).encoded() == Bytes(inner))

@@ -84,14 +84,14 @@ struct Sample: Message {
 }
 
 @Suite struct CodecTests {
-    @Test func `what is encoded is decoded again`() throws {
+    @Test func `an encoded message decodes to an equal message`() throws {
         let sample = Sample.full
         let encoded = sample.encoded()
         #expect(encoded.count == sample.encodedSize)
         #expect(try Sample.decode(encoded) == sample)
     }
 
-    @Test func `a message of more parts than the sizer can note is encoded the same`() throws {
+    @Test func `a message with more parts than the sizer can record is encoded correctly`() throws {
         for count in [1, Limits.notedLengths - 3, Limits.notedLengths, 800] {
             var sample = Sample.full
             sample.leaves = (0..<count).map { number in
@@ -118,7 +118,7 @@ struct Sample: Message {
             for number in numbers {
                 var sample = Sample()
                 sample.number = number
-                // With room behind the number, and without.
+                // With and without more bytes after the number.
                 for data in [Bytes(), Bytes([UInt8](repeating: 0xff, count: 20))] {
                     sample.data = data
                     let encoded = sample.encoded()
@@ -134,14 +134,14 @@ struct Sample: Message {
         #expect(Sample().encoded().isEmpty)
     }
 
-    @Test func `the bytes are protobuf's`() throws {
+    @Test func `the encoding matches protobuf's`() throws {
         var leaf = Leaf()
         leaf.name = "ab"
         leaf.weight = -2
         #expect(leaf.encoded() == Bytes(hex: "0a0261621003"))
     }
 
-    @Test func `no prefix and no flipped bit traps, and what is accepted is stable`() throws {
+    @Test func `no prefix and no flipped bit traps, and accepted input has a stable encoding`() throws {
         let whole = Sample.full.encoded()
         for end in 0..<whole.count { _ = try? Sample.decode(whole.slice(0..<end)) }
         for bit in 0..<whole.count * 8 {
@@ -159,13 +159,13 @@ struct Sample: Message {
         #expect(sample.number == 2)
     }
 
-    @Test func `unknown fields are kept as they came`() throws {
+    @Test func `unknown fields are kept byte for byte`() throws {
         let raw = "f00701" + "f2070161" + "f307f80701f407"
         #expect(try Sample.decode(Bytes(hex: raw + "0801")).encoded() == Bytes(hex: "0801" + raw))
         #expect(try Leaf.decode(Bytes(hex: "0a0161" + raw)).encoded() == Bytes(hex: "0a0161"))
     }
 
-    @Test func `another member of a oneof replaces, the same one merges`() throws {
+    @Test func `a different member of a oneof replaces the value, and the same member merges`() throws {
         let merged = try Sample.decode(Bytes(hex: "32030a0161" + "32021002"))
         guard case .leaf(let leaf) = merged.pick else {
             Issue.record("a leaf was set")
@@ -183,7 +183,7 @@ struct Sample: Message {
         #expect(throws: WireError.self) { try Sample.decode(Bytes(hex: hex)) }
     }
 
-    @Test func `messages inside are checked too`() {
+    @Test func `nested messages are checked too`() {
         var leaf = Leaf()
         leaf.name = "refused"
         var sample = Sample()

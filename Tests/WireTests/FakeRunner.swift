@@ -4,7 +4,7 @@ import Foundation
 import TestSupport
 import Wire
 
-/// The other end of `conformance-testee`'s pipes: what the public suite's runner does with a program under test.
+/// The other end of `conformance-testee`'s pipes: plays the public suite's runner against the program under test.
 struct FakeRunner {
     private let process = Process()
     private let requests = Pipe()
@@ -48,14 +48,14 @@ struct FakeRunner {
     /// Sends the first half of a request and no more.
     func breakOff() throws { try requests.fileHandleForWriting.write(contentsOf: Data([9, 0, 0, 0, 1])) }
 
-    /// Ends the input; the exit code of the program.
+    /// Closes the input and returns the program's exit code.
     func finish() throws -> Int32 {
         try requests.fileHandleForWriting.close()
         process.waitUntilExit()
         return process.terminationStatus
     }
 
-    /// Whatever became of the test.
+    /// Terminates the program if it still runs, however the test ended.
     func end() {
         if process.isRunning { process.terminate() }
     }

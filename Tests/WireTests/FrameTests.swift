@@ -10,7 +10,7 @@ import Wire
     }
 
     @Test(arguments: [1, 2, 5, 12, 13, 100])
-    func `frames come out of any cutting`(_ cut: Int) throws {
+    func `frames are reassembled however the stream is cut`(_ cut: Int) throws {
         var stream: [UInt8] = []
         header.append(to: &stream)
         stream += [7, 8, 9]
@@ -28,7 +28,7 @@ import Wire
         #expect(reader.isBetweenFrames)
     }
 
-    @Test func `a length is refused one above the limit, with the header alone`() throws {
+    @Test func `a length one above the limit is refused as soon as the header arrives`() throws {
         var reader = FrameReader(limit: 3)
         reader.append(header.encoded())
         let none = try reader.next()

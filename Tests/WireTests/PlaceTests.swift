@@ -13,11 +13,11 @@ import Wire
         // A field of the outermost message, its value cut off.
         ("08" + "80", "Sample.number (field 1) ends too early at byte 1"),
         ("0801" + "1203aa", "Sample.data (field 2) ends too early at byte 4"),
-        // A message inside, also one in a list and in a oneof.
+        // A nested message, also in a list and in a oneof.
         ("2205" + "0a03ff4141", "Leaf.name (field 1) is not UTF-8 at byte 4"),
         ("2a00" + "2a02" + "1080", "Leaf.weight (field 2) ends too early at byte 5"),
         ("3203" + "0a01ff", "Leaf.name (field 1) is not UTF-8 at byte 4"),
-        // The length of a message inside is a matter of the outer one.
+        // The length of a nested message belongs to the outer message.
         ("2205" + "0a", "Sample.leaf (field 4) ends too early at byte 2"),
         // A map's entry has no fields of its own.
         ("4203" + "0a01ff", "Sample.labels (field 8) is not UTF-8 at byte 4"),
@@ -32,11 +32,11 @@ import Wire
         ("0801" + "80", "a tag of Sample ends too early at byte 3"),
         ("2202" + "1004" + "07", "a tag of Sample is malformed at byte 5"),
         ("2202" + "1007" + "2201" + "07", "a tag of Leaf is malformed at byte 7"),
-        // What the message does not know.
+        // Unknown fields.
         ("f207" + "05", "Sample, field 126, ends too early at byte 3"),
         ("f307" + "0801", "Sample, field 126, ends too early at byte 4"),
         ("f307" + "fc07", "Sample, field 126, is malformed at byte 4"),
-        // What `check` refuses, where its message ends.
+        // A field that `check` refuses is reported at the end of its message.
         (
             "2a00" + "2a09" + "0a0772656675736564",
             "Leaf.name (field 1) is refused (a refused name) at byte 13"
@@ -46,7 +46,7 @@ import Wire
         #expect("\(try error(hex))" == text)
     }
 
-    @Test func `each part of the place can be asked for`() throws {
+    @Test func `an error exposes each part of its location`() throws {
         let error = try error("2205" + "0a03ff4141")
         #expect(error.reason == .text)
         #expect(error.message == "Leaf" && error.field == 1 && error.name == "name" && error.offset == 4)

@@ -3,11 +3,11 @@ import Conformance
 import Testing
 import Wire
 
-/// What the program under test says to what is no case of ours.
+/// The answers of the program under test to requests that it does not support or can't read.
 @Suite struct TesteeTests {
     private let name = TestAllTypesProto3.messageName
 
-    @Test func `another format and another message are skipped`() throws {
+    @Test func `unsupported formats and messages are skipped`() throws {
         let runner = try FakeRunner()
         defer { runner.end() }
         let foreign: [ConformanceRequest] = [
@@ -23,7 +23,7 @@ import Wire
         #expect(try runner.finish() == 0)
     }
 
-    @Test func `a request that can't be read is a failure of its own, and the next one is answered`() throws {
+    @Test func `an unreadable request fails alone, and the next one is answered`() throws {
         let runner = try FakeRunner()
         defer { runner.end() }
         guard case .runtimeError = try runner.ask([0xff]) else {

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 import WireTools
 
-/// The baseline in a repository of its own: what is accepted, and what a commit must bring.
+/// The baseline in a temporary repository: which changes are accepted, and what a commit must include.
 @Suite(.enabled(if: isInstalled("protoc") && isInstalled("git"), "protoc or git is not installed"))
 final class BaselineTests {
     private let temporary = TemporaryFolder("baseline")
@@ -44,11 +44,11 @@ final class BaselineTests {
         get throws { try String(contentsOf: folder.appending(path: "proto/baseline.md"), encoding: .utf8) }
     }
 
-    @Test func `proto is the baseline as long as nothing changes`() throws {
+    @Test func `an unchanged proto matches the baseline`() throws {
         #expect(try findings == [])
     }
 
-    @Test func `a change that breaks nobody is accepted without a reason`() throws {
+    @Test func `a compatible change is accepted without a reason`() throws {
         try declare("uint32 a = 1; uint32 b = 2; uint32 c = 3;")
         #expect(
             try findings == ["proto/baseline.binpb: proto/ has changed since; when it is right: Tools/wire accept"])
@@ -58,7 +58,7 @@ final class BaselineTests {
         #expect(try findings == [])
     }
 
-    @Test func `a break is accepted with a reason only, which comes in the same commit`() throws {
+    @Test func `a break is accepted only with a reason in the same commit`() throws {
         try declare("uint32 a = 1;")
         #expect(try findings.last == "M.b: breaks: field 2 is gone and its number is not reserved")
         let refused = #expect(throws: Failure.self) { try baseline.accept(reason: nil) }
@@ -74,7 +74,7 @@ final class BaselineTests {
         #expect(try findings == [])
     }
 
-    @Test func `a baseline that was written over without a reason is found, before and after its commit`() throws {
+    @Test func `a baseline overwritten without a reason is reported, before and after its commit`() throws {
         let before = try reasons
         try declare("uint32 a = 1;")
         _ = try baseline.accept(reason: "It has to be.")
@@ -85,7 +85,7 @@ final class BaselineTests {
         let after = try findings
         #expect(after.count == 1 && after.first?.hasPrefix("M.b: broken in commit ") == true, "\(after)")
 
-        // A reason that comes later is no reason in the same commit.
+        // A reason in a later commit does not count.
         try Data((before + "- `M.b`: late\n").utf8).write(to: folder.appending(path: "proto/baseline.md"))
         try commit()
         #expect(try findings.count == 1)

@@ -4,10 +4,10 @@ import TestSupport
 import Testing
 import WireTools
 
-/// What is said of a change of the protocol, rule by rule.
+/// The verdict on each kind of protocol change, rule by rule.
 @Suite(.enabled(if: isInstalled("protoc"), "protoc is not installed: apt install protobuf-compiler"))
 struct BreakingTests {
-    /// What becomes of the message `M` and the enum `E` when their bodies change. A frame carries `M`.
+    /// The changes found when the bodies of the message `M` and the enum `E` change. A frame carries `M`.
     private func changes(
         _ old: String, _ new: String, enums: (String, String) = ("Z = 0;", "Z = 0;"),
         frames: (String, String) = ("FRAME_TYPE_M = 7;", "FRAME_TYPE_M = 7;")
@@ -37,7 +37,7 @@ struct BreakingTests {
         try changes(old, new).breaks.map { "\($0.element): \($0.what)" }
     }
 
-    @Test func `a new field, message or value breaks nobody`() throws {
+    @Test func `a new field, message or value breaks nothing`() throws {
         #expect(try changes("uint32 a = 1;", "uint32 a = 1; string b = 2;") == Changes())
         let more = try changes("", "", enums: ("Z = 0;", "Z = 0; ONE = 1;"))
         #expect(more == Changes())
@@ -46,13 +46,13 @@ struct BreakingTests {
         #expect(frame == Changes())
     }
 
-    @Test func `a field may go when its number is reserved`() throws {
+    @Test func `a field may be removed if its number is reserved`() throws {
         #expect(try breaks("uint32 a = 1;", "reserved 1;") == [])
         #expect(
             try breaks("uint32 a = 1;", "") == ["M.a: field 1 is gone and its number is not reserved"])
     }
 
-    @Test func `a reserved number or name is never taken, and never freed`() throws {
+    @Test func `a reserved number or name is never used and never freed`() throws {
         #expect(
             try breaks("reserved 2 to 4;", "uint32 a = 3; reserved 2, 4;")
                 == ["M.a: field 3 takes a number that was reserved"])
@@ -71,7 +71,7 @@ struct BreakingTests {
         ("uint32", "int64"), ("bool", "uint64"), ("sint32", "sint64"), ("fixed32", "sfixed32"),
         ("sfixed64", "fixed64"), ("string", "bytes"),
     ])
-    func `a type may become another one of its group`(_ old: String, _ new: String) throws {
+    func `a type may change within its group`(_ old: String, _ new: String) throws {
         #expect(try breaks("\(old) a = 1;", "\(new) a = 1;") == [])
     }
 
@@ -84,7 +84,7 @@ struct BreakingTests {
             try breaks("\(old) a = 1;", "\(new) a = 1;") == ["M.a: field 1 was \(old) and is \(new)"])
     }
 
-    @Test func `an enum may become another of that name with all its values`() throws {
+    @Test func `an enum may be replaced by one with the same name and all its values`() throws {
         #expect(try breaks("E a = 1;", "Outer.E a = 1;") == [])
         #expect(try breaks("Outer.E a = 1;", "Inner.E a = 1;") == ["M.a: field 1 was Outer.E and is Inner.E"])
         #expect(try breaks("E a = 1;", "Outer.Other a = 1;") == ["M.a: field 1 was E and is Outer.Other"])
@@ -94,11 +94,11 @@ struct BreakingTests {
         ("uint32", "repeated uint32", "singular", "repeated"), ("repeated N", "N", "repeated", "singular"),
         ("uint32", "optional uint32", "singular", "optional"), ("optional uint32", "uint32", "optional", "singular"),
     ])
-    func `how often a field may be there stays`(_ old: String, _ new: String, _ was: String, _ now: String) throws {
+    func `a field's label may not change`(_ old: String, _ new: String, _ was: String, _ now: String) throws {
         #expect(try breaks("\(old) a = 1;", "\(new) a = 1;") == ["M.a: field 1 was \(was) and is \(now)"])
     }
 
-    @Test func `packed or not is the same to a reader`() throws {
+    @Test func `switching between packed and unpacked breaks nothing`() throws {
         #expect(try breaks("repeated uint32 a = 1;", "repeated uint32 a = 1 [packed = false];") == [])
     }
 
@@ -111,14 +111,14 @@ struct BreakingTests {
                 == ["M.a: it was in oneof o and is in no oneof"])
     }
 
-    @Test func `keys and values of maps are held to the same rules`() throws {
+    @Test func `keys and values of maps follow the same rules`() throws {
         #expect(try breaks("map<string, uint32> a = 1;", "map<string, uint64> a = 1;") == [])
         #expect(
             try breaks("map<string, uint32> a = 1;", "map<string, string> a = 1;")
                 == ["M.AEntry.value: field 2 was uint32 and is string"])
     }
 
-    @Test func `another name is a remark, for the bytes are the same`() throws {
+    @Test func `renaming a field is only a remark, since the bytes are the same`() throws {
         let changes = try changes("uint32 a = 1;", "uint32 b = 1;")
         #expect(changes.breaks == [])
         #expect(changes.remarks.map(\.element) == ["M.a"])
@@ -140,7 +140,7 @@ struct BreakingTests {
                 == ["E: the number 9 is no longer reserved"])
     }
 
-    @Test func `a frame type means one message for ever`() throws {
+    @Test func `a frame type keeps its message forever`() throws {
         func breaks(_ new: String) throws -> [String] {
             try changes("", "", frames: ("FRAME_TYPE_M = 7;", new)).breaks.map { "\($0.element): \($0.what)" }
         }
@@ -149,7 +149,7 @@ struct BreakingTests {
         #expect(try breaks("reserved 7;") == [])
     }
 
-    @Test func `a message that is gone is a break, and another package too`() throws {
+    @Test func `removing a message or renaming the package is a break`() throws {
         let old = try declared("uint32 a = 1;", "Z = 0;", "")
         var new = old
         new.files[0].messages.removeAll { $0.name == "M" }
@@ -159,7 +159,7 @@ struct BreakingTests {
         #expect(BreakingChanges.between(old, new).breaks.map(\.element).contains("m.proto"))
     }
 
-    @Test func `a report says who is broken, by frame and by place on disk`() throws {
+    @Test func `a report names the affected nodes, by frame type and by file on disk`() throws {
         let old = try SchemaSource(root: Repository.root).current()
         var new = old
         try change(&new, "Heartbeat", "applied", to: 9)
@@ -171,7 +171,7 @@ struct BreakingTests {
         #expect(breaks[1].whom == "a node that reads what another version wrote: the file identity")
     }
 
-    @Test func `a certificate takes no field, and a command's field needs a level`() throws {
+    @Test func `a certificate may get no new field, and a command's new field needs a level`() throws {
         let old = try SchemaSource(root: Repository.root).current()
         var new = old
         try add(&new, "Certificate")

@@ -6,7 +6,7 @@ import Testing
 import Wire
 import WireTools
 
-/// What a captured stream looks like to people.
+/// The human-readable dump of a captured stream.
 struct DumpTests {
     private func frame(_ type: FrameType, _ body: Bytes, flags: FrameFlags = [], stream: UInt32 = 0) -> [UInt8] {
         let header = FrameHeader(
@@ -20,7 +20,7 @@ struct DumpTests {
         return dump.lines
     }
 
-    @Test func `a frame is its header and its message`() throws {
+    @Test func `a frame is shown as its header and its message`() throws {
         var heartbeat = Heartbeat()
         heartbeat.session = SessionID(high: 0, low: 35)
         heartbeat.applied = 7
@@ -33,7 +33,7 @@ struct DumpTests {
             ])
     }
 
-    @Test func `parts are put together, with frames of another type between them`() throws {
+    @Test func `a message is reassembled even with frames of another type between its parts`() throws {
         var redirect = Redirect()
         var leader = ManagerAddress()
         leader.address = "host1:7377"
@@ -50,7 +50,7 @@ struct DumpTests {
             ])
     }
 
-    @Test func `a secret is its length, and so is whatever may be one`() throws {
+    @Test func `only the length is shown of a secret and of data that may contain one`() throws {
         let mark = Array("canarycanary".utf8)
         var put = PutSecret()
         put.value = SecretBox(SecretBytes(copying: Bytes(mark)))
@@ -73,7 +73,7 @@ struct DumpTests {
         #expect(lines[1].hasPrefix("    # no Heartbeat: "))
     }
 
-    @Test func `an answer with ERROR is a failure, whatever its type`() throws {
+    @Test func `an answer with ERROR is decoded as a failure, whatever its type`() throws {
         let failure = Failure(.denied, "no")
         #expect(
             try dump(frame(.reply, failure.encoded(), flags: [.end, .error], stream: 1)) == [
@@ -82,7 +82,7 @@ struct DumpTests {
             ])
     }
 
-    @Test func `a stream that ends inside a frame, or is none, is told with its place`() {
+    @Test func `a truncated or invalid frame is reported with its offset`() {
         let good = frame(.ping, Ping().encoded())
         for (bytes, text) in [
             (good + [1, 0], "the stream ends inside the frame at byte 12"),

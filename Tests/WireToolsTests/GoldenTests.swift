@@ -18,7 +18,7 @@ struct GoldenTests {
         #expect(String(decoding: said, as: UTF8.self).contains("are right to Python's protobuf"))
     }
 
-    @Test func `the page's example of a message is the one that there is`() throws {
+    @Test func `the example message in the protocol's page matches the sources`() throws {
         let page = try String(contentsOf: Repository.root.appending(path: "proto/README.md"), encoding: .utf8)
         let section = try #require(page.components(separatedBy: "## 11. ").last)
         let blocks = section.components(separatedBy: "```").enumerated().filter { $0.offset % 2 == 1 }.map {

@@ -2,7 +2,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// `wire` as a process: its help, its exit codes, where its words go.
+/// `wire` as a process: its help, its exit codes, and which stream gets its output.
 @Suite(.enabled(if: isInstalled("protoc"), "protoc is not installed: apt install protobuf-compiler"))
 struct ProgramTests {
     private struct Finished {
@@ -30,7 +30,7 @@ struct ProgramTests {
             errors: String(decoding: complained, as: UTF8.self))
     }
 
-    @Test func `help names every command, and each has its own`() throws {
+    @Test func `help lists every command, and each command has its own help`() throws {
         let all = try wire("--help")
         #expect(all.code == 0)
         for command in ["check", "breaking", "accept", "dump", "vectors"] {
@@ -69,10 +69,10 @@ struct ProgramTests {
                     whom: workers and the leader, in Heartbeat (frame type 35)
 
                 """)
-        #expect(other.errors == "wire: 1 change breaks somebody\n")
+        #expect(other.errors == "wire: 1 change breaks peers\n")
     }
 
-    @Test func `what there is not is exit code 3, what is damaged 9`() throws {
+    @Test func `missing input exits with 3, and damaged input with 9`() throws {
         #expect(try wire("breaking", "no-such-thing", "HEAD").code == 3)
         #expect(try wire("dump", "/nonexistent").code == 3)
         #expect(try wire("dump", "--message", "Nothing", "-").code == 3)

@@ -17,7 +17,7 @@ struct SchemaTests {
         check = SchemaCheck(root: Repository.root, files)
     }
 
-    @Test func `every message is in proto, and every message of proto is here`() { expectNone(check.messages()) }
+    @Test func `Swift and proto declare the same messages`() { expectNone(check.messages()) }
 
     @Test func `every field has the number, the name, the label and the type that proto declares`() {
         expectNone(check.fields())
@@ -27,15 +27,15 @@ struct SchemaTests {
 
     @Test func `every enum has the values that proto declares`() { expectNone(check.enums()) }
 
-    @Test func `the zero of every enum says that nothing was said`() { expectNone(check.zeros()) }
+    @Test func `the zero value of every enum means unspecified`() { expectNone(check.zeros()) }
 
-    @Test func `no field uses what is reserved`() { expectNone(check.reserved()) }
+    @Test func `no field uses a reserved number`() { expectNone(check.reserved()) }
 
-    @Test func `code, proto, page and comments say the same of every frame type`() throws {
+    @Test func `code, proto, page and comments agree on every frame type`() throws {
         expectNone(try check.frameTypes())
     }
 
-    @Test func `proto is its baseline, and every break has its reason in the same commit`() throws {
+    @Test func `proto matches its baseline, and every break has its reason in the same commit`() throws {
         expectNone(try Baseline(root: Repository.root).findings())
     }
 
@@ -44,10 +44,10 @@ struct SchemaTests {
     }
 }
 
-/// What the check finds when Swift and `proto/` are not the same.
+/// The check's findings when Swift and `proto/` differ.
 @Suite(.enabled(if: isInstalled("protoc"), "protoc is not installed: apt install protobuf-compiler"))
 struct SchemaDifferenceTests {
-    /// What is found when the heartbeat of Swift is `heartbeat` in place of its own.
+    /// The findings when Swift's `Heartbeat` has the fields `heartbeat` instead of its own.
     private func findings(_ heartbeat: [FieldSchema]) throws -> [String] {
         var ours = AllMessages.types.map { MessageSchema($0) }
         let place = try #require(ours.firstIndex { $0.name == "Heartbeat" })
@@ -60,17 +60,17 @@ struct SchemaDifferenceTests {
     private let session = FieldSchema(number: 1, name: "session", label: .singular, type: .bytes)
     private let applied = FieldSchema(number: 2, name: "applied", label: .singular, type: .uint64)
 
-    @Test func `the heartbeat as it is has no difference`() throws {
+    @Test func `the unchanged heartbeat has no findings`() throws {
         #expect(try findings([session, applied]) == [])
     }
 
-    @Test func `a field that one side has not is found on both sides`() throws {
+    @Test func `a field that is missing on either side is found`() throws {
         #expect(try findings([session]) == ["Heartbeat: only in proto/: uint64 applied = 2"])
         let more = FieldSchema(number: 3, name: "more", label: .optional, type: .bool)
         #expect(try findings([session, applied, more]) == ["Heartbeat: only in Swift: optional bool more = 3"])
     }
 
-    @Test func `another type, label or order is found`() throws {
+    @Test func `a different type, label or order is found`() throws {
         var other = applied
         other.type = .uint32
         #expect(
@@ -83,7 +83,7 @@ struct SchemaDifferenceTests {
         #expect(try findings([applied, session]) == ["Heartbeat: Swift walks the fields in the order [2, 1]"])
     }
 
-    @Test func `a number that protobuf or proto keeps is found`() throws {
+    @Test func `a number that protobuf or proto reserves is found`() throws {
         var other = applied
         other.number = 19_500
         #expect(

@@ -87,12 +87,12 @@ private struct Bench {
         _ = step(.registered(registered))
     }
 
-    /// What the last session's beginning made the agent report.
+    /// The report that the agent sent when the last session began.
     var reported: ReportTasks?
 
-    /// The session is lost, and there is a new one.
+    /// Loses the session and starts a new one.
     ///
-    /// - Parameter meanwhile: what happens while the node registers.
+    /// - Parameter meanwhile: runs while the node registers.
     mutating func renewSession(_ meanwhile: (inout Bench) -> Void = { _ in }) {
         _ = step(.lost)
         now = now + .seconds(60)
@@ -130,7 +130,7 @@ extension [Agent.Effect] {
 }
 
 @Suite struct AgentTests {
-    @Test func `a start dials a manager and a connection registers`() {
+    @Test func `an agent dials a manager when it starts, and registers once connected`() {
         var bench = Bench()
         #expect(bench.step(.started(adopted: [], managers: [Bench.manager(1)])).names == ["dial"])
         #expect(bench.step(.connected).names == ["register"])
@@ -153,12 +153,14 @@ extension [Agent.Effect] {
         _ = bench.step(bench.assignment(1, .complete, [bench.value(task), bench.change(task)]))
         let effects = bench.step(.opened(task.id, bench.secret, version: 1, nil))
         #expect(effects.names == ["acknowledge"])
-        guard case .acknowledge(let applied) = effects[0] else { return }
+        guard case .acknowledge(let applied) = effects[0] else {
+            Issue.record("the first effect is not an acknowledgement")
+            return
+        }
         #expect(applied.held.map(\.stage) == [.failed])
     }
 
-    @Test func `a new session's value takes the place of another with the same number, and leaves the same one alone`()
-    {
+    @Test func `a value replaces different bytes with the same version number, but not identical ones`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1)
@@ -166,7 +168,7 @@ extension [Agent.Effect] {
         let again = bench.assignment(1, .complete, [bench.value(task), bench.change(task)])
         #expect(bench.step(again).names == ["open"])
         #expect(bench.step(.opened(task.id, bench.secret, version: 1, Bench.secretBox())).names == ["acknowledge"])
-        // Of a cluster that was restored, where version 1 was given a second time.
+        // As from a restored cluster, which issued version 1 a second time.
         _ = bench.step(bench.assignment(1, .complete, [bench.value(task), bench.change(task)]))
         let other = SecretBox(SecretBytes(copying: [43]))
         #expect(bench.step(.opened(task.id, bench.secret, version: 1, other)).names.contains("publish"))
@@ -215,7 +217,7 @@ extension [Agent.Effect] {
         #expect(bench.step(bench.assignment(3, .incremental, [])).names == ["hangUp"])
     }
 
-    @Test func `a complete assignment ends what it does not name`() {
+    @Test func `a complete assignment ends the tasks that it does not name`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1)
@@ -241,7 +243,7 @@ extension [Agent.Effect] {
         #expect(bench.agent.task(task.id)?.status.state == .shutdown)
     }
 
-    @Test func `an exit that nobody asked for is complete or failed by its code`() {
+    @Test func `an unrequested exit is complete or failed, depending on its code`() {
         for (code, state) in [(Int32(0), TaskState.complete), (Int32(3), .failed)] {
             var bench = Bench()
             bench.activate()
@@ -253,7 +255,7 @@ extension [Agent.Effect] {
         }
     }
 
-    @Test func `what can't be prepared is rejected, what can't be started has failed, each with the reason`() {
+    @Test func `a task that can't be prepared is rejected, and one that can't start fails, each with the reason`() {
         for (isPrepared, state) in [(false, TaskState.rejected), (true, .failed)] {
             var bench = Bench()
             bench.activate()
@@ -289,7 +291,7 @@ extension [Agent.Effect] {
         #expect(first.names.filter { $0 == "stop" }.count == 1)
         let second = bench.step(bench.assignment(3, .incremental, [bench.change(bench.task(1, desired: .remove))]))
         #expect(!second.names.contains("stop"))
-        // A wish never becomes smaller.
+        // The desired state never goes back.
         _ = bench.step(bench.assignment(4, .incremental, [bench.change(task)]))
         #expect(bench.agent.task(task.id)?.task.desired == .remove)
         _ = bench.step(.runner(task.id, .exited(code: 0, message: "")))
@@ -297,7 +299,7 @@ extension [Agent.Effect] {
         #expect(!ended.names.contains("stop") && !ended.names.contains("cleanUp"))
     }
 
-    @Test func `an assignment of another session is not heard`() {
+    @Test func `an assignment of another session is refused and ends the connection`() {
         var bench = Bench()
         bench.activate()
         var assignment = Assignment()
@@ -309,7 +311,7 @@ extension [Agent.Effect] {
         #expect(bench.agent.liveTasks.isEmpty)
     }
 
-    @Test func `a report that was lost is made good by the next registration, with the newest states`() {
+    @Test func `the next registration makes up for a lost report, with the newest states`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1, secrets: 0)
@@ -357,7 +359,10 @@ extension [Agent.Effect] {
         bench.now = Moment(milliseconds: 4_000)
         let stops = bench.step(.wake).filter { if case .stop = $0 { true } else { false } }
         #expect(stops.count == 1)
-        guard case .stop(let id, _)? = stops.first else { return }
+        guard case .stop(let id, _)? = stops.first else {
+            Issue.record("no task is stopped")
+            return
+        }
         #expect(id == stopping.id)
     }
 
@@ -374,7 +379,7 @@ extension [Agent.Effect] {
         #expect(!bench.agent.holdsLease(at: Moment(milliseconds: 3_800)))
     }
 
-    @Test func `a heartbeat comes a little before a third of the lease is over, each agent's at a moment of its own`() {
+    @Test func `a heartbeat comes shortly before a third of the lease is over, at a different moment for each agent`() {
         var moments: Set<UInt64> = []
         for seed in 1...50 as ClosedRange<UInt64> {
             var bench = Bench(seed: seed)
@@ -385,7 +390,7 @@ extension [Agent.Effect] {
         #expect(moments.count > 20)
     }
 
-    @Test func `each try that fails doubles the pause, up to a bound, and a session ends that`() {
+    @Test func `each failed dial doubles the pause, up to a bound, and a session resets it`() {
         var bench = Bench()
         _ = bench.step(.started(adopted: [], managers: [Bench.manager(1)]))
         func pause() -> UInt64 { bench.agent.redial.map { ($0 - bench.now).milliseconds } ?? 0 }
@@ -407,7 +412,7 @@ extension [Agent.Effect] {
         #expect(pause() <= Agent.firstPause)
     }
 
-    @Test func `who is redirected dials the leader at once, and the others when it does not answer`() {
+    @Test func `a redirected agent dials the leader at once, and the other managers if it does not answer`() {
         var bench = Bench()
         bench.activate()
         var redirect = Redirect()
@@ -426,7 +431,7 @@ extension [Agent.Effect] {
         }
     }
 
-    @Test func `a manager that does not answer is left, at a registration and at a heartbeat`() {
+    @Test func `the agent hangs up on a manager that does not answer a registration or a heartbeat`() {
         var bench = Bench()
         _ = bench.step(.started(adopted: [], managers: [Bench.manager(1)]))
         _ = bench.step(.connected)
@@ -438,11 +443,11 @@ extension [Agent.Effect] {
         #expect(active.step(.wake).names == ["heartbeat"])
         active.now = active.now + Agent.answerTimeout
         #expect(active.step(.wake).names == ["hangUp"])
-        // What it runs does not suffer by that.
+        // The session is over.
         #expect(!active.agent.isActive)
     }
 
-    @Test func `a value is for the task that it was sent for, and no other one on the node`() {
+    @Test func `a value is given only to the task that it was sent for`() {
         var bench = Bench()
         bench.activate()
         let (mine, other) = (bench.task(1), bench.task(2))
@@ -453,7 +458,7 @@ extension [Agent.Effect] {
         #expect(bench.agent.task(other.id)?.values.isEmpty == true)
     }
 
-    @Test func `a config that a complete assignment does not name is forgotten, and one that it names is there`() {
+    @Test func `a complete assignment drops the configs that it does not name, and keeps those that it does`() {
         var bench = Bench()
         bench.activate()
         let config = ConfigID(high: 6, low: 1)
@@ -467,7 +472,7 @@ extension [Agent.Effect] {
         assigned.data = [1]
         var change = AssignmentChange()
         change.thing = .config(assigned)
-        // It comes before the task that needs it, and stays for those that come later.
+        // The config arrives before the task that needs it, and stays for later tasks.
         #expect(bench.step(bench.assignment(1, .complete, [change, bench.change(task)])).names.contains("prepare"))
         task.id = TaskID(high: 5, low: 2)
         #expect(bench.step(bench.assignment(2, .incremental, [bench.change(task)])).names.contains("prepare"))
@@ -476,7 +481,7 @@ extension [Agent.Effect] {
         #expect(bench.step(bench.assignment(2, .incremental, [change])).names.contains("prepare"))
     }
 
-    @Test func `adopted tasks go on, or are reported with their exit codes`() {
+    @Test func `adopted tasks keep running, or are reported with their exit codes`() {
         var bench = Bench()
         let running = AdoptedTask(task: bench.task(1), found: .running(pid: 5), shown: [])
         let ended = AdoptedTask(task: bench.task(2), found: .exited(code: 9, message: ""), shown: [])
@@ -491,7 +496,7 @@ extension [Agent.Effect] {
         #expect(register.tasks[1].status?.exitCode == 9)
     }
 
-    @Test func `an adopted task that was over keeps its status and is cleaned up again`() {
+    @Test func `an adopted task that had already ended keeps its status and is cleaned up again`() {
         var bench = Bench()
         var task = bench.task(1)
         var status = TaskStatus()
@@ -534,7 +539,7 @@ extension [Agent.Effect] {
         #expect(next.report?.tasks.map { $0.status?.state } == [.starting])
     }
 
-    @Test func `a value that opens late does not take the place of the one that came after it`() {
+    @Test func `a value that opens late does not replace a newer one`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1)
@@ -546,7 +551,7 @@ extension [Agent.Effect] {
         #expect(bench.agent.task(task.id)?.values.map(\.version) == [3])
     }
 
-    @Test func `nothing begins without a lease, and goes on once there is one again`() {
+    @Test func `no task starts without a lease, and a waiting task starts once the lease is renewed`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1)
@@ -562,7 +567,7 @@ extension [Agent.Effect] {
         #expect(bench.step(.heartbeatAnswered(answer)).names.contains("start"))
     }
 
-    @Test func `nothing begins in a new session before it has said what there is`() {
+    @Test func `no task starts in a new session before its first assignment`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1)
@@ -576,7 +581,7 @@ extension [Agent.Effect] {
         registered.session = bench.session
         registered.leaseMilliseconds = 3_000
         _ = bench.step(.registered(registered))
-        // Meanwhile another node may have been given its place.
+        // Meanwhile its slot may have moved to another node.
         #expect(!bench.step(.runner(task.id, .prepared(PreparedTask()))).names.contains("start"))
         #expect(bench.step(bench.assignment(1, .complete, [bench.change(task)])).names.contains("start"))
     }
@@ -623,7 +628,7 @@ extension [Agent.Effect] {
         #expect(bench.agent.task(task.id)?.isHealthy == true)
     }
 
-    @Test func `a task that is not well is stopped, and fails with the reason`() {
+    @Test func `an unhealthy task is stopped, and fails with the reason`() {
         var bench = Bench()
         bench.activate()
         let task = Self.watched(bench)
@@ -638,7 +643,7 @@ extension [Agent.Effect] {
         #expect(bench.agent.task(task.id)?.status.error == "task: unhealthy: exit code 1: no database")
     }
 
-    @Test func `an adopted task that was healthy goes on running, and is checked again`() {
+    @Test func `an adopted task that was healthy keeps running, and is checked again`() {
         var bench = Bench()
         let task = Self.watched(bench)
         let well = AdoptedTask(task: task, found: .running(pid: 7), shown: [], isHealthy: true)
@@ -650,7 +655,7 @@ extension [Agent.Effect] {
         #expect(bench.step(.wake).names.filter { $0 == "check" }.count == 2)
     }
 
-    @Test func `an adopted task that was healthy still is when its engine answers late`() {
+    @Test func `an adopted task that was healthy stays healthy when its engine answers late`() {
         var bench = Bench()
         let task = Self.watched(bench)
         var well = Self.watched(bench, 2)
@@ -660,13 +665,13 @@ extension [Agent.Effect] {
             AdoptedTask(task: task, found: .unknown, shown: []),
             AdoptedTask(task: well, found: .unknown, shown: [], isHealthy: true),
         ])
-        // Since when it ran counts for its restarts.
+        // A task that was running stays running: its start time matters for restarts.
         #expect(Self.state(bench, task) == .starting && Self.state(bench, well) == .running)
         for id in [task.id, well.id] { _ = bench.step(.runner(id, .started(pid: 7))) }
         #expect(Self.state(bench, task) == .starting && Self.state(bench, well) == .running)
     }
 
-    @Test func `what the image says about its health holds where the service says nothing`() {
+    @Test func `the image's health check applies when the service has none`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1)
@@ -687,7 +692,7 @@ extension [Agent.Effect] {
 
     // MARK: - Images
 
-    @Test func `a registry's credentials are held until the image is there, and never shown`() throws {
+    @Test func `a registry's credentials are held until the image is fetched, and never shown`() throws {
         var bench = Bench()
         bench.activate()
         var task = bench.task(1, secrets: 0)
@@ -717,7 +722,7 @@ extension [Agent.Effect] {
         #expect(bench.agent.task(task.id)?.values.isEmpty == true)
     }
 
-    @Test func `a node that can do something else registers anew on the same link, and loses no task`() {
+    @Test func `a node whose description changes registers again on the same link, and loses no task`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1)
@@ -732,7 +737,7 @@ extension [Agent.Effect] {
         }
         #expect(effects.names == ["register"])
 
-        // A further change waits for the answer, and the old session's assignment is no breach.
+        // A further change waits for the answer, and a late assignment of the old session is not a protocol error.
         description.runners = []
         #expect(bench.step(.described(description)).names.isEmpty)
         var late = Assignment()
@@ -777,7 +782,7 @@ extension [Agent.Effect] {
         #expect(bench.step(.opened(task.id, other, version: 2, Bench.secretBox())).names.contains("publish"))
     }
 
-    @Test func `what becomes of a task while its node registers is reported`() {
+    @Test func `a task's changes while its node registers are reported`() {
         var bench = Bench()
         bench.activate()
         let task = bench.task(1)
@@ -787,7 +792,7 @@ extension [Agent.Effect] {
         #expect(report?.tasks.first?.status?.state == .failed)
     }
 
-    @Test func `assignments may have any number, and none may have no number`() {
+    @Test func `an assignment may have any number except zero`() {
         var bench = Bench()
         bench.activate()
         _ = bench.step(bench.assignment(.max, .complete, []))
@@ -795,7 +800,7 @@ extension [Agent.Effect] {
     }
 }
 
-@Test func `news that do not fit into a registration follow in reports`() throws {
+@Test func `statuses that do not fit into a registration follow in reports`() throws {
     var bench = Bench()
     let lost = (1...UInt64(600)).map { number in
         var task = bench.task(number)
@@ -814,7 +819,7 @@ extension [Agent.Effect] {
 }
 
 @Test(arguments: [(TaskState.assigned, TaskState.shutdown), (.starting, .shutdown), (.running, .failed)])
-func `a task that the daemon's end kept from starting has not failed`(noted: TaskState, told: TaskState) {
+func `a task whose start was cut short by the daemon stopping has not failed`(noted: TaskState, told: TaskState) {
     var bench = Bench()
     var task = bench.task(1)
     task.status = TaskStatus()

@@ -15,7 +15,7 @@ import Testing
         return check
     }
 
-    @Test func `the first check is an interval after the start, and each next after the last one's end`() {
+    @Test func `the first check is due an interval after the start, and each later one an interval after the last`() {
         var watch = HealthWatch(check(), started: at(0))
         #expect(watch.due == at(10))
         #expect(watch.begin(at: at(9)) == nil)
@@ -27,7 +27,7 @@ import Testing
         #expect(watch.finished(2, .passed, at: at(24)) == .unchanged)
     }
 
-    @Test func `so many failures in a row are too many, and a success begins anew`() {
+    @Test func `enough failures in a row make a task unhealthy, and a success resets the count`() {
         var watch = HealthWatch(check(), started: at(0), isHealthy: true)
         var now: UInt64 = 0
         func next(_ result: HealthWatch.Result) -> HealthWatch.Verdict {
@@ -60,7 +60,7 @@ import Testing
         #expect(watch.finished(8, .failed("y"), at: at(26)) == .unhealthy("y"))
     }
 
-    @Test func `the word of an earlier check is not heard`() {
+    @Test func `the result of an earlier check is ignored`() {
         var watch = HealthWatch(check(), started: at(0))
         #expect(watch.finished(0, .passed, at: at(1)) == .unchanged)
         #expect(watch.begin(at: at(10)) == 1)
@@ -69,7 +69,7 @@ import Testing
         #expect(!watch.isHealthy)
     }
 
-    @Test func `what a service does not say of a check its image does`() {
+    @Test func `the image supplies the health check settings that the service leaves out`() {
         let image = check { $0.timeoutMilliseconds = 7 }
         var own = HealthCheck()
         own.intervalMilliseconds = 5

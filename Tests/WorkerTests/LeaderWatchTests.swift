@@ -8,7 +8,7 @@ import Worker
         return seconds.compactMap { watch.look(hasSession: hasSession($0), at: Moment.zero + .seconds($0)) }
     }
 
-    @Test func `an election passes without a word`() {
+    @Test func `a short election is not reported`() {
         #expect(news(0..<60) { $0 % 10 > 4 }.isEmpty)
     }
 

@@ -17,7 +17,7 @@ private func complaint(_ body: () throws(Failure) -> Void) -> String {
     }
 }
 
-@Test func `a reference is a name, or fields`() throws {
+@Test func `a reference is a name or a list of fields`() throws {
     let plain = try FileReference("db", kind: "secret")
     #expect(plain.source == "db" && plain.target.name == "db" && plain.version == 0 && plain.target.mode == 0)
     let full = try FileReference("source=db@3,target=password,uid=1000,gid=1001,mode=0440", kind: "secret")
@@ -28,7 +28,7 @@ private func complaint(_ body: () throws(Failure) -> Void) -> String {
     #expect(try FileReference.mode("0o400") == 0o400)
 }
 
-@Test func `a reference that is wrong is refused in Docker's words`() {
+@Test func `an invalid reference is refused in Docker's words`() {
     let expected = [
         ("source=a,bogus=1", "2: invalid field in secret request: bogus"),
         ("source=a,b", "2: invalid field 'b' must be a key=value pair"), ("target=a", "2: source is required"),
@@ -70,7 +70,7 @@ private func withFile(_ count: Int, _ body: (String) throws -> Void) throws {
     }
 }
 
-@Test func `what is empty, too large or absent is refused`() throws {
+@Test func `an empty, oversized or missing file is refused`() throws {
     try withFile(0) { path in
         #expect(
             complaint { () throws(Failure) in _ = try ValueInput.secret(path) }
@@ -89,7 +89,7 @@ private func withFile(_ count: Int, _ body: (String) throws -> Void) throws {
             == "1: error reading from /nonexistent: no such file or directory")
 }
 
-@Test func `a passphrase that nobody can type is refused`() throws {
+@Test func `a passphrase of several lines is refused`() throws {
     let files = TemporaryFolder()
     try LinuxFiles().replace(files["phrase"], with: Bytes(utf8: "first\nsecond\n"), mode: 0o600)
     #expect(
@@ -97,7 +97,7 @@ private func withFile(_ count: Int, _ body: (String) throws -> Void) throws {
             == "2: a passphrase must be a single line")
 }
 
-@Test func `a backup takes no name that another file got meanwhile`() throws {
+@Test func `a backup does not overwrite a file that took its name meanwhile`() throws {
     let files = TemporaryFolder()
     let output = try BackupOutput(files["backup"], replaces: false)
     try output.write(Bytes(utf8: "late"))

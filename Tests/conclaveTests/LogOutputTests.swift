@@ -33,7 +33,7 @@ import Wire
         return chunk
     }
 
-    @Test func `each line has its task before it, and goes where the task wrote it`() throws {
+    @Test func `each line is prefixed with its task, and goes to the stream that the task wrote it to`() throws {
         let output = try output(["--no-task-ids"])
         let (out, errors) = output.written(chunk(["one", "", "two"]))
         #expect(String(decoding: out, as: UTF8.self) == "web.1@w1    | one\nweb.1@w1    | \nweb.1@w1    | two\n")
@@ -49,7 +49,7 @@ import Wire
         #expect(lines == ["web.1@w1    | mine", "web.1@w1    | web.2@w2    | not mine"])
     }
 
-    @Test func `a node's name moves no cursor, and lines are shown as they were written`() throws {
+    @Test func `a node's name can't move the cursor, and lines are shown as they were written`() throws {
         let out = try output(["--no-task-ids"], node: "w\u{1b}[2J").written(chunk(["\u{1b}[1mbold\r"])).out
         #expect(String(decoding: out, as: UTF8.self) == "web.1@w\\x1b[2J    | \u{1b}[1mbold\r\n")
     }

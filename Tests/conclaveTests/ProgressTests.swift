@@ -57,7 +57,7 @@ private struct Shown {
     }
 }
 
-@Test func `a service has arrived when all its tasks run, and is then watched`() {
+@Test func `a service counts as running when all its tasks run, and is then monitored`() {
     var shown = Shown(replicas: 2)
     shown.add(1, .running)
     shown.add(2, .preparing)
@@ -66,7 +66,7 @@ private struct Shown {
     shown.tasks.removeLast()
     shown.add(2, .running)
     #expect(shown.progress().outcome == .running(verifyMilliseconds: 5000))
-    // A task of the old spec is none of the new one.
+    // A task of the old spec does not count for the new one.
     shown.tasks.removeLast()
     shown.add(2, .running, revision: Index(3))
     #expect(shown.progress().outcome == .underWay)
@@ -82,7 +82,7 @@ private struct Shown {
 }
 
 @Test(arguments: [0, 3] as [UInt64])
-func `a task that ended for good ends the waiting in a global service and behind a gap in the slots`(slot: UInt64) {
+func `a task that ended for good ends the wait, in a global service and after a gap in the slots`(slot: UInt64) {
     var shown = Shown(replicas: 1)
     shown.service.service?.spec?.task?.restart = RestartPolicy()
     shown.service.service?.spec?.task?.restart?.condition = .onFailure
@@ -100,7 +100,7 @@ func `a task that ended for good ends the waiting in a global service and behind
     #expect(shown.progress().outcome == .running(verifyMilliseconds: 5000))
 }
 
-@Test func `the state of the update decides`() {
+@Test func `the state of the update decides the outcome`() {
     func outcome(_ state: UpdateState, wasAsked: Bool = false) -> ServiceProgress.Outcome {
         var shown = Shown(replicas: 1, update: state, message: "why")
         shown.add(1, .running)
@@ -115,7 +115,7 @@ func `a task that ended for good ends the waiting in a global service and behind
     #expect(outcome(.rollbackCompleted, wasAsked: true) == .running(verifyMilliseconds: 0))
 }
 
-@Test func `a task that failed for good ends the waiting`() {
+@Test func `a task that failed for good ends the wait`() {
     var shown = Shown(replicas: 1)
     shown.add(1, .failed, desired: .shutdown, error: "exit code 1")
     #expect(shown.progress().outcome == .underWay)
@@ -127,12 +127,12 @@ func `a task that ended for good ends the waiting in a global service and behind
 private let pendingHint =
     "a pending task starts as soon as a node suits it: change the nodes, or use \"conclave service update\""
 
-/// All that a display wrote.
+/// Everything that a display wrote.
 private final class Paper {
     var text = ""
 }
 
-@Test func `without a terminal each new thing is a line, once`() {
+@Test func `without a terminal each change is written once, as a line`() {
     let paper = Paper()
     var display = ProgressDisplay(terminal: { nil }) { paper.text += $0 }
     var shown = Shown(replicas: 2)
@@ -160,7 +160,7 @@ private final class Paper {
             """)
 }
 
-@Test func `an update that failed says why the task failed that ended it`() {
+@Test func `a failed update shows the error of the task that ended it`() {
     let id = TaskID(high: 1, low: 2)
     for state in [UpdateState.paused, .rollbackPaused, .rollbackStarted] {
         var shown = Shown(replicas: 1, update: state, message: "due to failure or early termination of task \(id)")
@@ -173,7 +173,7 @@ private final class Paper {
     }
 }
 
-@Test func `on a terminal the block is drawn over`() {
+@Test func `on a terminal the block is redrawn in place`() {
     let paper = Paper()
     var display = ProgressDisplay(terminal: { Terminal(columns: 100, rows: 30) }) { paper.text += $0 }
     var shown = Shown(replicas: 1)
@@ -190,7 +190,7 @@ private final class Paper {
 }
 
 @Test(arguments: [(80, true), (67, true), (66, false)])
-func `there are bars where a whole one fits`(columns: Int, hasBar: Bool) {
+func `bars are shown only when a whole bar fits`(columns: Int, hasBar: Bool) {
     let paper = Paper()
     var display = ProgressDisplay(terminal: { Terminal(columns: columns, rows: 24) }) { paper.text += $0 }
     var shown = Shown(replicas: 1)
@@ -200,7 +200,7 @@ func `there are bars where a whole one fits`(columns: Int, hasBar: Bool) {
     #expect(paper.text == "\u{1B}[2Koverall progress: 1 out of 1 tasks\n\u{1B}[2K1/1: running\(hasBar ? bar : "")\n")
 }
 
-@Test func `of several services each line says whose it is`() {
+@Test func `with several services each line names its service`() {
     let paper = Paper()
     var display = ProgressDisplay(terminal: { nil }) { paper.text += $0 }
     var web = Shown(replicas: 1)
@@ -224,7 +224,7 @@ func `there are bars where a whole one fits`(columns: Int, hasBar: Bool) {
             """)
 }
 
-@Test func `the block is no higher than a screen, and what is over goes first`() {
+@Test func `the block is no taller than the screen, and finished services are dropped first`() {
     let paper = Paper()
     var display = ProgressDisplay(terminal: { Terminal(columns: 100, rows: 30) }) { paper.text += $0 }
     var shown = Shown(replicas: 1)
@@ -246,7 +246,7 @@ func `there are bars where a whole one fits`(columns: Int, hasBar: Bool) {
     #expect(paper.text == "\u{1B}[2Koverall progress: 21 out of 21 tasks\n")
 }
 
-@Test func `a block fits the terminal as it is now, and begins anew where it became too narrow`() {
+@Test func `a block fits the terminal's current size, and starts again below if the terminal became too narrow`() {
     let paper = Paper()
     var terminal = Terminal(columns: 100, rows: 30)
     var display = ProgressDisplay(terminal: { terminal }) { paper.text += $0 }

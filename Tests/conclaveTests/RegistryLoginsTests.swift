@@ -10,7 +10,7 @@ import Text
         try RegistryLogins(Array(text.utf8), path: "config.json")
     }
 
-    /// What an engine reads.
+    /// The credentials as an engine decodes them.
     private func credentials(_ text: String, _ registry: String) throws -> JSON? {
         guard let box = try logins(text).credentials(for: registry) else { return nil }
         let header = unsafe box.borrow { unsafe String(decoding: $0, as: UTF8.self) }
@@ -20,7 +20,7 @@ import Text
         return try JSON.read(try #require(Base64.bytes(String(standard))))
     }
 
-    @Test func `a login is found by its registry, however that is written`() throws {
+    @Test func `a login is found by its registry, however the registry is written`() throws {
         let text = """
             {"auths": {
                 "https://index.docker.io/v1/": {"auth": "YW5uOnBhc3M6d29yZA=="},
@@ -44,13 +44,13 @@ import Text
     @Test(arguments: [
         #"{"auths": {"a.b": {}}, "credsStore": "desktop"}"#, #"{"credHelpers": {"https://a.b/x": "desktop"}}"#,
     ])
-    func `a login that another program keeps is named, not passed over`(_ text: String) throws {
+    func `a login in a credential helper is reported, not ignored`(_ text: String) throws {
         let failure = #expect(throws: Failure.self) { try logins(text).credentials(for: "a.b") }
         #expect(failure?.why.contains("docker-credential-desktop") == true)
         if text.contains("credHelpers") { #expect(try credentials(text, "docker.io") == nil) }
     }
 
-    @Test func `what is no JSON is refused without a word of it`() {
+    @Test func `invalid JSON is refused without being quoted`() {
         let failure = #expect(throws: Failure.self) { try logins(#"{"auths": "Canary1" x"#) }
         #expect(failure.map { "\($0.message) \($0.why)".contains("Canary1") } == false)
     }

@@ -27,7 +27,7 @@ private func service() throws -> Service {
     return service
 }
 
-@Test func `the page of a service is Docker's`() throws {
+@Test func `a service's page matches Docker's`() throws {
     let page = ServicePage.text(ServiceShowing.json(try service()), now: 0)
     let expected = """
 
@@ -67,7 +67,7 @@ private func service() throws -> Service {
     #expect(page == expected)
 }
 
-@Test func `the page says how an update goes`() throws {
+@Test func `the page shows the status of an update`() throws {
     var service = try service()
     service.updateStatus = UpdateStatus()
     service.updateStatus?.state = .completed
@@ -87,7 +87,7 @@ private func service() throws -> Service {
             """))
 }
 
-@Test func `the page has what else a service asks for`() throws {
+@Test func `the page shows a service's optional settings`() throws {
     var service = try service()
     service.spec?.replicated = nil
     service.spec?.global = GlobalMode()
@@ -121,7 +121,7 @@ private func service() throws -> Service {
     }
 }
 
-@Test func `a list shows how many tasks run, and the greatest number on a node`() throws {
+@Test func `a list shows how many tasks run, and the maximum per node`() throws {
     var shown = ShownService()
     shown.service = try service()
     shown.running = 1

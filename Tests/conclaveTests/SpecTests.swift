@@ -25,7 +25,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     }
 }
 
-@Test func `an image with a command, a program with arguments`() throws {
+@Test func `an image takes a command, and a host program takes arguments`() throws {
     let image = try created("--entrypoint", "/bin/sh -c", "--tty=true", "centos", "echo hello", "--now")
     #expect(image.task?.container?.image == "centos")
     #expect(image.task?.program?.command == ["/bin/sh", "-c"])
@@ -94,7 +94,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     }
 }
 
-@Test func `small texts become parts of a program`() throws {
+@Test func `option values are parsed into a program's spec`() throws {
     let spec = try created(
         "--ulimit", "nofile=1024:2048", "--ulimit", "nproc=64", "--cap-add", "net_admin", "--cap-drop", "ALL",
         "--add-host", "db:10.0.0.1", "--network", "name=back,alias=web", "--network", "front", "--group", "audio",
@@ -137,7 +137,7 @@ private func complaint(_ body: () throws -> Void) -> String {
             == "poorly formatted environment: variable 'NOT GOOD' contains whitespaces")
 }
 
-@Test func `a health check is asked for, changed and switched off`() throws {
+@Test func `a health check can be set, changed and switched off`() throws {
     let spec = try created(
         "--health-cmd", "curl localhost", "--health-interval", "2s", "--health-retries", "4", "--health-timeout",
         "500ms",
@@ -162,7 +162,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     #expect(swapped.task?.program?.secrets.map(\.target?.name) == ["my-secret"])
 }
 
-@Test func `image, arguments and labels of containers are changed, those of programs refused`() throws {
+@Test func `a container's image, arguments and labels can be changed, but a host program refuses an image`() throws {
     let image = try created("--container-label", "a=b", "centos:7", "sleep", "1")
     let other = try changed(
         image, "--image", "centos:8", "--args", "sh -c 'echo \"x y\"'", "--container-label-rm", "a",
@@ -175,7 +175,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     #expect(said.hasPrefix("--image is for images"))
 }
 
-@Test func `the same tag again asks what it is by now; another one, and a digest, do not`() throws {
+@Test func `giving the same tag again requests a new lookup; another tag or a digest does not`() throws {
     let latest = try created("app")
     let again = try changed(latest, "--image", "app:latest")
     #expect(again.task?.container?.lookup == 1)
@@ -199,7 +199,7 @@ private func complaint(_ body: () throws -> Void) -> String {
     }
 }
 
-@Test func `a secret or config is taken from a service by ID, prefix, or name in any case`() throws {
+@Test func `a secret or config is removed from a service by ID, prefix, or name in any case`() throws {
     var spec = try created("--secret", "db", "--secret", "key", "--config", "page", "centos")
     let (db, key) = (SecretID(high: 1 << 60, low: 0), SecretID(high: 1 << 60 + 1 << 20, low: 0))
     spec.task?.program?.secrets[0].secretID = db

@@ -25,7 +25,7 @@ private func usage(at milliseconds: UInt64, processor: UInt64?, memory: UInt64? 
     return usage
 }
 
-@Test func `the share of a processor is that of the time between two readings`() {
+@Test func `CPU use is the share of the time between two readings`() {
     func cells(_ first: TaskUsage, _ second: TaskUsage, limit: UInt64 = 0) -> [String?] {
         let row = StatsCommand.Row(shown(limit: limit), first, second)
         let object = StatsCommand.listing([row], full: false).rows[0]
@@ -36,13 +36,13 @@ private func usage(at milliseconds: UInt64, processor: UInt64?, memory: UInt64? 
         cells(first, usage(at: 7000, processor: 3_151_000_000, memory: 3 << 19), limit: 64 << 20)
             == ["web.1", "w1", "152.55%", "1.5MiB / 64MiB", "-"])
     #expect(cells(first, usage(at: 6000, processor: 100_500_000))[2] == "0.05%")
-    // What can't be told is not zero: no counter, a clock that stands, a counter of another run.
+    // Unknown use is not shown as zero: no counter, a stopped clock, or a counter from another run.
     #expect(cells(first, usage(at: 6000, processor: nil)) == ["web.1", "w1", "-", "- / -", "-"])
     #expect(cells(first, usage(at: 5000, processor: 200_000_000))[2] == "-")
     #expect(cells(first, usage(at: 6000, processor: 1))[2] == "-")
 }
 
-@Test func `a task is shown with the versions it sees and the memory they are in`() {
+@Test func `a task is shown with its secrets' versions and their memory protection`() {
     var shown = shown()
     shown.task?.spec?.program = ProgramSpec()
     var reference = SecretReference()

@@ -3,7 +3,7 @@ import Testing
 
 @testable import conclave
 
-@Test func `a manager that recovers or has no room is none to count on when others fail`() {
+@Test func `a manager that is recovering or has a full disk does not count towards survivable failures`() {
     var status = ClusterStatus()
     status.members = (1...3).map { number in
         var member = MemberStatus()

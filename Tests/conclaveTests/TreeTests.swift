@@ -10,7 +10,7 @@ private func walk(_ command: Verb, _ path: [String], _ body: (Verb, [String]) th
     for inner in command.commands { try walk(inner, path + [inner.name], body) }
 }
 
-/// The parsed line of a command that is not run.
+/// A session for a command line that is parsed but not run.
 func session(_ words: [String]) throws -> Session {
     guard case .run(let parsed) = try Tree.program.parse(words) else { throw UsageError("help") }
     return Session(parsed)
@@ -29,7 +29,7 @@ func session(_ words: [String]) throws -> Session {
     }
 }
 
-@Test func `no option of a command hides another or one of the program`() {
+@Test func `no option of a command shadows another option or a global one`() {
     walk(Tree.program, []) { command, path in
         let flags = path.isEmpty ? command.flags : command.flags + Tree.program.flags
         let names = flags.flatMap { [$0.name] + $0.aliases }
@@ -39,7 +39,7 @@ func session(_ words: [String]) throws -> Session {
     }
 }
 
-@Test func `no hint leads from a harmless word to one that removes`() {
+@Test func `no hint leads from a harmless word to a command that removes something`() {
     let harmless = """
         demote promote move remote rem r re read run main town don leaves lease learn prone note rotated for format form \
         env-r env-run secret-run label ls ps stop start show get set add logs stats status network volume login
@@ -88,7 +88,7 @@ func session(_ words: [String]) throws -> Session {
     #expect(try session(["service", "update", "web", "--", "/bin/x", "-y"]).parsed.beforeDashes == 1)
 }
 
-@Test func `options of a task go into its spec, and only they`() throws {
+@Test func `a task's options go into its spec, and nothing else changes`() throws {
     var task = TaskSpec()
     try SpecFlags.apply(
         &task,

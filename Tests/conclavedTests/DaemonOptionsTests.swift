@@ -13,11 +13,11 @@ private func options(_ words: String...) throws -> DaemonOptions {
     return options
 }
 
-@Test func `without options everything is at its place`() throws {
+@Test func `without options every setting has its default`() throws {
     #expect(try options() == DaemonOptions())
 }
 
-@Test func `each option is taken`() throws {
+@Test func `each option sets its field`() throws {
     let given = try options(
         "--name", "m1", "--listen", "127.0.0.1:17377", "--advertise", "[::1]:17377", "--state-dir", "/s", "--run-dir",
         "/r", "--socket", "/c", "--socket-group", "ops", "--task-uids", "300000-300999", "--allow-root-tasks",
@@ -42,11 +42,11 @@ private func options(_ words: String...) throws -> DaemonOptions {
     ["--state-dir", "here"], ["--task-uids", "0-5"], ["--task-uids", "9-5"], ["--task-uids", "x"],
     ["--log-level", "loud"], ["--nope"], ["argument"], ["--socket", "/" + String(repeating: "x", count: 107)],
 ])
-func `what can't be is refused`(words: [String]) {
+func `an invalid command line is refused`(words: [String]) {
     #expect(throws: UsageError.self) { _ = try DaemonOptions.parse(words) }
 }
 
-@Test func `backups by the clock need a folder and a public key`() throws {
+@Test func `scheduled backups need a folder and a public key`() throws {
     let key = "CNCLB-1-p-"
     #expect(throws: UsageError.self) { _ = try options("--backup-dir", "/b") }
     #expect(throws: UsageError.self) { _ = try options("--backup-key", key) }
@@ -66,5 +66,6 @@ func `what can't be is refused`(words: [String]) {
 
 @Test func `help fits eighty columns`() throws {
     guard case .text(let text) = try DaemonOptions.parse(["--help"]) else { throw UsageError("no text") }
+    try #require(text.contains("--listen"))
     for line in text.split(separator: "\n") { #expect(line.count <= 80, "\(line)") }
 }

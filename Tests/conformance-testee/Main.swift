@@ -7,9 +7,9 @@ import Wire
 ///
 ///     conformance_test_runner --enforce_recommended .build/debug/conformance-testee
 ///
-/// A case is four bytes of length, little-endian, and a `ConformanceRequest` on standard input; its answer is the
-/// same with a `ConformanceResponse` on standard output. The end of the input between two cases ends the program.
-/// The runner's first argument, this program's own path, means nothing.
+/// A case is a four-byte little-endian length and a `ConformanceRequest` on standard input; its answer is a length and
+/// a `ConformanceResponse` on standard output. The program exits when the input ends between two cases. The runner's
+/// first argument, this program's own path, is ignored.
 @main
 struct Main {
     static func main() {
@@ -26,7 +26,7 @@ struct Main {
         }
     }
 
-    /// `count` bytes of standard input; `nil` where it ends before the first.
+    /// `count` bytes of standard input; `nil` if the input ends before the first.
     private static func read(_ count: Int) -> [UInt8]? {
         var bytes = [UInt8](repeating: 0, count: count)
         var done = 0

@@ -1,8 +1,8 @@
 // swift-tools-version: 6.3
 import PackageDescription
 
-/// Our codec beside libprotobuf's C++. A package of its own, so that nothing else needs libprotobuf; `Tools/bench codec`
-/// builds it, with what protoc makes of `proto/` in the scratch folder.
+/// Compares our codec with libprotobuf's C++. A separate package, so that nothing else needs libprotobuf; `Tools/bench
+/// codec` builds it, with the code that protoc generates from `proto/` in the scratch folder.
 let package = Package(
     name: "codec-bench",
     dependencies: [.package(name: "conclave", path: "../..")],

@@ -1,5 +1,5 @@
 #pragma once
-// What Linux offers and Swift can't say: address structures, variadic calls, and the code between clone and exec.
+// The Linux interfaces that Swift can't express: address structures, variadic calls, the code between clone and exec.
 // Every function returns 0 or a useful number, or a negative errno. Descriptors are made close-on-exec.
 #include <stdbool.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 
 // Sockets, non-blocking. `ip` is numeric.
 int cl_is_numeric(const char *ip);
-// Numeric addresses of `host`, one a line.
+// Numeric addresses of `host`, one per line.
 int cl_resolve(const char *host, char *out, size_t size);
 int cl_tcp_listen(const char *ip, uint16_t port);
 int cl_tcp_connect(const char *ip, uint16_t port);
@@ -16,12 +16,13 @@ int cl_unix_connect(const char *path);
 int cl_accept(int fd);
 int cl_socket_error(int fd);
 int cl_socket_name(int fd, bool peer, char *ip, size_t size, uint16_t *port);
-// TCP_NODELAY, keepalive, and 15 s for what the peer does not acknowledge.
+// TCP_NODELAY, keepalive, and a 15 s timeout for unacknowledged data.
 void cl_tcp_options(int fd);
 // The close that follows sends a reset.
 void cl_tcp_reset(int fd);
 int cl_peer_credentials(int fd, uint32_t *uid, uint32_t *gid, int32_t *pid);
-// The host's addresses, without loopback, link-local ones and those of container engines' bridges: "ADDRESS INTERFACE" on each line.
+// The host's addresses, without loopback, link-local ones and those of container engines' bridges: "ADDRESS INTERFACE"
+// on each line.
 int cl_addresses(char *out, size_t size);
 // The host's own address on the route to the numeric `ip`. No packet is sent.
 int cl_source_address(const char *ip, char *out, size_t size);
@@ -49,7 +50,7 @@ struct cl_spawn_arguments {
     char *const *envp;
     const char *directory;  // or null
     const int *child_fds;   // numbers in the child
-    const int *our_fds;     // what they become
+    const int *our_fds;     // the descriptors that they copy
     int fd_count;           // at most 16
     bool dies_with_parent;
 };
@@ -61,24 +62,24 @@ int cl_pidfd_signal(int pidfd, int signal);
 // Reaps a child that has ended. 1: `code` exited; 2: killed by signal `code`; 0: still runs; -ECHILD: not ours.
 int cl_reap(int pidfd, int *code);
 
-// Starts the program anew with every symbol of every library bound, and without reports of crashes, unless it was
-// started so; returns only then (0), or when it can't (-errno). No core files from then on.
+// Re-executes the program with every symbol of every library bound and without crash reports, unless it was started
+// that way; returns only then (0), or on failure (-errno). No core files from then on.
 int cl_leave_no_traces(void);
 
-// What the process was started with, its own name first, up to a null pointer.
+// The arguments of the process, its own name first, up to a null pointer.
 char *const *cl_arguments(void);
 // Core files off, not dumpable, SIGPIPE ignored, umask 077, limits for descriptors and locked memory raised.
 int cl_harden(void);
-// At most 15 bytes.
+// Names a thread; at most 15 bytes.
 void cl_name_thread(unsigned long thread, const char *name);
-// A file in memory that nobody can change; its descriptor is above those that `cl_spawn` gives to a child.
+// Makes a sealed, unchangeable file in memory; its descriptor is above those that `cl_spawn` gives to a child.
 int cl_seal_program(const char *name, const void *bytes, size_t count);
-// Read end, write end.
+// Opens a pipe: read end, write end.
 int cl_pipe(int *ends);
-// The name in a `struct dirent`, valid as long as that is.
+// The name in a `struct dirent`, valid as long as the entry is.
 const char *cl_entry_name(const void *entry);
 
-// What a thread is doing; kind 0: nothing that is worth a record.
+// A thread's current duty; kind 0: none that is worth a record.
 typedef struct {
     uint64_t kind, high, low, revision;
 } cl_duty;
@@ -87,7 +88,7 @@ typedef struct {
     cl_duty duty;
     uint64_t milliseconds;
 } cl_crash;
-// Makes `duty` that of the calling thread, and returns the one before.
+// Sets the calling thread's duty, and returns the previous one.
 cl_duty cl_exchange_duty(cl_duty duty);
-// From now on a thread that traps, aborts or faults in a duty appends a record to the file at `path`. Once a process.
+// From now on a thread that traps, aborts or faults in a duty appends a record to the file at `path`. Once per process.
 int cl_record_crashes(const char *path);

@@ -1,4 +1,4 @@
-/// A place in a file; line and column count from 1.
+/// A position in a file; line and column count from 1.
 package struct Mark: Hashable, Sendable, CustomStringConvertible {
     package var file: String
     package var line: Int
@@ -13,7 +13,7 @@ package struct Mark: Hashable, Sendable, CustomStringConvertible {
     package var description: String { "\(file):\(line):\(column)" }
 }
 
-/// A piece of a YAML document, with the place where it begins. Aliases and merge keys are resolved.
+/// A node of a YAML document, with the position where it begins. Aliases and merge keys are resolved.
 package struct YAMLNode: Hashable, Sendable {
     package indirect enum Content: Hashable, Sendable {
         case scalar(Scalar)
@@ -23,7 +23,7 @@ package struct YAMLNode: Hashable, Sendable {
 
     package var content: Content
     package var mark: Mark
-    /// A tag of the user's own, such as `!reset`; empty: none.
+    /// A custom tag, such as `!reset`; empty: no tag.
     package var tag = ""
 
     package init(_ content: Content, _ mark: Mark, tag: String = "") {
@@ -32,7 +32,7 @@ package struct YAMLNode: Hashable, Sendable {
         self.tag = tag
     }
 
-    /// Two nodes are equal when they say the same, wherever they stand.
+    /// Two nodes are equal when content and tag are equal, whatever their positions.
     package static func == (left: YAMLNode, right: YAMLNode) -> Bool {
         left.content == right.content && left.tag == right.tag
     }
@@ -44,7 +44,7 @@ package struct YAMLNode: Hashable, Sendable {
 
     package var isScalar: Bool { if case .scalar = content { true } else { false } }
 
-    /// Says nothing, or no: `null`, an empty list or mapping, `false`.
+    /// Whether the node is `null`, an empty list or mapping, or `false`.
     package var asksNothing: Bool {
         switch content {
         case .scalar(let scalar): scalar.isNull || Scalar(scalar.text, isPlain: true).truth == false
@@ -54,13 +54,13 @@ package struct YAMLNode: Hashable, Sendable {
     }
 }
 
-/// A scalar as it is written: what it means depends on who asks, for YAML's own guesses (`no`, `1e3`, `0o17`) differ
+/// A scalar as it is written. The caller decides its type, because YAML's implicit typing (`no`, `1e3`, `0o17`) differs
 /// between versions.
 package struct Scalar: Hashable, Sendable {
     package static let null = Scalar("", isPlain: true)
 
     package var text: String
-    /// Written without quotes, so that it may be a number, a truth or nothing.
+    /// Whether the scalar is unquoted, and so may be a number, a Boolean or null.
     package var isPlain: Bool
 
     package init(_ text: String, isPlain: Bool) {
@@ -70,7 +70,7 @@ package struct Scalar: Hashable, Sendable {
 
     package var isNull: Bool { isPlain && ["", "~", "null", "Null", "NULL"].contains(text) }
 
-    /// The truth that YAML 1.2 reads, or 1.1's other spellings of it.
+    /// The Boolean value in YAML 1.2, or in the additional spellings of YAML 1.1.
     package var truth: Bool? {
         guard isPlain else { return nil }
         switch text {
@@ -85,7 +85,7 @@ package struct Scalar: Hashable, Sendable {
 package struct YAMLMapping: Hashable, Sendable {
     package struct Pair: Hashable, Sendable {
         package var key: String
-        /// Where the key stands.
+        /// The position of the key.
         package var mark: Mark
         package var value: YAMLNode
 
@@ -104,10 +104,10 @@ package struct YAMLMapping: Hashable, Sendable {
 
     package subscript(key: String) -> YAMLNode? { places[key].map { pairs[$0].value } }
 
-    /// The key itself, with where it stands.
+    /// The pair for a key, including the key's position.
     package func pair(_ key: String) -> Pair? { places[key].map { pairs[$0] } }
 
-    /// Replaces the value in its place, or appends the pair.
+    /// Replaces the value in place, or appends the pair.
     package mutating func set(_ key: String, _ value: YAMLNode, at mark: Mark) {
         if let place = places[key] {
             pairs[place].value = value

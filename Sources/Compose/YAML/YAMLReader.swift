@@ -1,25 +1,25 @@
 import CYAML
 import Text
 
-/// What a YAML text may cost before it is refused.
+/// The limits beyond which a YAML text is refused.
 package enum YAMLLimits {
     /// Size of the text.
     package static let bytes = 4 << 20
-    /// Nodes inside each other, those that aliases bring along among them.
+    /// Depth of nesting, including the nodes that aliases expand to.
     package static let depth = 64
-    /// Nodes in all, those that aliases repeat among them: ten lines of aliases could ask for billions.
+    /// Total nodes, including those that aliases repeat: ten lines of aliases could expand to billions.
     package static let nodes = 200_000
-    /// Bytes of all scalars, with those that aliases repeat, and again with variables put in.
+    /// Bytes of all scalars, including those that aliases repeat; checked again after variables are substituted.
     package static let text = 16 << 20
 }
 
 extension YAMLNode {
-    /// Reads the one document of a text; `nil`: there is none, or it is empty.
+    /// Reads the single document of a text; `nil`: there is no document, or it is empty.
     ///
-    /// Anchors, aliases and merge keys (`<<`) are resolved. A key must be a scalar and stand once.
+    /// Anchors, aliases and merge keys (`<<`) are resolved. A key must be a scalar and appear only once.
     ///
-    /// - Parameter file: what the text is called in errors.
-    /// - Throws: the place and the reason.
+    /// - Parameter file: the name of the text in errors.
+    /// - Throws: the position and the reason.
     package static func read(_ text: [UInt8], file: String) throws(ComposeError) -> YAMLNode? {
         guard text.count <= YAMLLimits.bytes else {
             throw ComposeError(Mark(file, line: 1, column: 1), "the file has more than \(YAMLLimits.bytes) bytes")
@@ -31,7 +31,7 @@ extension YAMLNode {
 
 /// One pass of libyaml's parser over a text.
 ///
-/// Safe: libyaml's structures are read only between the call that fills and the one that frees them.
+/// Safe: libyaml's structures are read only between the call that fills them and the call that frees them.
 @safe
 private struct YAMLReader {
     let file: String
@@ -62,7 +62,7 @@ private struct YAMLReader {
 
     // MARK: Events
 
-    /// What the tree is built from, without libyaml's types.
+    /// A parser event, without libyaml's types.
     private enum Event {
         case start, end
         case alias(String)
@@ -116,7 +116,7 @@ private struct YAMLReader {
 
     private func problem() -> ComposeError {
         let reason = unsafe parser.problem.map { unsafe String(cString: $0) } ?? "the text can't be read"
-        // What is no text at all has an offset and no mark.
+        // An encoding error has an offset but no mark.
         guard unsafe parser.error != YAML_READER_ERROR else {
             return ComposeError(mark(at: unsafe parser.problem_offset), "not YAML: \(reason)")
         }
@@ -169,7 +169,7 @@ private struct YAMLReader {
             return node
         case .scalar(let scalar, let anchor, let tag):
             var scalar = scalar
-            // `!!str 1` is a text whatever it looks like.
+            // `!!str 1` is a string, whatever it looks like.
             if tag == "tag:yaml.org,2002:str" { scalar.isPlain = false }
             return named(anchor, YAMLNode(.scalar(scalar), mark, tag: try own(tag, mark)))
         case .sequence(let anchor, let tag):
@@ -209,7 +209,7 @@ private struct YAMLReader {
             }
             mapping.set(key.text, value, at: mark)
         }
-        // What the mapping says itself goes before what it inherits, and the first heir before the next.
+        // The mapping's own keys take precedence over merged keys, and an earlier source over a later one.
         for source in inherited {
             for pair in source.pairs where mapping[pair.key] == nil { mapping.set(pair.key, pair.value, at: pair.mark) }
         }
@@ -237,7 +237,7 @@ private struct YAMLReader {
         }
     }
 
-    /// What an alias repeats.
+    /// Counts the nodes, bytes and levels that an alias repeats against the limits.
     private mutating func count(_ extent: YAMLExtent, _ mark: Mark, depth: Int) throws(ComposeError) {
         guard depth + extent.levels <= YAMLLimits.depth else {
             throw ComposeError(mark, "more than \(YAMLLimits.depth) levels of nesting after the alias is expanded")
@@ -254,7 +254,7 @@ private struct YAMLReader {
         return node
     }
 
-    /// A tag of compose files; YAML's say nothing that is not asked for again where the value is used.
+    /// Keeps a compose tag and drops YAML's standard tags: a value's type is checked where the value is used.
     private func own(_ tag: String, _ mark: Mark) throws(ComposeError) -> String {
         if Self.kinds.contains(tag) { return "" }
         guard ["!reset", "!override"].contains(tag) else {
@@ -267,10 +267,10 @@ private struct YAMLReader {
         ["str", "int", "float", "bool", "null", "map", "seq", "merge"].map { "tag:yaml.org,2002:\($0)" } + ["", "!"])
 }
 
-/// How large a tree is.
+/// The size of a tree.
 private struct YAMLExtent {
     private(set) var nodes = 1
-    /// Of its scalars.
+    /// The bytes of the tree's scalars.
     private(set) var bytes = 0
     private(set) var levels = 1
 

@@ -1,7 +1,7 @@
 import CYAML
 
 extension YAMLNode {
-    /// The tree as YAML again, two spaces a level.
+    /// The tree as YAML text, indented by two spaces per level.
     package var yaml: String {
         var writer = YAMLWriter()
         return writer.text(of: self)
@@ -10,7 +10,7 @@ extension YAMLNode {
 
 /// libyaml's emitter over a tree.
 ///
-/// Safe: libyaml copies what an event points to before the call that makes the event returns.
+/// Safe: libyaml copies an event's data before the call that initializes the event returns.
 @safe
 private struct YAMLWriter {
     private var emitter = unsafe yaml_emitter_t()
@@ -52,7 +52,7 @@ private struct YAMLWriter {
         case .mapping(let mapping):
             unsafe emit { unsafe yaml_mapping_start_event_initialize(&$0, nil, nil, 1, YAML_BLOCK_MAPPING_STYLE) }
             for pair in mapping.pairs {
-                // Without quotes this key would merge.
+                // Without quotes, `<<` would be a merge key.
                 write(Scalar(pair.key, isPlain: pair.key != "<<"))
                 write(pair.value)
             }
@@ -60,9 +60,9 @@ private struct YAMLWriter {
         }
     }
 
-    /// A text that was quoted stays quoted: without quotes it might be a number.
+    /// A quoted string stays quoted: without quotes it might be a number.
     private mutating func write(_ scalar: Scalar) {
-        // With a byte behind it: libyaml wants a pointer also to nothing.
+        // One extra byte, because libyaml needs a non-null pointer even for an empty string.
         var text = Array(scalar.text.utf8) + [0]
         let style =
             scalar.isPlain

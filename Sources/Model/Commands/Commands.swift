@@ -19,7 +19,7 @@ public struct Bootstrap: Message {
     }
 }
 
-/// The envelope of version 1 is the entry's `sealed`. `CreateSecret` in `proto/command.proto`.
+/// A new secret. The entry's `sealed` holds the envelope of version 1. `CreateSecret` in `proto/command.proto`.
 @frozen
 public struct CreateSecret: Message {
     public var id = SecretID.none
@@ -37,12 +37,12 @@ public struct CreateSecret: Message {
     }
 }
 
-/// A new version, new labels, or both. The envelope of a new version is the entry's `sealed`; empty: none.
+/// A new version, new labels, or both. The entry's `sealed` holds the new version's envelope; empty: no new version.
 /// `UpdateSecret` in `proto/command.proto`.
 @frozen
 public struct UpdateSecret: Message {
     public var id = SecretID.none
-    /// Spec revision that the user read; 0: whatever it is.
+    /// The spec revision that the user read; 0: any revision.
     public var expected = Index.zero
     /// Absent: unchanged.
     public var spec: SecretSpec?
@@ -60,7 +60,7 @@ public struct UpdateSecret: Message {
     }
 }
 
-/// Refused while in use. `RemoveSecret` in `proto/command.proto`.
+/// Removes a secret; refused while it is in use. `RemoveSecret` in `proto/command.proto`.
 @frozen
 public struct RemoveSecret: Message {
     public var id = SecretID.none
@@ -96,7 +96,7 @@ public struct CreateConfig: Message {
     }
 }
 
-/// Refused while in use. `RemoveConfig` in `proto/command.proto`.
+/// Removes a config; refused while it is in use. `RemoveConfig` in `proto/command.proto`.
 @frozen
 public struct RemoveConfig: Message {
     public var id = ConfigID.none
@@ -134,9 +134,9 @@ public struct CreateService: Message {
 @frozen
 public struct UpdateService: Message {
     public var id = ServiceID.none
-    /// Spec revision that the user read; 0: whatever it is.
+    /// The spec revision that the user read; 0: any revision.
     public var expected = Index.zero
-    /// Absent when it is rolled back.
+    /// Absent for a rollback.
     public var spec: ServiceSpec?
     /// Swaps the spec with the previous one.
     public var rollback = false
@@ -155,7 +155,7 @@ public struct UpdateService: Message {
     }
 }
 
-/// Its tasks are stopped and forgotten. `RemoveService` in `proto/command.proto`.
+/// Removes a service; its tasks are stopped and forgotten. `RemoveService` in `proto/command.proto`.
 @frozen
 public struct RemoveService: Message {
     public var id = ServiceID.none
@@ -176,7 +176,7 @@ public struct RemoveService: Message {
 public struct AddNode: Message {
     /// `member` is filled in by apply, for a manager.
     public var node: Node?
-    /// Of a new manager.
+    /// The issuing key of a new manager.
     public var issuingKey: IssuingKey?
     public var unknown = UnknownFields()
 
@@ -220,7 +220,8 @@ public struct UpdateNode: Message {
     }
 }
 
-/// Refused for a member of consensus, and for a ready node unless forced. `RemoveNode` in `proto/command.proto`.
+/// Removes a node; refused for a member of consensus, and for a ready node unless forced. `RemoveNode` in
+/// `proto/command.proto`.
 @frozen
 public struct RemoveNode: Message {
     public var id = NodeID.none
@@ -238,14 +239,14 @@ public struct RemoveNode: Message {
     }
 }
 
-/// What the leader observed of one node. `NodeObservation` in `proto/command.proto`.
+/// The leader's observation of one node. `NodeObservation` in `proto/command.proto`.
 @frozen
 public struct NodeObservation: Message {
     public var id = NodeID.none
     public var status: NodeStatus?
     /// Absent: unchanged.
     public var description: NodeDescription?
-    /// Becomes `Node.accepted` of a row that has none.
+    /// Becomes `Node.accepted` if the row has none yet.
     public var accepted: NodeDescription?
     public var unknown = UnknownFields()
 
@@ -302,16 +303,16 @@ public struct ApproveMember: Message {
 @frozen
 public struct TaskChange: Message {
     public var id = TaskID.none
-    /// Its `spec` absent: the service's current one, if `serviceRevision` is still its spec revision. Apply fills in
-    /// name, user and status.
+    /// The task to create. Without a `spec` it gets the service's current one, if `serviceRevision` is still the spec
+    /// revision. Apply fills in name, user and status.
     public var create: StoredTask?
-    /// Assigns; refused when it is assigned already.
+    /// Assigns the task to this node; ignored if the task is already assigned.
     public var nodeID = NodeID.none
     /// Raises the desired state; unspecified: unchanged.
     public var desired = TaskState.unspecified
-    /// Taken when its state is higher than the one stored; in the same state, to say why it waits or has to stop.
+    /// Stored if its state is higher than the stored one, or is equal and explains why the task waits or must stop.
     public var status: TaskStatus?
-    /// Forgets it; left out while it is alive.
+    /// Removes the task; ignored while the task is alive.
     public var remove = false
     public var unknown = UnknownFields()
 
@@ -330,7 +331,7 @@ public struct TaskChange: Message {
     }
 }
 
-/// How the update of one service goes on; left out unless its spec revision is the one given. `UpdateProgress` in
+/// The progress of one service's update; ignored unless the service's spec revision matches. `UpdateProgress` in
 /// `proto/command.proto`.
 @frozen
 public struct UpdateProgress: Message {
@@ -354,8 +355,8 @@ public struct UpdateProgress: Message {
     }
 }
 
-/// What the tag of a service's image means for all tasks from now on; left out unless its spec revision is the one
-/// given, or when it has a digest already. `ImagePin` in `proto/command.proto`.
+/// Pins a service's image tag to a digest for all tasks from now on; ignored if the spec revision differs or the
+/// service already has a digest. `ImagePin` in `proto/command.proto`.
 @frozen
 public struct ImagePin: Message {
     public var serviceID = ServiceID.none
@@ -376,7 +377,7 @@ public struct ImagePin: Message {
     }
 }
 
-/// A batch of the planner's or the dispatcher's changes; what no longer applies is left out. `ChangeTasks` in
+/// A batch of the planner's or the dispatcher's changes; changes that no longer apply are skipped. `ChangeTasks` in
 /// `proto/command.proto`.
 @frozen
 public struct ChangeTasks: Message {
@@ -417,14 +418,14 @@ public struct RotateToken: Message {
 /// The verdict of apply: the answer to a request, remembered by its ID. `Outcome` in `proto/command.proto`.
 @frozen
 public struct Outcome: Message {
-    /// Absent: done.
+    /// Absent on success.
     public var failure: Failure?
-    /// Of the object; 16 bytes.
+    /// The object's ID; 16 bytes.
     public var id = Bytes()
     public var revision = Index.zero
-    /// Of a secret.
+    /// The version of a secret.
     public var version: UInt64 = 0
-    /// Of a new manager.
+    /// The member ID of a new manager.
     public var member = MemberID.none
     public var unknown = UnknownFields()
 

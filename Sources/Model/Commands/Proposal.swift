@@ -5,7 +5,7 @@ import Wire
 @frozen
 public struct Proposal: Message {
     public var actor: Actor?
-    /// The manager that forwarded the request; none: the leader was asked itself.
+    /// The manager that forwarded the request; none: the leader was asked directly.
     public var via = NodeID.none
     /// The leader's clock when it proposed.
     public var time = Timestamp.zero
@@ -15,10 +15,10 @@ public struct Proposal: Message {
     public var digest = Bytes()
     /// Commit index that the client knew.
     public var known = Index.zero
-    /// What is to be done.
+    /// The command to execute.
     public var command: Command?
-    /// The footprint that the command may not take the store beyond; 0: none. In the entry, so that a version with another
-    /// bound applies it alike.
+    /// The limit that the command may not push the store's footprint past; 0: no limit. It is in the entry so that a
+    /// version with a different limit applies the command the same way.
     public var footprintBytes: UInt64 = 0
     public var unknown = UnknownFields()
 
@@ -39,7 +39,7 @@ public struct Proposal: Message {
     }
 }
 
-/// What is to be done.
+/// A change to the store.
 public indirect enum Command: OneOf {
     case bootstrap(Bootstrap)
     case createSecret(CreateSecret)

@@ -5,7 +5,7 @@ import Wire
 /// `proto/command.proto`.
 @frozen
 public struct StagedSecret: Message {
-    /// Of the secret that has the name, or of a new one.
+    /// The ID of the secret with this name, or a new ID.
     public var id = SecretID.none
     public var spec: SecretSpec?
     /// The version that was current when it was staged; 0: there was no such secret.
@@ -44,7 +44,7 @@ public struct StagedConfig: Message {
     }
 }
 
-/// A service of a deployment; references may give names alone. `StagedService` in `proto/command.proto`.
+/// A service of a deployment; its references may give only names. `StagedService` in `proto/command.proto`.
 @frozen
 public struct StagedService: Message {
     public var id = ServiceID.none
@@ -62,7 +62,7 @@ public struct StagedService: Message {
     }
 }
 
-/// What is staged.
+/// A staged secret, config or service.
 public indirect enum StagedPiece: OneOf {
     case secret(StagedSecret)
     case config(StagedConfig)
@@ -82,13 +82,13 @@ public indirect enum StagedPiece: OneOf {
     }
 }
 
-/// One piece of a deployment, held back until all of them are published together. A piece that nobody publishes
-/// within ten minutes is dropped. `StagePiece` in `proto/command.proto`.
+/// One piece of a deployment, held back until all pieces are published together. A piece that is not published within
+/// ten minutes is dropped. `StagePiece` in `proto/command.proto`.
 @frozen
 public struct StagePiece: Message {
     /// Drawn by the client; 16 bytes.
     public var deployment = DeploymentID.none
-    /// What is staged.
+    /// The staged object.
     public var piece: StagedPiece?
     public var unknown = UnknownFields()
 
@@ -108,7 +108,7 @@ public struct StagePiece: Message {
 public struct PublishStack: Message {
     public var deployment = DeploymentID.none
     public var stack = ""
-    /// How many there must be.
+    /// The expected number of pieces.
     public var pieces: UInt64 = 0
     /// Services of the stack that the deployment does not have are removed.
     public var prune = false

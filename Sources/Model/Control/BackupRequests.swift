@@ -1,7 +1,7 @@
 import Bytes
 import Wire
 
-/// Who may open a backup: a public key, and how a passphrase gives the private one. `BackupRecipient` in
+/// The recipient of a backup: a public key, and how to derive the private key from a passphrase. `BackupRecipient` in
 /// `proto/control.proto`.
 @frozen
 public struct BackupRecipient: Message {
@@ -9,13 +9,13 @@ public struct BackupRecipient: Message {
     public var key = Bytes()
     /// 16 bytes; empty: there is no passphrase.
     public var salt = Bytes()
-    /// Of Argon2id.
+    /// Argon2id's number of passes.
     public var passes: UInt32 = 0
-    /// Of Argon2id.
+    /// Argon2id's memory cost.
     public var memoryKiB: UInt32 = 0
     public var unknown = UnknownFields()
 
-    /// Above them a forged header would cost whoever opens the file minutes, or all memory.
+    /// Above these limits a forged header could make opening the file take minutes, or all memory.
     public static let mostPasses: UInt32 = 10
     public static let mostMemoryKiB: UInt32 = 1 << 20
     public static let leastMemoryKiB: UInt32 = 8
@@ -32,7 +32,7 @@ public struct BackupRecipient: Message {
         try coder.unknown(&unknown)
     }
 
-    /// Whether a backup can be for it; whoever takes one from outside asks.
+    /// Whether a backup can be sealed to this recipient. Check it for any recipient that comes from outside.
     public var isValid: Bool {
         guard key.count == 32 else { return false }
         if salt.isEmpty { return passes == 0 && memoryKiB == 0 }
@@ -41,7 +41,8 @@ public struct BackupRecipient: Message {
     }
 }
 
-/// A backup of the cluster, in `BackupChunk`s on the stream of the request. `CreateBackup` in `proto/control.proto`.
+/// Requests a backup of the cluster, which arrives in `BackupChunk`s on the request's stream. `CreateBackup` in
+/// `proto/control.proto`.
 @frozen
 public struct CreateBackup: Message {
     public var recipient: BackupRecipient?
@@ -75,11 +76,11 @@ public struct BackupChunk: Message {
     }
 }
 
-/// Begins a cluster from a backup, which follows in `BackupChunk`s, with this node as its one manager.
+/// Starts a cluster from a backup, which follows in `BackupChunk`s, with this node as its only manager.
 /// `RestoreCluster` in `proto/control.proto`.
 @frozen
 public struct RestoreCluster: Message {
-    /// The private key that opens it; 32 bytes.
+    /// The private key that opens the backup; 32 bytes.
     public var key: SecretBox?
     public var advertise = ""
     public var availability = Availability.unspecified

@@ -1,13 +1,13 @@
 import Bytes
 import Wire
 
-/// What changes in the cluster, in several replies until `until`, or as long as the stream is open. `WatchEvents` in
+/// Streams the cluster's events in several replies, up to `until` or as long as the stream is open. `WatchEvents` in
 /// `proto/control.proto`.
 @frozen
 public struct WatchEvents: Message {
-    /// Events that are remembered from then on come first; zero: only what comes.
+    /// Remembered events from this time on are sent first; zero: only new events.
     public var since = Timestamp.zero
-    /// Zero: without end.
+    /// Zero: no end time.
     public var until = Timestamp.zero
     public var unknown = UnknownFields()
 
@@ -26,7 +26,7 @@ public struct WatchEvents: Message {
 @frozen
 public struct ClusterEvent: Message {
     public var index = Index.zero
-    /// When the leader proposed it.
+    /// When the leader proposed the entry.
     public var time = Timestamp.zero
     /// `cluster`, `config`, `node`, `secret`, `service` or `task`.
     public var type = ""
@@ -34,12 +34,12 @@ public struct ClusterEvent: Message {
     public var event = ""
     /// 16 bytes.
     public var id = Bytes()
-    /// When it happened, also of what is gone.
+    /// The object's name at the time of the event, even if the object is gone now.
     public var name = ""
     public var actor: Actor?
-    /// Of a node or task, in words: what it came to be.
+    /// The new state of a node or task, in words.
     public var state = ""
-    /// Of a node, in words: what it claims of itself and did not before; at most 512 bytes.
+    /// A node's new claims about itself, in words; at most 512 bytes.
     public var claims = ""
     public var unknown = UnknownFields()
 
@@ -65,7 +65,7 @@ public struct ClusterEvent: Message {
 @frozen
 public struct EventList: Message {
     public var events: [ClusterEvent] = []
-    /// Some before these are no longer remembered, or the reader was too slow for them.
+    /// Whether earlier events were missed: they are no longer remembered, or the reader was too slow.
     public var missed = false
     public var unknown = UnknownFields()
 

@@ -1,11 +1,11 @@
-/// The fewest digits that stand for an ID: shorter names are many, and a missing one must not mean something else.
+/// The shortest prefix that stands for an ID: short names are common, and a missing name must not match some ID.
 package let leastIDPrefix = 4
 
 extension Failure {
-    /// IDs that an error lists.
+    /// The most IDs that an error lists.
     private static let mostListed = 10
 
-    /// For a reference that means several objects of a kind, in Swarm's words, with their IDs.
+    /// The failure for a reference that matches several objects of a kind, in Swarm's words, with their IDs.
     package init(ambiguous kind: String, _ reference: String, ids: [String]) {
         let listed = ids.prefix(Self.mostListed).joined(separator: ", ")
         self.init(

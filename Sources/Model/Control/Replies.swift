@@ -1,23 +1,23 @@
 import Bytes
 import Wire
 
-/// The answer to a request. Type 65. A long list comes in several, the last of which ends the stream. `Reply` in
-/// `proto/control.proto`.
+/// The answer to a request. Type 65. A long list comes in several replies, the last of which ends the stream. `Reply`
+/// in `proto/control.proto`.
 @frozen
 public struct Reply: Message {
-    /// Absent: done.
+    /// Absent on success.
     public var failure: Failure?
-    /// Index that was read at, or of the entry that did it.
+    /// The index at which the store was read, or that of the entry that made the change.
     public var index = Index.zero
-    /// Of the object made or changed; 16 bytes.
+    /// The ID of the created or changed object; 16 bytes.
     public var id = Bytes()
-    /// Of a secret.
+    /// The version of a secret.
     public var version: UInt64 = 0
-    /// Where the list goes on, for `Request.page`; 16 bytes. Absent: this is its last page.
+    /// The start of the next page, for `Request.page`; 16 bytes. Absent: this is the last page.
     public var nextPage = PageID.none
-    /// The request was done, but not wholly: what is missing, for a person.
+    /// A warning for a person: the request was carried out, but something is missing or doubtful.
     public var warning = ""
-    /// What was asked for.
+    /// The requested data.
     public var result: Answer?
     public var unknown = UnknownFields()
 
@@ -37,7 +37,7 @@ public struct Reply: Message {
     }
 }
 
-/// What was asked for.
+/// The data that a reply carries.
 public indirect enum Answer: OneOf {
     case status(ClusterStatus)
     case nodes(NodeList)
@@ -81,7 +81,7 @@ public indirect enum Answer: OneOf {
     }
 }
 
-/// What became of `swarm init` or `swarm join`. `Joined` in `proto/control.proto`.
+/// The result of `swarm init` or `swarm join`. `Joined` in `proto/control.proto`.
 @frozen
 public struct Joined: Message {
     public var nodeID = NodeID.none
@@ -132,11 +132,11 @@ public struct MemberStatus: Message {
     public var voter = false
     public var leader = false
     public var reachable = false
-    /// The last entry that it is known to hold.
+    /// The last entry that the member is known to hold.
     public var match = Index.zero
-    /// Its disk has no room for entries.
+    /// Whether the member's disk has no room for entries.
     public var full = false
-    /// It has lost a part of its log, and is being sent it again.
+    /// Whether the member has lost part of its log and is being sent it again.
     public var recovering = false
     public var unknown = UnknownFields()
 
@@ -159,7 +159,7 @@ public struct MemberStatus: Message {
     }
 }
 
-/// How a daemon and its cluster are. `ClusterStatus` in `proto/control.proto`.
+/// The status of a daemon and its cluster. `ClusterStatus` in `proto/control.proto`.
 @frozen
 public struct ClusterStatus: Message {
     public var nodeID = NodeID.none
@@ -174,7 +174,7 @@ public struct ClusterStatus: Message {
     public var snapshot = Index.zero
     public var leader = MemberID.none
     public var members: [MemberStatus] = []
-    /// On this manager's disk.
+    /// The size of the log on this manager's disk.
     public var logBytes: UInt64 = 0
     public var nodes: UInt64 = 0
     public var nodesReady: UInt64 = 0
@@ -183,17 +183,17 @@ public struct ClusterStatus: Message {
     public var secrets: UInt64 = 0
     public var certificateEnd = Timestamp.zero
     public var version = ""
-    /// Of a worker's session, in words.
+    /// The state of a worker's session, in words.
     public var state = ""
     public var address = ""
     /// Whether secrets in this daemon's memory are locked.
     public var memoryLocked = false
-    /// How far this manager's log once went, if it has lost a part of it; 0: it has not.
+    /// The index that this manager's log had reached before it lost a part; 0: nothing is lost.
     public var recoveringThrough = Index.zero
     /// This manager's disk has no room for entries.
     public var full = false
     public var backups: BackupRecord?
-    /// What the leader and this daemon leave out because it ended them again and again; a sentence each.
+    /// The duties that the leader and this daemon skip after repeated crashes; one sentence each.
     public var careful: [String] = []
     public var unknown = UnknownFields()
 
@@ -232,12 +232,12 @@ public struct ClusterStatus: Message {
     }
 }
 
-/// A node with what the leader knows of it. `ShownNode` in `proto/control.proto`.
+/// A node and the leader's view of it. `ShownNode` in `proto/control.proto`.
 @frozen
 public struct ShownNode: Message {
     public var node: Node?
     public var leader = false
-    /// Of a manager.
+    /// Applies to managers only.
     public var reachable = false
     public var unknown = UnknownFields()
 
@@ -257,7 +257,7 @@ public struct ShownNode: Message {
 @frozen
 public struct NodeList: Message {
     public var nodes: [ShownNode] = []
-    /// The one whose socket was asked.
+    /// The node whose socket received the request.
     public var asked = NodeID.none
     public var unknown = UnknownFields()
 
@@ -275,14 +275,14 @@ public struct NodeList: Message {
 /// A secret without any value. `ShownSecret` in `proto/control.proto`.
 @frozen
 public struct ShownSecret: Message {
-    /// Its versions without `sealed`.
+    /// The secret; its versions have no `sealed`.
     public var secret: Secret?
     public var current: UInt64 = 0
     /// Running tasks that hold the current version.
     public var holding: UInt64 = 0
     /// Running tasks that use the secret.
     public var using: UInt64 = 0
-    /// That use it; after 1000 names, one last text says how many more do.
+    /// The services that use the secret; after 1000 names, a last item says how many more there are.
     public var services: [String] = []
     public var unknown = UnknownFields()
 
@@ -320,7 +320,7 @@ public struct SecretList: Message {
 @frozen
 public struct ShownConfig: Message {
     public var config: Config?
-    /// That use it; after 1000 names, one last text says how many more do.
+    /// The services that use the config; after 1000 names, a last item says how many more there are.
     public var services: [String] = []
     public var unknown = UnknownFields()
 
@@ -335,8 +335,8 @@ public struct ShownConfig: Message {
     }
 }
 
-/// Configs in natural order of their names; those that were not asked for by name are without their data.
-/// `ConfigList` in `proto/control.proto`.
+/// Configs in natural order of their names; a config's data is included only if it was requested by name. `ConfigList`
+/// in `proto/control.proto`.
 @frozen
 public struct ConfigList: Message {
     public var configs: [ShownConfig] = []
@@ -352,7 +352,7 @@ public struct ConfigList: Message {
     }
 }
 
-/// A service with how it fares. `ShownService` in `proto/control.proto`.
+/// A service with its running and desired task counts. `ShownService` in `proto/control.proto`.
 @frozen
 public struct ShownService: Message {
     public var service: Service?
@@ -388,7 +388,7 @@ public struct ServiceList: Message {
     }
 }
 
-/// A task with what was last observed of it. `ShownTask` in `proto/control.proto`.
+/// A task with its last observed status. `ShownTask` in `proto/control.proto`.
 @frozen
 public struct ShownTask: Message {
     public var task: StoredTask?

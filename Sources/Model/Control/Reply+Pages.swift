@@ -1,13 +1,13 @@
 extension PageID {
-    /// Where every list begins.
+    /// The start of every list.
     package static var first: PageID { PageID(high: 0, low: 1) }
 }
 
 extension Reply {
-    /// The one reply that the pages of a list make, in the list's order; any other reply stays as it is.
+    /// Merges the pages of a list into one reply, in the list's order; any other reply stays as it is.
     ///
-    /// Lists are cut in the order of IDs, so that no page costs a manager the sorting of all objects. Objects that
-    /// `operation` names keep the order of its references.
+    /// Lists are paged in ID order, so that a manager never sorts all objects for one page. Objects that `operation`
+    /// names keep the order of its references.
     package init(pages: [Reply], of operation: Operation?) {
         self = pages.last ?? Reply()
         let more = pages.dropFirst().map(\.result)
@@ -53,7 +53,7 @@ extension Operation {
 }
 
 extension StoredTask {
-    /// By service and position; the newest first where these are equal.
+    /// Orders tasks by service and position, then newest first.
     fileprivate static func precedes(_ left: StoredTask, _ right: StoredTask) -> Bool {
         if left.serviceName != right.serviceName { return left.serviceName.precedesNaturally(right.serviceName) }
         if left.slot != right.slot { return left.slot < right.slot }

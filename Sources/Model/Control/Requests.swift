@@ -1,12 +1,12 @@
 import Bytes
 import Wire
 
-/// One request. Type 64. `actor`, `via` and `digest` are filled in by the manager that was asked, and believed
-/// only from one. `Request` in `proto/control.proto`.
+/// One request. Type 64. `actor`, `via` and `digest` are filled in by the manager that was asked, and are trusted only
+/// when they come from a manager. `Request` in `proto/control.proto`.
 @frozen
 public struct Request: Message {
     public var id = RequestID.none
-    /// The highest `Reply.index` that the client has seen; zero: what the manager that it asks has applied.
+    /// The highest `Reply.index` that the client has seen; zero: the applied index of the manager that it asks.
     public var known = Index.zero
     public var timeoutMilliseconds: UInt64 = 0
     /// Read this manager's own state, however old.
@@ -15,9 +15,9 @@ public struct Request: Message {
     public var via = NodeID.none
     /// Keyed digest of the request as the client sent it; 16 bytes.
     public var digest = Bytes()
-    /// Between managers: the page of a list that is wanted; 16 bytes. Absent: the whole list in one reply.
+    /// Between managers: the requested page of a list; 16 bytes. Absent: the whole list in one reply.
     public var page = PageID.none
-    /// What is asked.
+    /// The requested operation.
     public var operation: Operation?
     public var unknown = UnknownFields()
 
@@ -39,7 +39,7 @@ public struct Request: Message {
     }
 }
 
-/// What is asked.
+/// The operation that a request asks for.
 public indirect enum Operation: OneOf {
     case getStatus(GetStatus)
     case initCluster(InitCluster)
@@ -151,10 +151,10 @@ public indirect enum Operation: OneOf {
     }
 }
 
-/// How this daemon and its cluster are. `GetStatus` in `proto/control.proto`.
+/// Requests the status of this daemon and its cluster. `GetStatus` in `proto/control.proto`.
 @frozen
 public struct GetStatus: Message {
-    /// Of this daemon alone.
+    /// Reports on this daemon only.
     public var local = false
     public var unknown = UnknownFields()
 
@@ -174,7 +174,7 @@ public struct InitCluster: Message {
     /// `host` or `host:port`; empty: the one address that is not loopback.
     public var advertise = ""
     public var availability = Availability.unspecified
-    /// Of the node; empty: the daemon's.
+    /// The node's name; empty: the daemon's default.
     public var name = ""
     public var unknown = UnknownFields()
 
@@ -235,7 +235,7 @@ public struct LeaveCluster: Message {
 @frozen
 public struct GetJoinToken: Message {
     public var role = Role.unspecified
-    /// Makes a new one first; the old one is void.
+    /// Creates a new token first, which invalidates the old one.
     public var rotate = false
     public var unknown = UnknownFields()
 
@@ -287,7 +287,7 @@ public struct Filter: Message {
     }
 }
 
-/// Changes what the operator wants of a node. `ChangeNode` in `proto/control.proto`.
+/// Changes a node's spec. `ChangeNode` in `proto/control.proto`.
 @frozen
 public struct ChangeNode: Message {
     public var reference = ""
@@ -296,7 +296,7 @@ public struct ChangeNode: Message {
     public var role = Role.unspecified
     public var labelsAdded = StringMap()
     public var labelsRemoved: [String] = []
-    /// The platform and attributes that the node claims now count from now on.
+    /// Accepts the platform and attributes that the node currently claims.
     public var acceptClaims = false
     public var unknown = UnknownFields()
 
@@ -357,7 +357,7 @@ public struct PutSecret: Message {
 @frozen
 public struct ReplaceSecret: Message {
     public var reference = ""
-    /// Spec revision that was read; 0: whatever it is.
+    /// The spec revision that was read; 0: any revision.
     public var expected = Index.zero
     /// Absent: no new version.
     public var value: SecretBox?
@@ -413,7 +413,7 @@ public struct PutConfig: Message {
     }
 }
 
-/// A new service. References to secrets and configs may give names alone. `PutService` in `proto/control.proto`.
+/// A new service. References to secrets and configs may give only names. `PutService` in `proto/control.proto`.
 @frozen
 public struct PutService: Message {
     public var spec: ServiceSpec?
@@ -436,9 +436,9 @@ public struct ReplaceService: Message {
     public var expected = Index.zero
     /// The whole new spec.
     public var spec: ServiceSpec?
-    /// Only a new number of tasks; `spec` is absent then.
+    /// Changes only the number of tasks; `spec` is then absent.
     public var replicas: UInt64?
-    /// Back to the previous spec; the others are absent then.
+    /// Rolls back to the previous spec; `spec` and `replicas` are then absent.
     public var rollback = false
     public var unknown = UnknownFields()
 
@@ -459,7 +459,7 @@ public struct ReplaceService: Message {
 /// Tasks, by service, node or reference. `ListTasks` in `proto/control.proto`.
 @frozen
 public struct ListTasks: Message {
-    /// References; none: of all services.
+    /// References to services; empty: all services.
     public var services: [String] = []
     public var nodes: [String] = []
     public var references: [String] = []

@@ -1,6 +1,6 @@
 import Wire
 
-/// What is put.
+/// The content of a piece: a secret, config or service.
 public indirect enum PieceContent: OneOf {
     case secret(PutSecret)
     case config(PutConfig)
@@ -20,16 +20,15 @@ public indirect enum PieceContent: OneOf {
     }
 }
 
-/// One piece of a deployment of a stack: nothing is seen of it until `DeployStack`. `PutPiece` in
-/// `proto/control.proto`.
+/// One piece of a stack's deployment, invisible until `DeployStack`. `PutPiece` in `proto/control.proto`.
 ///
-/// A secret, config or service that has the name already is changed then; a value that is the current one makes no
-/// version.
+/// An existing secret, config or service of the same name is then updated; a value equal to the current one creates no
+/// new version.
 @frozen
 public struct PutPiece: Message {
     /// The same for all pieces.
     public var deployment = DeploymentID.none
-    /// What is put.
+    /// The object to deploy.
     public var piece: PieceContent?
     public var unknown = UnknownFields()
 
@@ -49,7 +48,7 @@ public struct PutPiece: Message {
 public struct DeployStack: Message {
     public var deployment = DeploymentID.none
     public var stack = ""
-    /// How many there must be.
+    /// The expected number of pieces.
     public var pieces: UInt64 = 0
     /// Removes the stack's services that the deployment does not have.
     public var prune = false

@@ -1,6 +1,6 @@
 import Wire
 
-/// Why something was not done. The numbers are stable; each has one exit code of the command line.
+/// The reason for a failure. The numbers are stable; each maps to one exit code of the command line.
 @frozen
 public struct FailureCode: WireEnum {
     public var rawValue: Int32
@@ -21,13 +21,13 @@ public struct FailureCode: WireEnum {
     public static let locked = FailureCode(rawValue: 7)
     /// Exit code 8.
     public static let timedOut = FailureCode(rawValue: 8)
-    /// Corruption or a state that must not be; exit code 9.
+    /// Corruption or an impossible state; exit code 9.
     public static let integrity = FailureCode(rawValue: 9)
-    /// Known, but not in this version; exit code 1.
+    /// Known, but not implemented in this version; exit code 1.
     public static let unimplemented = FailureCode(rawValue: 32)
-    /// A follower was asked what only the leader may answer, or a node that has lost its leader; exit code 6.
+    /// A request for the leader reached a follower, or a node that has lost its leader; exit code 6.
     public static let notLeader = FailureCode(rawValue: 33)
-    /// Whether a request was carried out is not known, or can no longer be; exit code 8.
+    /// It is not known, or can no longer be known, whether a request was carried out; exit code 8.
     public static let unknownOutcome = FailureCode(rawValue: 34)
     /// The program of an `exec` can't be executed; exit code 126.
     public static let notExecutable = FailureCode(rawValue: 126)
@@ -50,7 +50,7 @@ public struct FailureCode: WireEnum {
         (127, "FAILURE_CODE_PROGRAM_NOT_FOUND"),
     ]
 
-    /// What the command line exits with.
+    /// The command line's exit code.
     public var exitCode: Int32 {
         switch self {
         case .invalid, .notFound, .denied, .conflict, .unavailable, .locked, .timedOut, .integrity, .notExecutable,
@@ -63,15 +63,15 @@ public struct FailureCode: WireEnum {
     }
 }
 
-/// Why something was not done, for a person. `Failure` in `proto/link.proto`. Never holds a secret's value.
+/// A failure, explained for a person. `Failure` in `proto/link.proto`. Never holds a secret's value.
 @frozen
 public struct Failure: Message, Error {
     public var code = FailureCode.unspecified
-    /// What happened, in one sentence.
+    /// A one-sentence description of the failure.
     public var message = ""
-    /// Why; empty: the message says it.
+    /// The cause; empty: the message already gives it.
     public var why = ""
-    /// What to do now; empty: nothing helps.
+    /// The suggested next step; empty: nothing helps.
     public var advice = ""
     public var unknown = UnknownFields()
 

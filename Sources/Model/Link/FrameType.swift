@@ -1,4 +1,4 @@
-/// What a frame's body is: the number that stands for a message on the wire. The table is in `proto/README.md`.
+/// The type of a frame's body: the number that stands for a message on the wire. The table is in `proto/README.md`.
 @frozen
 public struct FrameType: RawRepresentable, Hashable, Sendable {
     public let rawValue: UInt16
@@ -42,13 +42,13 @@ public struct FrameType: RawRepresentable, Hashable, Sendable {
     public static let execSignal = FrameType(rawValue: 52)
     public static let execExit = FrameType(rawValue: 53)
 
-    // MARK: What tasks wrote
+    // MARK: Task logs
     public static let logsStart = FrameType(rawValue: 54)
     public static let logsSource = FrameType(rawValue: 55)
     public static let logsChunk = FrameType(rawValue: 56)
     public static let logsEnd = FrameType(rawValue: 57)
 
-    // MARK: What tasks use
+    // MARK: Task resource usage
     public static let getUsage = FrameType(rawValue: 58)
     public static let taskUsage = FrameType(rawValue: 59)
 
@@ -59,9 +59,9 @@ public struct FrameType: RawRepresentable, Hashable, Sendable {
     public static let request = FrameType(rawValue: 64)
     public static let reply = FrameType(rawValue: 65)
 
-    /// Which queue it waits in: 0 consensus and the link itself, 1 requests and sessions, 2 bulk.
+    /// The queue that the frame waits in: 0 consensus and the link itself, 1 requests and sessions, 2 bulk.
     ///
-    /// Follows from the type alone; the class in a received header is never believed.
+    /// Derived from the type alone; the class in a received header is never trusted.
     @inlinable
     public var priority: UInt8 {
         switch rawValue {
@@ -71,7 +71,7 @@ public struct FrameType: RawRepresentable, Hashable, Sendable {
         }
     }
 
-    /// Which of the connections between two nodes carries it; `nil`: each, or a later version says.
+    /// The connection between two nodes that carries the frame; `nil`: either, or left to a later version.
     @inlinable
     public var lane: Lane? {
         switch rawValue {
@@ -83,13 +83,13 @@ public struct FrameType: RawRepresentable, Hashable, Sendable {
 
     /// A connection between two nodes, by what travels on it.
     public enum Lane: Sendable {
-        /// Consensus, sessions and requests: there as long as the link.
+        /// Consensus, sessions and requests; open for the life of the link.
         case control
-        /// Snapshots and the streams of programs and logs, so that none of the others waits behind them: opened on demand.
+        /// Snapshots and the streams of programs and logs, so that no other frame waits behind them; opened on demand.
         case bulk
     }
 
-    /// Whether its body counts against the credit of its stream.
+    /// Whether the frame's body counts against its stream's credit.
     @inlinable
     public var isStreamed: Bool {
         self == .snapshotChunk || self == .execInput || self == .execOutput || self == .logsChunk

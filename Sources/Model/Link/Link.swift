@@ -1,26 +1,26 @@
 import Bytes
 import Wire
 
-/// What each end says of itself inside the handshake, or in `Welcome` on a unix socket. `LinkParameters` in
+/// The parameters that each end announces in the handshake, or in `Welcome` on a unix socket. `LinkParameters` in
 /// `proto/link.proto`.
 @frozen
 public struct LinkParameters: Message {
-    /// The highest version of the framing that it speaks.
+    /// The highest framing version that the sender speaks.
     public var version: UInt32 = 0
-    /// Bits; an unknown one is ignored.
+    /// Feature bits; unknown bits are ignored.
     public var features: UInt64 = 0
     public var clusterID = ClusterID.none
     public var nodeID = NodeID.none
     public var member = MemberID.none
-    /// Of its state directory.
+    /// The incarnation of the sender's state directory.
     public var incarnation = Incarnation.none
-    /// The largest frame body that it takes, in bytes.
+    /// The largest frame body that the sender accepts, in bytes.
     public var maxFrame: UInt32 = 0
     /// Credit that a stream begins with, in bytes.
     public var window: UInt32 = 0
-    /// Its wall clock; a warning of skew, no more.
+    /// The sender's wall clock; used only to warn of skew.
     public var time = Timestamp.zero
-    /// The highest `min_level` that it applies.
+    /// The highest `min_level` that the sender can apply.
     public var level: UInt32 = 0
     /// Name and version, for people.
     public var software = ""
@@ -45,15 +45,15 @@ public struct LinkParameters: Message {
     }
 }
 
-/// In the second handshake message. `ResponderPayload` in `proto/link.proto`.
+/// The payload of the second handshake message. `ResponderPayload` in `proto/link.proto`.
 @frozen
 public struct ResponderPayload: Message {
     public var parameters: LinkParameters?
-    /// Its `Certificate`; empty towards an operator's unix socket.
+    /// The responder's `Certificate`; empty on an operator's unix socket.
     public var certificate = Bytes()
-    /// The `Certificate` of the key that signed it.
+    /// The `Certificate` of the key that signed `certificate`.
     public var issuer = Bytes()
-    /// The lowest epoch that its cluster accepts.
+    /// The lowest certificate epoch that the responder's cluster accepts.
     public var certificateEpoch: UInt32 = 0
     public var rootEpoch: UInt32 = 0
     /// Ed25519 public key of the root, for a joiner, whose token has only its digest; 32 bytes.
@@ -74,16 +74,16 @@ public struct ResponderPayload: Message {
     }
 }
 
-/// In the third handshake message. `InitiatorPayload` in `proto/link.proto`.
+/// The payload of the third handshake message. `InitiatorPayload` in `proto/link.proto`.
 @frozen
 public struct InitiatorPayload: Message {
     public var parameters: LinkParameters?
-    /// Empty when it joins.
+    /// Empty when the initiator is joining.
     public var certificate = Bytes()
     public var issuer = Bytes()
-    /// The node that it means to reach; none: any manager.
+    /// The node that the initiator wants to reach; none: any manager.
     public var expected = NodeID.none
-    /// When it joins by a token.
+    /// Present when the initiator joins with a token.
     public var enrol: Enrol?
 
     @inlinable
@@ -116,7 +116,7 @@ public struct Welcome: Message {
     }
 }
 
-/// The authenticated close, and why. A channel that just ends has failed. Type 2. `Goodbye` in
+/// An authenticated close, with its reason. A channel that ends without one has failed. Type 2. `Goodbye` in
 /// `proto/link.proto`.
 @frozen
 public struct Goodbye: Message {
@@ -163,8 +163,8 @@ public struct Pong: Message {
     }
 }
 
-/// Asks the end that dialled a link for its bulk connection; on that connection, answers that it stays. Type 10.
-/// `DialBulk` in `proto/link.proto`.
+/// Asks the end that dialled a link to open the bulk connection; sent on that connection, confirms that it stays open.
+/// Type 10. `DialBulk` in `proto/link.proto`.
 @frozen
 public struct DialBulk: Message {
     @inlinable
@@ -174,7 +174,7 @@ public struct DialBulk: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) { coder.dropUnknown() }
 }
 
-/// The receiver of a stream took so many bytes of it. Type 5. `Credit` in `proto/link.proto`.
+/// The number of bytes that a stream's receiver has consumed. Type 5. `Credit` in `proto/link.proto`.
 @frozen
 public struct Credit: Message {
     public var bytes: UInt32 = 0
@@ -189,20 +189,20 @@ public struct Credit: Message {
     }
 }
 
-/// What a joiner says of itself. It proves the token by the handshake and by `token_signature`. `Enrol` in
+/// A joiner's description of itself. The handshake and `token_signature` prove that it holds the token. `Enrol` in
 /// `proto/link.proto`.
 @frozen
 public struct Enrol: Message {
-    /// Its X25519 public key; the handshake proves that it has the other half; 32 bytes.
+    /// The joiner's X25519 public key; the handshake proves that it holds the private key; 32 bytes.
     public var key = Bytes()
     public var name = ""
-    /// Where others reach it; empty for a worker that takes no links.
+    /// The address at which other nodes reach the joiner; empty for a worker that accepts no links.
     public var address = ""
     public var availability = Availability.unspecified
     public var incarnation = Incarnation.none
     /// A manager's own Ed25519 public key for signing certificates; 32 bytes.
     public var issuingKey = Bytes()
-    /// Ed25519, over the key, by the token's signing half; 64 bytes.
+    /// An Ed25519 signature over the key, made with the token's signing key; 64 bytes.
     public var tokenSignature = Bytes()
     public var description: NodeDescription?
     public var level: UInt32 = 0
@@ -225,27 +225,26 @@ public struct Enrol: Message {
     }
 }
 
-/// The joiner's identity. Type 7, the only frame after a handshake that joins. `EnrolAnswer` in
-/// `proto/link.proto`.
+/// The joiner's identity. Type 7, the only frame after a join handshake. `EnrolAnswer` in `proto/link.proto`.
 @frozen
 public struct EnrolAnswer: Message {
-    /// Refused.
+    /// Present when the joiner is refused.
     public var failure: Failure?
     public var nodeID = NodeID.none
     public var member = MemberID.none
     public var clusterID = ClusterID.none
-    /// Its digest is in the token.
+    /// The root's public key, whose digest is in the token.
     public var rootKey = Bytes()
     public var certificate = Bytes()
     public var issuer = Bytes()
-    /// Of a manager: the certificate of its own issuing key.
+    /// For a manager: the certificate of its own issuing key.
     public var ownIssuer = Bytes()
     public var ticket = Handle.none
     /// The pre-shared key of the ticket; 32 bytes.
     public var ticketKey: SecretBox?
     public var managers: [ManagerAddress] = []
     public var role = Role.unspecified
-    /// Ask there instead: `host:port`.
+    /// The leader to ask instead: `host:port`.
     public var leader = ""
     /// Epoch of the key that the ticket derives from, for the hello.
     public var ticketEpoch: UInt32 = 0
@@ -279,7 +278,7 @@ public struct EnrolAnswer: Message {
 public struct ClusterKeys: Message {
     public var nodeID = NodeID.none
     public var sealed = Bytes()
-    /// What the member answers once it has them on disk; 32 bytes.
+    /// The value that the member returns once the keys are on its disk; 32 bytes.
     public var commitment = Bytes()
 
     @inlinable

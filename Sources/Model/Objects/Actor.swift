@@ -1,12 +1,12 @@
 import Wire
 
-/// Who asked.
+/// The kind of requester.
 @frozen
 public struct ActorKind: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
     @inlinable public static var unspecified: ActorKind { ActorKind(rawValue: 0) }
-    /// A process of a manager's host, on the control socket.
+    /// A process on a manager's host, using the control socket.
     public static let local = ActorKind(rawValue: 1)
     /// A certified operator over TCP.
     public static let remote = ActorKind(rawValue: 2)
@@ -20,15 +20,15 @@ public struct ActorKind: WireEnum {
     ]
 }
 
-/// Who asked for a change; recorded in the entry. `Actor` in `proto/model.proto`.
+/// The requester of a change; recorded in the entry. `Actor` in `proto/model.proto`.
 @frozen
 public struct Actor: Message {
     public var kind = ActorKind.unspecified
     public var uid: UInt32 = 0
     public var gid: UInt32 = 0
-    /// The node whose socket was asked.
+    /// The node whose socket received the request.
     public var host = ""
-    /// Of an operator, or of the part of the cluster.
+    /// The name of an operator, or of the cluster's component.
     public var name = ""
     public var unknown = UnknownFields()
 

@@ -1,13 +1,13 @@
 import Wire
 
-/// What became of a backup.
+/// The outcome of a backup.
 @frozen
 public struct BackupNews: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
     @inlinable public static var unspecified: BackupNews { BackupNews(rawValue: 0) }
     public static let stored = BackupNews(rawValue: 1)
-    /// A cluster was begun from it, for a trial.
+    /// A trial cluster was started from the backup.
     public static let rehearsed = BackupNews(rawValue: 2)
     public static let failed = BackupNews(rawValue: 3)
     public static let names: [(Int32, String)] = [
@@ -18,15 +18,15 @@ public struct BackupNews: WireEnum {
     ]
 }
 
-/// Notes what became of a backup: a request, and the command that it becomes. `NoteBackup` in `proto/model.proto`.
+/// Records the outcome of a backup; both a request and the resulting command. `NoteBackup` in `proto/model.proto`.
 @frozen
 public struct NoteBackup: Message {
     public var news = BackupNews.unspecified
-    /// The last entry in it.
+    /// The last entry in the backup.
     public var index = Index.zero
-    /// Why it failed, and where.
+    /// Why and where the backup failed.
     public var reason = ""
-    /// Of a rehearsal: as of when that backup was; zero: of now.
+    /// For a rehearsal: when the rehearsed backup was taken; zero: now.
     public var taken = Timestamp.zero
     public var unknown = UnknownFields()
 
@@ -50,17 +50,17 @@ public struct NoteBackup: Message {
     }
 }
 
-/// The last backup and the last rehearsal, and what has failed since. `BackupRecord` in `proto/model.proto`.
+/// The last backup, the last rehearsal, and any failure since. `BackupRecord` in `proto/model.proto`.
 @frozen
 public struct BackupRecord: Message {
     public var stored = Timestamp.zero
     public var storedIndex = Index.zero
     public var rehearsed = Timestamp.zero
     public var rehearsedIndex = Index.zero
-    /// Zero: none has failed since the last one was stored.
+    /// Zero: no backup has failed since the last one was stored.
     public var failed = Timestamp.zero
     public var failure = ""
-    /// As of when the backup was that was last rehearsed.
+    /// When the last rehearsed backup was taken.
     public var restorable = Timestamp.zero
     public var unknown = UnknownFields()
 

@@ -7,9 +7,9 @@ public struct ClusterSpec: Message {
     public var name = ""
     /// How many ended tasks a slot keeps.
     public var taskHistory: UInt32 = 0
-    /// How long a worker may act unheard.
+    /// How long a worker may act without contact with the leader.
     public var leaseMilliseconds: UInt64 = 0
-    /// Consensus: one tick.
+    /// The length of one consensus tick.
     public var tickMilliseconds: UInt64 = 0
     public var heartbeatTicks: UInt32 = 0
     public var electionTicks: UInt32 = 0
@@ -39,11 +39,11 @@ public struct ClusterSpec: Message {
 /// A standing join token. `JoinToken` in `proto/model.proto`.
 @frozen
 public struct JoinToken: Message {
-    /// What the one who joins by it becomes.
+    /// The role of a node that joins with this token.
     public var role = Role.unspecified
-    /// What the joiner says in the clear hello.
+    /// The handle that the joiner sends in the clear hello.
     public var handle = Handle.none
-    /// Ed25519 half of the key that signs the enrolment; 32 bytes.
+    /// The public half of the Ed25519 key that signs the enrolment; 32 bytes.
     public var publicKey = Bytes()
     /// The token's secret in a `ValueEnvelope`, so that managers can show it and derive its key.
     public var sealed = Bytes()
@@ -66,7 +66,7 @@ public struct JoinToken: Message {
 @frozen
 public struct IssuingKey: Message {
     public var nodeID = NodeID.none
-    /// Its `Certificate`, signed by the root.
+    /// The key's `Certificate`, signed by the root.
     public var certificate = Bytes()
     public var unknown = UnknownFields()
 
@@ -109,12 +109,12 @@ public struct Cluster: Message {
     /// Ed25519 public key of the root; 32 bytes.
     public var rootKey = Bytes()
     public var rootEpoch: UInt32 = 0
-    /// Of the certificates that are issued: one more each time that a cluster begins anew from what it was.
+    /// The epoch of issued certificates; incremented whenever the cluster is recreated from its earlier state.
     public var certificateEpoch: UInt32 = 0
     public var issuingKeys: [IssuingKey] = []
     public var tokens: [JoinToken] = []
     public var payloadKeys: [KeyEpoch] = []
-    /// The one in use for new values.
+    /// The epoch of the payload key used for new values.
     public var payloadEpoch: UInt32 = 0
     /// Epoch of the key that link tickets derive from.
     public var linkEpoch: UInt32 = 0

@@ -1,7 +1,7 @@
 import Bytes
 import Wire
 
-/// What a user asked of a config. `ConfigSpec` in `proto/model.proto`.
+/// The user's settings for a config. `ConfigSpec` in `proto/model.proto`.
 @frozen
 public struct ConfigSpec: Message {
     public var name = ""

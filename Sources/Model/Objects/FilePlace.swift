@@ -1,4 +1,4 @@
-/// One of the two sets of files in a task's file system in memory.
+/// One of the two sets of files in a task's in-memory file system.
 package enum FileTree: String, Sendable, CaseIterable {
     case secrets, configs
 
@@ -6,7 +6,7 @@ package enum FileTree: String, Sendable, CaseIterable {
     package var folder: String { "/run/\(rawValue)" }
 }
 
-/// Where the file of a target lies in its task's file system in memory.
+/// The location of a target's file in its task's in-memory file system.
 package struct FilePlace: Equatable, Sendable {
     package var tree: FileTree
     /// Relative to the tree's folder.
@@ -14,15 +14,15 @@ package struct FilePlace: Equatable, Sendable {
     /// The absolute path at which the file is mounted into a container; `nil`: the tree's folder shows it.
     package var mountPoint: String?
 
-    /// Folders and name of one target together. Wiping descends recursively, so the depth has a bound.
+    /// The most path components in one target. Wiping descends recursively, so the depth is bounded.
     package static let mostParts = 32
     /// The folder of each tree that holds the files with a mount point.
     package static let mountedFolder = ".root"
 
     /// The places of the normalised `target` of a secret or a config, whose usual tree is `own`.
     ///
-    /// A target below `/var/run/secrets` or `/var/run/configs` has two. In most images `/var/run` is a link to `/run`, so
-    /// the mount point is in a read-only folder of ours, where the engine can't create it.
+    /// A target below `/var/run/secrets` or `/var/run/configs` has two places. In most images `/var/run` is a link to
+    /// `/run`, so the mount point is in a read-only folder of ours, where the engine can't create it.
     package static func all(of target: String, in own: FileTree) -> [FilePlace] {
         guard target.utf8.starts(with: "/".utf8) else { return [FilePlace(tree: own, path: target)] }
         func places(below root: String) -> [FilePlace] {

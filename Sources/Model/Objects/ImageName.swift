@@ -1,18 +1,18 @@
 /// The name of an image, as people write it: `[host[:port]/]repository[:tag][@algorithm:digest]`.
 public struct ImageName: Hashable, Sendable {
-    /// With the registry's host, if there is one.
+    /// Includes the registry's host, if there is one.
     public var repository: String
     /// `latest` when neither tag nor digest is given.
     public var tag: String?
-    /// `sha256:…`; what it names never changes.
+    /// `sha256:…`; the image that it names never changes.
     public var digest: String?
 
-    /// Parts any text; whether it has the form of a name is asked of `isValid`.
+    /// Splits any text; `isValid` says whether the text is a well-formed name.
     public init(_ text: String) {
         let parts = text.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
         digest = parts.count == 2 ? String(parts[1]) : nil
         let name = parts.first ?? ""
-        // A colon before the last slash is that of the registry's port.
+        // A colon before the last slash belongs to the registry's port.
         let last = name.lastIndex(of: "/") ?? name.startIndex
         if let colon = name[last...].lastIndex(of: ":") {
             repository = String(name[..<colon])
@@ -23,20 +23,20 @@ public struct ImageName: Hashable, Sendable {
         }
     }
 
-    /// What the engine is asked for: the digest counts where there is one.
+    /// The reference that the engine is asked for: a digest takes precedence over the tag.
     public var reference: String {
         digest.map { "\(repository)@\($0)" } ?? "\(repository):\(tag ?? "latest")"
     }
 
-    /// An image as the user named it, with a digest behind it unless it has one, or `digest` is empty.
+    /// The image as the user named it, with `digest` appended unless the name has a digest or `digest` is empty.
     public static func pinned(_ image: String, _ digest: String) -> String {
         digest.isEmpty || ImageName(image).digest != nil ? image : "\(image)@\(digest)"
     }
 
-    /// What names Docker's own registry.
+    /// The name of Docker's default registry.
     public static let usualRegistry = "docker.io"
 
-    /// The host, and the port if there is one, of the registry that has it.
+    /// The host of the image's registry, with the port if there is one.
     public var registry: String {
         guard let slash = repository.firstIndex(of: "/"), Self.isHost(repository[..<slash]) else {
             return Self.usualRegistry
@@ -44,15 +44,15 @@ public struct ImageName: Hashable, Sendable {
         return String(repository[..<slash])
     }
 
-    /// Of the engine's digests of an image, that of this repository; engines write the registry's name in full, or leave
-    /// out the usual one.
+    /// The digest of this repository among the engine's digests of an image. Engines either write the registry's name
+    /// in full or omit the default one.
     public func digest(among digests: [String]) -> String? {
         func name(_ entry: String) -> Substring { entry.prefix { $0 != "@" } }
         return digests.first { Self.familiar(name($0)) == Self.familiar(repository[...]) }
             ?? digests.first { name($0).hasSuffix("/" + repository) } ?? digests.first
     }
 
-    /// A repository without what is usual.
+    /// A repository without the default registry and `library/`.
     private static func familiar(_ repository: Substring) -> Substring {
         var short = repository
         for usual in ["\(usualRegistry)/", "library/"] where short.hasPrefix(usual) { short.removeFirst(usual.count) }
@@ -70,14 +70,14 @@ extension ImageName {
             && digest.map(Self.isDigest) ?? true
     }
 
-    /// Small letters and digits, with single separators between them.
+    /// Lowercase letters and digits, with single separators between them.
     private static func isComponent(_ text: Substring) -> Bool {
         let units = text.utf8
         guard let first = units.first, let last = units.last, isSmall(first), isSmall(last) else { return false }
         return units.allSatisfy { isSmall($0) || "-_.".utf8.contains($0) } && !text.contains("..")
     }
 
-    /// Only what looks like a host is one: the first part of `library/nginx` is not.
+    /// Whether the text looks like a host: the first part of `library/nginx` does not.
     private static func isHost(_ text: Substring) -> Bool {
         guard text == "localhost" || text.utf8.contains(where: { $0 == 0x2e || $0 == 0x3a }) else { return false }
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)

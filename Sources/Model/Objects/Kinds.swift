@@ -1,6 +1,6 @@
 import Wire
 
-/// What a node may do, as the replicated node table says; never read from a certificate.
+/// A node's role, as the replicated node table gives it; never read from a certificate.
 @frozen
 public struct Role: WireEnum {
     public var rawValue: Int32
@@ -34,12 +34,12 @@ public struct Availability: WireEnum {
     ]
 }
 
-/// What the leader knows of a node's session.
+/// The state of a node's session, as the leader sees it.
 @frozen
 public struct NodeState: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
-    /// Not heard of since the leader took office.
+    /// No contact since the leader took office.
     @inlinable public static var unspecified: NodeState { NodeState(rawValue: 0) }
     public static let ready = NodeState(rawValue: 1)
     /// The lease lapsed.
@@ -51,7 +51,7 @@ public struct NodeState: WireEnum {
     ]
 }
 
-/// How far a manager has come into consensus.
+/// A manager's stage in joining consensus.
 @frozen
 public struct MemberState: WireEnum {
     public var rawValue: Int32
@@ -69,12 +69,12 @@ public struct MemberState: WireEnum {
     ]
 }
 
-/// How far a task has come; it only ever grows.
+/// A task's stage in its life cycle; it only ever increases.
 @frozen
 public struct TaskState: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
-    /// Made, not yet looked at.
+    /// Created, not yet examined.
     @inlinable public static var unspecified: TaskState { TaskState(rawValue: 0) }
     /// Waits for a node.
     public static let pending = TaskState(rawValue: 64)
@@ -93,7 +93,7 @@ public struct TaskState: WireEnum {
     public static let rejected = TaskState(rawValue: 768)
     /// Only as a desired state: to be stopped, then forgotten.
     public static let remove = TaskState(rawValue: 800)
-    /// Its node is gone; nobody knows how it ended.
+    /// Its node is gone; how it ended is unknown.
     public static let orphaned = TaskState(rawValue: 832)
     public static let names: [(Int32, String)] = [
         (0, "TASK_STATE_UNSPECIFIED"),
@@ -131,14 +131,14 @@ public struct RestartCondition: WireEnum {
     ]
 }
 
-/// What a task does when its node's lease lapses.
+/// A task's behaviour when its node's lease lapses.
 @frozen
 public struct OnPartition: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
     /// Keep.
     @inlinable public static var unspecified: OnPartition { OnPartition(rawValue: 0) }
-    /// Goes on with the values that it holds.
+    /// Keeps running with the values that it holds.
     public static let keep = OnPartition(rawValue: 1)
     /// Is stopped, then its values are wiped.
     public static let stop = OnPartition(rawValue: 2)
@@ -149,7 +149,7 @@ public struct OnPartition: WireEnum {
     ]
 }
 
-/// What a task demands of the memory that holds its secrets.
+/// A task's requirement for the memory that holds its secrets.
 @frozen
 public struct MemoryDemand: WireEnum {
     public var rawValue: Int32

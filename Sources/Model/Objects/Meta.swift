@@ -1,11 +1,11 @@
 import Wire
 
-/// What every object carries. `Meta` in `proto/model.proto`.
+/// The metadata of every object. `Meta` in `proto/model.proto`.
 @frozen
 public struct Meta: Message {
-    /// Index of the entry that last changed anything of the object.
+    /// Index of the entry that last changed the object in any way.
     public var revision = Index.zero
-    /// Index of the entry that last changed its spec; the one that an update compares.
+    /// Index of the entry that last changed the object's spec; an update compares this one.
     public var specRevision = Index.zero
     public var created = Timestamp.zero
     public var updated = Timestamp.zero

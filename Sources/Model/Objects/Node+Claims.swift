@@ -1,12 +1,12 @@
 import Wire
 
 extension Node {
-    /// The description whose platform and attributes constraints, placeholders and lists go by.
+    /// The description whose platform and attributes are used by constraints, placeholders and lists.
     ///
-    /// A node that could change them by itself would choose its tasks, and with them their secrets.
+    /// A node that could change them by itself could choose its tasks, and so obtain their secrets.
     package var facts: NodeDescription { accepted ?? description ?? NodeDescription() }
 
-    /// Where the node's latest description contradicts its row, as `KEY=VALUE` with the keys of constraints.
+    /// The claims in the node's latest description that contradict its row, as `KEY=VALUE` with constraint keys.
     package var unacceptedClaims: [String] {
         var known = facts
         known.hostname = name

@@ -1,7 +1,7 @@
 import Bytes
 import Wire
 
-/// What the operator wants of a node. `NodeSpec` in `proto/model.proto`.
+/// The operator's settings for a node. `NodeSpec` in `proto/model.proto`.
 @frozen
 public struct NodeSpec: Message {
     public var labels = StringMap()
@@ -22,7 +22,7 @@ public struct NodeSpec: Message {
     }
 }
 
-/// What a node says of itself. `NodeDescription` in `proto/model.proto`.
+/// A node's description of itself. `NodeDescription` in `proto/model.proto`.
 @frozen
 public struct NodeDescription: Message {
     public var hostname = ""
@@ -31,14 +31,14 @@ public struct NodeDescription: Message {
     /// Processors, in billionths.
     public var cpuNano: UInt64 = 0
     public var memoryBytes: UInt64 = 0
-    /// Of Conclave.
+    /// The version of Conclave.
     public var version = ""
-    /// The attribute with the socket of the engine that the daemon has found; it stays while that engine is away.
+    /// The attribute that holds the socket of the engine that the daemon found; it stays while that engine is down.
     package static let engineAttribute = "engine"
-    /// What its runners can do, and what they can't.
+    /// The abilities and limitations of the node's runners.
     public var attributes = StringMap()
     public var protection = Protection.unspecified
-    /// Kinds of tasks that it can run now, `process` and `container`; others are not assigned to it.
+    /// The kinds of tasks that the node can run now, `process` and `container`; other kinds are not assigned to it.
     public var runners: [String] = []
     public var unknown = UnknownFields()
 
@@ -60,12 +60,12 @@ public struct NodeDescription: Message {
     }
 }
 
-/// What the leader observed. `NodeStatus` in `proto/model.proto`.
+/// The leader's observation of a node. `NodeStatus` in `proto/model.proto`.
 @frozen
 public struct NodeStatus: Message {
     public var state = NodeState.unspecified
     public var message = ""
-    /// Where its session comes from.
+    /// The address that the node's session comes from.
     public var address = ""
     public var since = Timestamp.zero
     public var unknown = UnknownFields()
@@ -83,7 +83,7 @@ public struct NodeStatus: Message {
     }
 }
 
-/// A process with an identity; a row of the node table, which is the list of who may come in. `Node` in
+/// A process with an identity; a row of the node table, which lists the nodes that may connect. `Node` in
 /// `proto/model.proto`.
 @frozen
 public struct Node: Message {
@@ -97,27 +97,27 @@ public struct Node: Message {
     public var status: NodeStatus?
     /// None for a worker.
     public var member = MemberID.none
-    /// Of its state directory.
+    /// The incarnation of the node's state directory.
     public var incarnation = Incarnation.none
     /// Where other nodes reach it: `host:port`.
     public var address = ""
     /// Its X25519 public key; 32 bytes.
     public var key = Bytes()
-    /// Of its certificate.
+    /// The serial of the node's certificate.
     public var serial = Serial.none
     /// Still accepted until `previous_until`.
     public var previousSerial = Serial.none
     public var previousUntil = Timestamp.zero
     public var certificateEnd = Timestamp.zero
-    /// Handle of its link ticket; no other opens its links.
+    /// The handle of the node's link ticket; no other ticket opens its links.
     public var ticket = Handle.none
     public var ticketEpoch: UInt32 = 0
     public var memberState = MemberState.unspecified
-    /// What it acknowledged of the cluster keys; 32 bytes.
+    /// The commitment of the cluster keys that the node acknowledged; 32 bytes.
     public var keyringCommitment = Bytes()
     public var engineVersion = ""
-    /// Its description as of joining, or as an operator accepted it since: platform and attributes count from here.
-    /// Absent: `description` is that one.
+    /// The node's description when it joined, or as an operator accepted it since; the source of its platform and
+    /// attributes. Absent: `description` is used.
     public var accepted: NodeDescription?
     public var unknown = UnknownFields()
 
@@ -151,12 +151,12 @@ public struct Node: Message {
     }
 }
 
-/// Where a manager is. `ManagerAddress` in `proto/model.proto`.
+/// A manager's address. `ManagerAddress` in `proto/model.proto`.
 @frozen
 public struct ManagerAddress: Message {
     public var nodeID = NodeID.none
     public var address = ""
-    /// Of its certificate.
+    /// The serial of the manager's certificate.
     public var serial = Serial.none
     public var unknown = UnknownFields()
 

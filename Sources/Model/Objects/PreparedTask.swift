@@ -1,12 +1,12 @@
-/// What a runner found out while it made a task ready.
+/// The facts that a runner learned while it prepared a task.
 public struct PreparedTask: Equatable, Sendable {
-    /// The engine's; empty: no container.
+    /// The engine's ID of the container; empty: no container.
     public var containerID = ""
-    /// The digest of the image, or the engine's own ID of one that came from no registry; empty: no image.
+    /// The image's digest, or the engine's own ID for an image from no registry; empty: no image.
     public var imageDigest = ""
-    /// Its tag was looked up at the registry, and the image fetched: it was not there already.
+    /// Whether the tag was looked up at the registry and the image fetched, rather than found on the node.
     public var imageFetched = false
-    /// What the image itself says about how to check its health.
+    /// The health check that the image itself defines.
     public var health: HealthCheck?
 
     public init() {}
@@ -16,7 +16,7 @@ extension HealthCheck {
     /// Whether there is anything to check.
     public var isOn: Bool { !test.isEmpty && test[0] != "NONE" }
 
-    /// This check, and where it says nothing the image's own.
+    /// This check, with unset fields taken from the image's check.
     public func over(_ image: HealthCheck?) -> HealthCheck {
         guard let image else { return self }
         func given<T: BinaryInteger>(_ mine: T, _ other: T) -> T { mine == 0 ? other : mine }

@@ -3,7 +3,7 @@ import Wire
 /// Where and how a task sees a secret or a config. `FileTarget` in `proto/model.proto`.
 @frozen
 public struct FileTarget: Message {
-    /// Below `/run/secrets` or `/run/configs`, normalised; or absolute where the runner can do it.
+    /// A normalised path below `/run/secrets` or `/run/configs`, or an absolute path if the runner supports it.
     public var name = ""
     /// Decimal; empty: the task's user.
     public var uid = ""
@@ -69,7 +69,7 @@ public struct ConfigReference: Message {
     }
 }
 
-/// Something mounted into a task. `Mount` in `proto/model.proto`.
+/// A mount in a task. `Mount` in `proto/model.proto`.
 @frozen
 public struct Mount: Message {
     public var type = MountType.unspecified
@@ -80,13 +80,13 @@ public struct Mount: Message {
     public var readOnly = false
     /// `rprivate`, `private`, `rshared`, `shared`, `rslave` or `slave`; empty: `rprivate`.
     public var propagation = ""
-    /// Of a volume: begins empty, not with what the image has at the target.
+    /// For a volume: starts empty instead of with the image's files at the target.
     public var noCopy = false
-    /// Of a tmpfs; 0: no limit but the task's.
+    /// The size of a tmpfs; 0: only the task's limit applies.
     public var sizeBytes: UInt64 = 0
     /// Permission bits of a tmpfs; 0: 01777.
     public var mode: UInt32 = 0
-    /// Of a new volume; empty: the engine's own.
+    /// The driver of a new volume; empty: the engine's default.
     public var volumeDriver = ""
     public var volumeOptions = StringMap()
     public var volumeLabels = StringMap()
@@ -112,20 +112,20 @@ public struct Mount: Message {
     }
 }
 
-/// How it is found out whether a running task is well. `HealthCheck` in `proto/model.proto`.
+/// The check that decides whether a running task is healthy. `HealthCheck` in `proto/model.proto`.
 @frozen
 public struct HealthCheck: Message {
     /// `NONE`, or `CMD` and a program with its arguments, or `CMD-SHELL` and a line for a shell. Empty: the image's.
     public var test: [String] = []
-    /// Between two checks; 0: 30 s.
+    /// The time between two checks; 0: 30 s.
     public var intervalMilliseconds: UInt64 = 0
-    /// How long one may take; 0: 30 s.
+    /// How long one check may take; 0: 30 s.
     public var timeoutMilliseconds: UInt64 = 0
     /// Failures in a row that make a task unhealthy; 0: 3.
     public var retries: UInt32 = 0
-    /// After the start, while failures do not count.
+    /// The time after the start during which failures do not count.
     public var startPeriodMilliseconds: UInt64 = 0
-    /// Between checks within the start period; 0: 5 s.
+    /// The time between checks within the start period; 0: 5 s.
     public var startIntervalMilliseconds: UInt64 = 0
     public var unknown = UnknownFields()
 
@@ -144,10 +144,10 @@ public struct HealthCheck: Message {
     }
 }
 
-/// A bound on what a process may use; -1: none. `Ulimit` in `proto/model.proto`.
+/// A resource limit of a process; -1: unlimited. `Ulimit` in `proto/model.proto`.
 @frozen
 public struct Ulimit: Message {
-    /// As in `setrlimit`, in small letters without the prefix: `nofile`.
+    /// As in `setrlimit`, in lowercase and without the prefix: `nofile`.
     public var name = ""
     public var soft: Int64 = 0
     public var hard: Int64 = 0
@@ -165,10 +165,10 @@ public struct Ulimit: Message {
     }
 }
 
-/// What a task runs and its surroundings, whatever runs it. `ProgramSpec` in `proto/model.proto`.
+/// A task's program and its environment, independent of the runner. `ProgramSpec` in `proto/model.proto`.
 @frozen
 public struct ProgramSpec: Message {
-    /// The program, an absolute path or a name for PATH, and what always follows it. Of a container: its entry point;
+    /// The program (an absolute path or a name in PATH) and its fixed arguments. For a container: the entry point;
     /// empty: the image's.
     public var command: [String] = []
     /// `NAME=value`.
@@ -184,16 +184,16 @@ public struct ProgramSpec: Message {
     public var stopGraceMilliseconds: UInt64?
     public var secrets: [SecretReference] = []
     public var configs: [ConfigReference] = []
-    /// Follow the command. Of a container: in the place of those of the image.
+    /// The arguments after the command. In a container they replace the image's arguments.
     public var arguments: [String] = []
-    /// Further groups of its user, by name or number.
+    /// Supplementary groups of the task's user, by name or number.
     public var groups: [String] = []
     public var terminal = false
-    /// Keeps standard input open, though nobody writes to it.
+    /// Keeps standard input open, although nothing writes to it.
     public var openInput = false
-    /// The root file system can't be written. A process's never can.
+    /// Makes the root file system read-only. For a host process it always is.
     public var readOnly = false
-    /// A small program as process 1 that hands on signals; absent: as the runner does.
+    /// Runs a small init as process 1 that forwards signals; absent: the runner's default.
     public var usesInit: Bool?
     public var mounts: [Mount] = []
     public var health: HealthCheck?
@@ -201,7 +201,7 @@ public struct ProgramSpec: Message {
     /// Such as `CAP_NET_BIND_SERVICE`, or `ALL`.
     public var capabilitiesAdded: [String] = []
     public var capabilitiesDropped: [String] = []
-    /// Further lines of `/etc/hosts`: `address name`.
+    /// Extra lines for `/etc/hosts`: `address name`.
     public var hosts: [String] = []
     public var unknown = UnknownFields()
 

@@ -19,7 +19,7 @@ public struct Driver: Message {
     }
 }
 
-/// What a user asked of a secret; never its value. `SecretSpec` in `proto/model.proto`.
+/// The user's settings for a secret; never its value. `SecretSpec` in `proto/model.proto`.
 @frozen
 public struct SecretSpec: Message {
     /// At most 64 bytes.
@@ -46,7 +46,7 @@ public struct SecretSpec: Message {
     }
 }
 
-/// One issue of a secret, which never changes. `SecretVersion` in `proto/model.proto`.
+/// One immutable version of a secret. `SecretVersion` in `proto/model.proto`.
 @frozen
 public struct SecretVersion: Message {
     /// From 1, without gaps in the order of updates.

@@ -1,6 +1,6 @@
 import Wire
 
-/// So many tasks, wherever. `ReplicatedMode` in `proto/model.proto`.
+/// A fixed number of tasks, on any nodes. `ReplicatedMode` in `proto/model.proto`.
 @frozen
 public struct ReplicatedMode: Message {
     public var replicas: UInt64 = 0
@@ -35,7 +35,7 @@ public struct GlobalMode: Message {
 public struct UpdateConfig: Message {
     /// Tasks at a time; absent: 1; 0: all at once.
     public var parallelism: UInt64?
-    /// Between a batch and the next.
+    /// The delay between two batches.
     public var delayMilliseconds: UInt64 = 0
     public var failureAction = FailureAction.unspecified
     /// How long a new task is watched; absent: 5 s.
@@ -60,14 +60,15 @@ public struct UpdateConfig: Message {
     }
 
     public func check() throws(WireError) {
-        // What is not a number is not equal to itself, so a spec with one would never be unchanged.
+        // NaN is not equal to itself, so a spec with a NaN would never compare as unchanged.
         guard maxFailureRatio >= 0, maxFailureRatio <= 1 else {
             throw .invalid(field: 5, "a share of tasks is between 0 and 1")
         }
     }
 }
 
-/// What a user wants run. Exactly one of `replicated` and `global`. `ServiceSpec` in `proto/model.proto`.
+/// The user's description of a service. Exactly one of `replicated` and `global` is set. `ServiceSpec` in
+/// `proto/model.proto`.
 @frozen
 public struct ServiceSpec: Message {
     /// At most 63 bytes, a DNS label.
@@ -96,7 +97,7 @@ public struct ServiceSpec: Message {
     }
 }
 
-/// How the last update of a service, or its rollback, goes or went. `UpdateStatus` in `proto/model.proto`.
+/// The status of a service's last update or rollback. `UpdateStatus` in `proto/model.proto`.
 @frozen
 public struct UpdateStatus: Message {
     public var state = UpdateState.unspecified
@@ -119,23 +120,23 @@ public struct UpdateStatus: Message {
     }
 }
 
-/// What a user wants run, kept running. `Service` in `proto/model.proto`.
+/// A workload that a user wants kept running. `Service` in `proto/model.proto`.
 @frozen
 public struct Service: Message {
     public var id = ServiceID.none
     public var meta: Meta?
     public var spec: ServiceSpec?
     public var previousSpec: ServiceSpec?
-    /// Picks the service's own user of a node's range.
+    /// Selects the service's own user from a node's range of user IDs.
     public var userOrdinal: UInt32 = 0
     /// The previous spec names a secret that was removed since.
     public var previousUnusable = false
     /// Absent: it was never updated.
     public var updateStatus: UpdateStatus?
-    /// `sha256:…`, of the image that the spec names by its tag: what it was when a node first fetched it; empty: no node
-    /// has yet. It goes with the image, and with its `lookup`.
+    /// The digest (`sha256:…`) that the spec's image tag resolved to when a node first fetched it; empty: no node has
+    /// yet. Cleared when the image or its `lookup` changes.
     public var imageDigest = ""
-    /// The same of the previous spec: a rollback leads to what ran before, wherever the tag has gone.
+    /// The previous spec's digest: a rollback returns to the image that ran before, even if the tag has moved.
     public var previousImageDigest = ""
     public var unknown = UnknownFields()
 
@@ -158,6 +159,6 @@ public struct Service: Message {
 }
 
 extension Service {
-    /// The image of its tasks, by its digest once that is known; `nil`: they are programs of the host.
+    /// The image of the service's tasks, pinned to its digest once that is known; `nil`: they are host programs.
     public var image: String? { spec?.task?.container.map { ImageName.pinned($0.image, imageDigest) } }
 }

@@ -1,5 +1,5 @@
-/// Labels that the cluster itself gives a meaning.
+/// Labels that have a meaning to the cluster itself.
 public enum StackLabel {
-    /// Which stack an object belongs to.
+    /// The stack that an object belongs to.
     public static let namespace = "conclave.stack.namespace"
 }

@@ -1,25 +1,25 @@
 import Wire
 
-/// What was last observed of a task. `TaskStatus` in `proto/model.proto`.
+/// The last observed status of a task. `TaskStatus` in `proto/model.proto`.
 @frozen
 public struct TaskStatus: Message {
     public var state = TaskState.unspecified
     public var since = Timestamp.zero
-    /// What happened, such as `started`.
+    /// The latest event in words, such as `started`.
     public var message = ""
-    /// Why it failed; empty: it did not.
+    /// Why the task failed; empty: it did not.
     public var error = ""
     /// 128 + n: ended by signal n.
     public var exitCode: Int32?
-    /// On its node, in the node's own process namespace.
+    /// The process ID on the task's node, in the node's own process namespace.
     public var pid: UInt32 = 0
-    /// Of the engine; empty: no container.
+    /// The engine's ID of the container; empty: no container.
     public var containerID = ""
-    /// Of the image that runs: `name@sha256:…`, or the engine's own ID of one that came from no registry.
+    /// The running image: `name@sha256:…`, or the engine's own ID for an image from no registry.
     public var imageDigest = ""
-    /// Of an ended task: since when it ran, as the leader saw it; 0: it never did.
+    /// For an ended task: when it started to run, as the leader saw it; 0: it never ran.
     public var started = Timestamp.zero
-    /// Its tag was looked up at the registry, and the image fetched, for this task; what was there before may be old.
+    /// Whether the tag was looked up at the registry and the image fetched for this task; a cached image may be stale.
     public var imageFetched = false
     public var unknown = UnknownFields()
 
@@ -49,25 +49,25 @@ public struct StoredTask: Message {
     public var meta: Meta?
     public var serviceID = ServiceID.none
     public var serviceName = ""
-    /// From 1; 0: of a global service.
+    /// Counted from 1; 0 for a global service.
     public var slot: UInt64 = 0
     /// None: not yet assigned.
     public var nodeID = NodeID.none
     /// Copied from the service; it never changes.
     public var spec: TaskSpec?
-    /// Spec revision of the service that it was made from.
+    /// Spec revision of the service that the task was made from.
     public var serviceRevision = Index.zero
     public var desired = TaskState.unspecified
-    /// Committed when it ends, or could not start; what lies between is the leader's observation.
+    /// Committed when the task ends or fails to start; the states in between are only observed by the leader.
     public var status: TaskStatus?
     public var userOrdinal: UInt32 = 0
-    /// Ends in a row of this slot before this task; sets its delay.
+    /// The number of consecutive task ends in this slot before this task; determines its restart delay.
     public var failures: UInt32 = 0
-    /// Not to be assigned before; 0: at once.
+    /// The earliest time to assign the task; 0: at once.
     public var startAfter = Timestamp.zero
-    /// Of a global service: the one node that it may be assigned to.
+    /// For a global service: the only node that the task may be assigned to.
     public var boundNode = NodeID.none
-    /// The service's when it was assigned: the image is fetched by it. Empty: by the tag.
+    /// The service's digest when the task was assigned, used to fetch the image. Empty: the tag is used.
     public var imageDigest = ""
     public var unknown = UnknownFields()
 
@@ -96,7 +96,7 @@ public struct StoredTask: Message {
 }
 
 extension StoredTask {
-    /// The image that its node fetches; `nil`: it is a program of the host.
+    /// The image that the task's node fetches; `nil`: the task is a host program.
     public var image: String? { spec?.container.map { ImageName.pinned($0.image, imageDigest) } }
 
     /// The time that the task has between the stop signal and the kill.

@@ -5,11 +5,11 @@ import Wire
 public struct ContainerSpec: Message {
     /// As the user named it; with `@sha256:…` it is pinned.
     public var image = ""
-    /// Of the container.
+    /// The container's labels.
     public var labels = StringMap()
     /// Credentials for the image's registry: a secret whose value is the engine's `X-Registry-Auth`. Absent: none.
     public var registry: SecretReference?
-    /// Raised to have the tag looked up again: a node fetches the image then even if it has one of that name.
+    /// Incremented to have the tag looked up again: a node then fetches the image even if it has one of that name.
     public var lookup: UInt64 = 0
     public var unknown = UnknownFields()
 
@@ -31,7 +31,7 @@ public struct ContainerSpec: Message {
 public struct NetworkAttachment: Message {
     /// `none`, `host`, `bridge`, or the name of a bridge network that is made on each node as it is needed.
     public var network = ""
-    /// Further names of the task in it.
+    /// Additional names of the task in the network.
     public var aliases: [String] = []
     public var unknown = UnknownFields()
 
@@ -46,7 +46,7 @@ public struct NetworkAttachment: Message {
     }
 }
 
-/// An amount of what a node has. `Resources` in `proto/model.proto`.
+/// An amount of a node's resources. `Resources` in `proto/model.proto`.
 @frozen
 public struct Resources: Message {
     public var cpuNano: UInt64 = 0
@@ -66,7 +66,7 @@ public struct Resources: Message {
     }
 }
 
-/// What follows the end of a task. `RestartPolicy` in `proto/model.proto`.
+/// The policy for replacing an ended task. `RestartPolicy` in `proto/model.proto`.
 @frozen
 public struct RestartPolicy: Message {
     public var condition = RestartCondition.unspecified
@@ -98,7 +98,7 @@ public struct Placement: Message {
     public var constraints: [String] = []
     /// Labels to spread over, most important first: `node.labels.zone`.
     public var spread: [String] = []
-    /// Tasks of the service on one node; 0: no limit.
+    /// The most tasks of the service on one node; 0: no limit.
     public var maxReplicas: UInt64 = 0
     public var unknown = UnknownFields()
 
@@ -114,13 +114,13 @@ public struct Placement: Message {
     }
 }
 
-/// What one task of a service is. `TaskSpec` in `proto/model.proto`.
+/// The spec of one task of a service. `TaskSpec` in `proto/model.proto`.
 @frozen
 public struct TaskSpec: Message {
     public var program: ProgramSpec?
     /// Absent: a program of the host, run in a sandbox.
     public var container: ContainerSpec?
-    /// Of a container; none: the engine's own bridge.
+    /// The container's networks; empty: the engine's default bridge.
     public var networks: [NetworkAttachment] = []
     public var limits: Resources?
     public var reservations: Resources?
@@ -152,10 +152,10 @@ public struct TaskSpec: Message {
 }
 
 extension TaskSpec {
-    /// The kind of runner that it needs, as `NodeDescription.runners` names it.
+    /// The kind of runner that the spec needs, as `NodeDescription.runners` names it.
     public var runner: String { container == nil ? "process" : "container" }
 
-    /// All secrets that a task of it is given: those that it sees, then the credentials of its image's registry.
+    /// All secrets that a task is given: its secret files, then the credentials for its image's registry.
     public var secrets: [SecretReference] {
         (program?.secrets ?? []) + (container?.registry.map { [$0] } ?? [])
     }

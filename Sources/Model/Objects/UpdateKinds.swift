@@ -1,6 +1,6 @@
 import Wire
 
-/// What an update or a rollback does when too many of its tasks fail.
+/// The action that an update or a rollback takes when too many of its tasks fail.
 @frozen
 public struct FailureAction: WireEnum {
     public var rawValue: Int32
@@ -9,7 +9,7 @@ public struct FailureAction: WireEnum {
     @inlinable public static var unspecified: FailureAction { FailureAction(rawValue: 0) }
     public static let pause = FailureAction(rawValue: 1)
     public static let `continue` = FailureAction(rawValue: 2)
-    /// Of an update alone.
+    /// Valid for an update only.
     public static let rollback = FailureAction(rawValue: 3)
     public static let names: [(Int32, String)] = [
         (0, "FAILURE_ACTION_UNSPECIFIED"),
@@ -19,7 +19,7 @@ public struct FailureAction: WireEnum {
     ]
 }
 
-/// Which comes first when a task is replaced.
+/// The order of stopping and starting when a task is replaced.
 @frozen
 public struct UpdateOrder: WireEnum {
     public var rawValue: Int32
@@ -36,12 +36,12 @@ public struct UpdateOrder: WireEnum {
     ]
 }
 
-/// How far an update or a rollback came.
+/// The progress of an update or a rollback.
 @frozen
 public struct UpdateState: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
-    /// There was none.
+    /// There has been no update.
     @inlinable public static var unspecified: UpdateState { UpdateState(rawValue: 0) }
     public static let updating = UpdateState(rawValue: 1)
     public static let paused = UpdateState(rawValue: 2)
@@ -60,7 +60,7 @@ public struct UpdateState: WireEnum {
     ]
 }
 
-/// What is mounted into a task.
+/// The type of a mount.
 @frozen
 public struct MountType: WireEnum {
     public var rawValue: Int32

@@ -7,7 +7,7 @@ public struct AssignmentKind: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
     @inlinable public static var unspecified: AssignmentKind { AssignmentKind(rawValue: 0) }
-    /// All that the worker should hold; anything else goes.
+    /// Everything that the worker should hold; anything else is removed.
     public static let complete = AssignmentKind(rawValue: 1)
     /// Changes to `applies_to`.
     public static let incremental = AssignmentKind(rawValue: 2)
@@ -80,7 +80,7 @@ public struct RemovedValue: Message {
 /// `proto/session.proto`.
 @frozen
 public struct AssignmentChange: Message {
-    /// What changes.
+    /// The added or removed item.
     public var thing: AssignedThing?
 
     @inlinable
@@ -93,7 +93,7 @@ public struct AssignmentChange: Message {
     }
 }
 
-/// What changes.
+/// An item that an assignment adds or removes.
 public indirect enum AssignedThing: OneOf {
     case task(StoredTask)
     case removedTask(RemovedTask)
@@ -155,15 +155,15 @@ public struct RemovedConfig: Message {
     }
 }
 
-/// All that one worker should hold now, or what changed of it. Type 38. Large ones come in parts, applied
-/// together. `Assignment` in `proto/session.proto`.
+/// Everything that one worker should hold now, or the changes to that. Type 38. A large assignment comes in parts,
+/// which are applied together. `Assignment` in `proto/session.proto`.
 @frozen
 public struct Assignment: Message {
     public var session = SessionID.none
     public var kind = AssignmentKind.unspecified
-    /// The number that an incremental one changes.
+    /// The number of the assignment that an incremental one changes.
     public var appliesTo: UInt64 = 0
-    /// From 1, by 1, within a session.
+    /// Counts up from 1 within a session.
     public var number: UInt64 = 0
     public var changes: [AssignmentChange] = []
     /// Another part of the same number follows.
@@ -184,7 +184,7 @@ public struct Assignment: Message {
     }
 }
 
-/// Which version of a secret a task sees, and how far it got. `HeldVersion` in `proto/session.proto`.
+/// The version of a secret that a task sees, and the stage of its delivery. `HeldVersion` in `proto/session.proto`.
 @frozen
 public struct HeldVersion: Message {
     public var taskID = TaskID.none
@@ -192,7 +192,7 @@ public struct HeldVersion: Message {
     public var version: UInt64 = 0
     public var stage = DeliveryStage.unspecified
     public var error = ""
-    /// Of the memory that the task's files are in; unspecified: there are none yet.
+    /// The protection of the memory that holds the task's files; unspecified: there are no files yet.
     public var protection = Protection.unspecified
 
     @inlinable
@@ -210,16 +210,16 @@ public struct HeldVersion: Message {
     }
 }
 
-/// How far a version got with a task.
+/// The stage of a version's delivery to a task.
 @frozen
 public struct DeliveryStage: WireEnum {
     public var rawValue: Int32
     @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
     @inlinable public static var unspecified: DeliveryStage { DeliveryStage(rawValue: 0) }
-    /// The agent holds it.
+    /// The agent holds the version.
     public static let delivered = DeliveryStage(rawValue: 1)
     public static let verified = DeliveryStage(rawValue: 2)
-    /// The task's files show it.
+    /// The task's files show the version.
     public static let swapped = DeliveryStage(rawValue: 3)
     public static let notified = DeliveryStage(rawValue: 4)
     public static let failed = DeliveryStage(rawValue: 5)
@@ -238,7 +238,7 @@ public struct DeliveryStage: WireEnum {
 public struct AssignmentApplied: Message {
     public var session = SessionID.none
     public var number: UInt64 = 0
-    /// What changed.
+    /// The held versions that changed.
     public var held: [HeldVersion] = []
 
     @inlinable
@@ -253,7 +253,7 @@ public struct AssignmentApplied: Message {
     }
 }
 
-/// What the agent observed of a task. `TaskReport` in `proto/session.proto`.
+/// The agent's observation of a task. `TaskReport` in `proto/session.proto`.
 @frozen
 public struct TaskReport: Message {
     public var taskID = TaskID.none
@@ -270,7 +270,7 @@ public struct TaskReport: Message {
     }
 }
 
-/// A batch of what was observed, in order. Type 40. `ReportTasks` in `proto/session.proto`.
+/// A batch of observations, in order. Type 40. `ReportTasks` in `proto/session.proto`.
 @frozen
 public struct ReportTasks: Message {
     public var session = SessionID.none
@@ -292,7 +292,7 @@ public struct ReportTasks: Message {
     }
 }
 
-/// What was reported is safe: terminal states are committed. Type 41. `ReportTasksAnswer` in
+/// Confirms that a report is safe: its terminal states are committed. Type 41. `ReportTasksAnswer` in
 /// `proto/session.proto`.
 @frozen
 public struct ReportTasksAnswer: Message {

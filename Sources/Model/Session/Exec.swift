@@ -14,10 +14,10 @@ public struct ExecStart: Message {
     public var input = false
     public var rows: UInt32 = 0
     public var columns: UInt32 = 0
-    /// As the user named it; used until `task_id` is known.
+    /// The task as the user named it; used until `task_id` is known.
     public var task = ""
     public var actor: Actor?
-    /// Its end is not waited for, nor its output taken.
+    /// Whether the program runs without its exit being awaited or its output read.
     public var detached = false
     public var unknown = UnknownFields()
 
@@ -42,7 +42,7 @@ public struct ExecStart: Message {
     }
 }
 
-/// Bytes for its standard input. Type 49. `ExecInput` in `proto/session.proto`.
+/// Bytes for the program's standard input. Type 49. `ExecInput` in `proto/session.proto`.
 @frozen
 public struct ExecInput: Message {
     public var data = Bytes()
@@ -60,7 +60,7 @@ public struct ExecInput: Message {
     }
 }
 
-/// What it wrote. Type 50. `ExecOutput` in `proto/session.proto`.
+/// Output of the program. Type 50. `ExecOutput` in `proto/session.proto`.
 @frozen
 public struct ExecOutput: Message {
     public var data = Bytes()
@@ -113,11 +113,11 @@ public struct ExecSignal: Message {
     }
 }
 
-/// How it ended; the last frame of the stream. Type 53. `ExecExit` in `proto/session.proto`.
+/// The program's exit status; the last frame of the stream. Type 53. `ExecExit` in `proto/session.proto`.
 @frozen
 public struct ExecExit: Message {
     public var code: Int32 = 0
-    /// It could not be run.
+    /// Present when the program could not be run.
     public var failure: Failure?
     public var unknown = UnknownFields()
 

@@ -1,21 +1,22 @@
 import Bytes
 import Wire
 
-/// Asks for what tasks wrote. Type 54, the first frame of its stream; of a client, or of the leader to an agent.
-/// `LogsStart` in `proto/session.proto`.
+/// Requests the output of tasks. Type 54, the first frame of its stream; sent by a client, or by the leader to an
+/// agent. `LogsStart` in `proto/session.proto`.
 @frozen
 public struct LogsStart: Message {
-    /// A service or a task, as the user named it; of a client.
+    /// A service or a task, as the user named it; set by a client.
     public var reference = ""
-    /// Of the leader.
+    /// Set by the leader.
     public var taskID = TaskID.none
-    /// Goes on with what is written from now on.
+    /// Keeps streaming new output.
     public var follow = false
     /// The last lines of each task; `nil`: all that are kept.
     public var tail: UInt64?
-    /// What was written before is left out.
+    /// Output from before this time is skipped.
     public var since = Timestamp.zero
-    /// Tasks that were read before: each goes on where that ended, of others all is new. Of the leader: its one task.
+    /// Tasks that were read before: each resumes at its position, and all output of other tasks is new. The leader
+    /// sends only the position of its one task.
     public var known: [LogsPosition] = []
     public var unknown = UnknownFields()
 
@@ -36,13 +37,13 @@ public struct LogsStart: Message {
 
 /// How far a task's output was read. `LogsPosition` in `proto/session.proto`.
 ///
-/// The fields are those of `LogsChunk`, which says it of itself.
+/// The fields are those with which a `LogsChunk` gives its own position.
 @frozen
 public struct LogsPosition: Message {
     public var taskID = TaskID.none
-    /// Where the task's runner goes on; `nil`: it goes on after `time`.
+    /// The position at which the task's runner resumes; `nil`: it resumes after `time`.
     public var next: UInt64?
-    /// Of the last line; zero: there was none.
+    /// The time of the last line; zero: there was none.
     public var time = Timestamp.zero
     public var unknown = UnknownFields()
 
@@ -58,7 +59,7 @@ public struct LogsPosition: Message {
     }
 }
 
-/// A task whose output comes in this stream, before the first of it. Type 55. `LogsSource` in `proto/session.proto`.
+/// Announces a task before its first output in this stream. Type 55. `LogsSource` in `proto/session.proto`.
 @frozen
 public struct LogsSource: Message {
     public var taskID = TaskID.none
@@ -89,11 +90,11 @@ public struct LogsSource: Message {
 public struct LogsChunk: Message {
     public var taskID = TaskID.none
     public var lines: [LogLine] = []
-    /// Bytes that were cut off before the reader came to them, between the chunk before and this one.
+    /// Bytes that were discarded before the reader reached them, between the previous chunk and this one.
     public var missed: UInt64 = 0
-    /// Where the task's runner goes on; `nil`: it goes by time.
+    /// The position at which the task's runner resumes; `nil`: it resumes by time.
     public var next: UInt64?
-    /// Of the last line; zero: there is none.
+    /// The time of the last line; zero: there is none.
     public var time = Timestamp.zero
     public var unknown = UnknownFields()
 
@@ -114,7 +115,7 @@ public struct LogsChunk: Message {
 /// A line of output. `LogLine` in `proto/session.proto`.
 @frozen
 public struct LogLine: Message {
-    /// When it was written.
+    /// When the line was written.
     public var time = Timestamp.zero
     /// Without its newline; any bytes.
     public var data = Bytes()
@@ -134,12 +135,12 @@ public struct LogLine: Message {
     }
 }
 
-/// No more comes: of one task, or with END of all. With END from who asked: no more is wanted. Type 57. `LogsEnd` in
-/// `proto/session.proto`.
+/// Ends the output of one task or, with END, of all tasks. Sent with END by the requester, it cancels the stream. Type
+/// 57. `LogsEnd` in `proto/session.proto`.
 @frozen
 public struct LogsEnd: Message {
     public var taskID = TaskID.none
-    /// Why not all of it came.
+    /// Why the output is incomplete.
     public var failure: Failure?
     public var unknown = UnknownFields()
 

@@ -10,7 +10,7 @@ public struct Register: Message {
     public var sealKey = Bytes()
     /// Every task that the agent knows.
     public var tasks: [TaskReport] = []
-    /// Every value that it holds.
+    /// Every value that the agent holds.
     public var held: [HeldVersion] = []
 
     @inlinable
@@ -49,7 +49,7 @@ public struct Registered: Message {
     }
 }
 
-/// The manager asked does not lead. Type 34. `Redirect` in `proto/session.proto`.
+/// Says that the manager that was asked is not the leader. Type 34. `Redirect` in `proto/session.proto`.
 @frozen
 public struct Redirect: Message {
     /// Absent: not known.
@@ -85,7 +85,7 @@ public struct Heartbeat: Message {
     }
 }
 
-/// The lease runs anew from when the heartbeat was sent. Type 36. `HeartbeatAnswer` in `proto/session.proto`.
+/// Renews the lease, which runs from when the heartbeat was sent. Type 36. `HeartbeatAnswer` in `proto/session.proto`.
 @frozen
 public struct HeartbeatAnswer: Message {
     public var session = SessionID.none
@@ -105,7 +105,7 @@ public struct HeartbeatAnswer: Message {
     }
 }
 
-/// The session is not known: register anew. Type 37. `Unregistered` in `proto/session.proto`.
+/// The session is unknown: the worker must register again. Type 37. `Unregistered` in `proto/session.proto`.
 @frozen
 public struct Unregistered: Message {
     public var session = SessionID.none

@@ -1,10 +1,10 @@
 import Wire
 
-/// Asks what a running task uses. Type 58, the only frame of who asks. `GetUsage` in `proto/session.proto`.
+/// Requests a running task's resource usage. Type 58, the requester's only frame. `GetUsage` in `proto/session.proto`.
 @frozen
 public struct GetUsage: Message {
     public var taskID = TaskID.none
-    /// As the user named it; used until `taskID` is known.
+    /// The task as the user named it; used until `taskID` is known.
     public var task = ""
     public var unknown = UnknownFields()
 
@@ -19,21 +19,21 @@ public struct GetUsage: Message {
     }
 }
 
-/// What a task uses, read when it was asked; the last frame of the stream. Type 59. `TaskUsage` in
+/// A task's resource usage at the time of the request; the last frame of the stream. Type 59. `TaskUsage` in
 /// `proto/session.proto`.
 ///
-/// What is `nil` its node can't tell.
+/// A field is `nil` when the node can't measure it.
 @frozen
 public struct TaskUsage: Message {
-    /// When it was read, by a clock of its node that never goes back.
+    /// The time of the reading, by the node's monotonic clock.
     public var clockMilliseconds: UInt64 = 0
-    /// Of all processors together, since the task began.
+    /// The total over all processors since the task started.
     public var processorNanoseconds: UInt64?
-    /// Without the cache of files that was not used lately.
+    /// Excludes the inactive file cache.
     public var memoryBytes: UInt64?
-    /// With their threads.
+    /// Includes threads.
     public var processes: UInt64?
-    /// It could not be read.
+    /// Present when the usage could not be read.
     public var failure: Failure?
     public var unknown = UnknownFields()
 

@@ -1,14 +1,14 @@
 import Wire
 
-/// What a backup says of itself, sealed as all of it. `BackupHead` in `proto/storage.proto`.
+/// A backup's metadata, sealed like the rest of it. `BackupHead` in `proto/storage.proto`.
 @frozen
 public struct BackupHead: Message {
     public var clusterID = ClusterID.none
-    /// When it was taken, by that manager's clock.
+    /// When the backup was taken, by the clock of the manager that took it.
     public var taken = Timestamp.zero
-    /// The last entry in it.
+    /// The last entry in the backup.
     public var index = Index.zero
-    /// Of the program that made it.
+    /// The version of the program that made the backup.
     public var version = ""
     public var unknown = UnknownFields()
 

@@ -1,10 +1,10 @@
 import Bytes
 import Wire
 
-/// Who this node is: the file `identity` of its state directory. `NodeIdentity` in `proto/storage.proto`.
+/// This node's identity: the file `identity` in its state directory. `NodeIdentity` in `proto/storage.proto`.
 ///
-/// Public: nothing in it opens anything. It is the last file that is written when a node comes to be, so that a
-/// directory without it holds no node.
+/// Public: it holds no private keys. It is the last file written when a node is created, so a directory without it
+/// holds no node.
 @frozen
 public struct NodeIdentity: Message {
     public var version: UInt32 = 0
@@ -24,7 +24,7 @@ public struct NodeIdentity: Message {
     public var founder = false
     /// When `managers` last changed, by this node's clock.
     public var managersKnownAt = Timestamp.zero
-    /// Whether there was a log beside it.
+    /// Whether the state directory has had a log.
     public var hasLog = false
     /// CRC32C of the encoding without this field, or 1 for 0; version 1 had none.
     public var sum: UInt32 = 0

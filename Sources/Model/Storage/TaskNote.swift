@@ -1,18 +1,18 @@
 import Wire
 
-/// What an agent notes about a task for the agent after it: the file `tasks/<id>/task` of a state directory. Versions,
-/// never values. `TaskNote` in `proto/storage.proto`.
+/// The record of a task that an agent keeps for its successor: the file `tasks/<id>/task` in a state directory. It
+/// holds versions, never values. `TaskNote` in `proto/storage.proto`.
 @frozen
 public struct TaskNote: Message {
     public var task: StoredTask?
-    /// What its files show.
+    /// The versions that the task's files show.
     public var shown: [HeldVersion] = []
-    /// It has ended, as the task's status tells.
+    /// Whether the task has ended; its status says how.
     public var isOver = false
-    /// Who it runs as, whatever becomes of the name or the range that this came from.
+    /// The user that the task runs as, even if the name or range that it came from changes.
     public var uid: UInt32 = 0
     public var gid: UInt32 = 0
-    /// It was found healthy.
+    /// Whether the task was found healthy.
     public var isHealthy = false
     public var unknown = UnknownFields()
 

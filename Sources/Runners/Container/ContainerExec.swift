@@ -4,7 +4,7 @@ import Model
 import Seams
 import Text
 
-/// One further program in a container, over a connection that the engine hands over for its input and output.
+/// An additional program in a container, with its input and output on a connection that the engine hands over.
 ///
 ///     create ──▶ start ──handed over──▶ running ──output ends──▶ asked for its code ──▶ over
 final class ContainerExec: Execution {
@@ -16,13 +16,13 @@ final class ContainerExec: Execution {
     private var call: EngineCall?
     private var isHandedOver = false
     private var parts: OutputDemultiplexer?
-    /// Input from before the connection was handed over; its asker stops near 64 KiB.
+    /// Input that arrived before the connection was handed over; the client stops sending at about 64 KiB.
     private var early: [Bytes] = []
     private var endsEarly = false
     private var size: WindowSize?
     private var isKilled = false
 
-    /// The engine knows a program's number, its terminal and its code a moment late.
+    /// The delay between retries: the engine learns a program's PID, terminal and exit code a moment late.
     private static let pause = Duration.milliseconds(20)
     private static let mostTries = 100
 
@@ -77,7 +77,7 @@ final class ContainerExec: Execution {
         switch event {
         case .head(let head): handedOver(head)
         case .body(let bytes): output(bytes)
-        // The first may be that of the request itself.
+        // The first `drained` may be for the request itself.
         case .drained: if isHandedOver { events?(.inputDrained) }
         case .ended: conclude(tries: Self.mostTries)
         case .failed(let error): fail(error)
@@ -133,13 +133,13 @@ final class ContainerExec: Execution {
         self.size = size
         guard tries > 0, events != nil, let id, let engine else { return }
         engine.resizeExec(id, size) { result in
-            // Refused while the program is not there yet; a later size has its own try.
+            // The engine refuses until the program has started; a newer size has its own attempt.
             guard case .failure(.refused) = result, self.size == size else { return }
             self.host.time.after(Self.pause) { self.fit(size, tries: tries - 1) }
         }
     }
 
-    /// The engine has no request for this, but tells the program's number.
+    /// Signals the program by its PID, because the engine has no request for this.
     func signal(_ number: Int32) { signal(number, tries: Self.mostTries) }
 
     private func signal(_ number: Int32, tries: Int) {
@@ -178,7 +178,7 @@ final class ContainerExec: Execution {
     }
 
     private func fail(_ error: EngineError) {
-        // A container that somebody paused refuses with 409.
+        // The engine refuses with 409 if the container is paused.
         let isAway = error.isUnreachable || error.status == 409
         over(isAway ? .unreachable(reason: "\(error)") : .failed(code: 125, reason: "\(error)"))
     }

@@ -2,15 +2,15 @@ import Model
 import Seams
 import Text
 
-/// Where a container sees its task's file system in memory.
+/// The paths at which a container sees its task's in-memory file system.
 ///
-/// That is `/run/secrets`, `/run/configs` and the absolute targets, with two precautions:
+/// These are `/run/secrets`, `/run/configs` and the absolute targets, with two precautions:
 ///
-/// - A folder that has no file of its own is at `/.conclave-secrets` or `/.conclave-configs`, for the links of mounted files, or
-///   is left out. Its usual place stays the image's and the service's.
-/// - Engines mount shorter paths first, and those of equal depth in any order. Through a link of the image, such as `/var/run`
-///   or `/lib`, a mount can thus come later and cover a target. The engine is then given a deeper path to the same place,
-///   through the links of `/.conclave-root`. `covered(in:)` finds what this precaution misses.
+/// - A folder with no file of its own is omitted, or is mounted at `/.conclave-secrets` or `/.conclave-configs` for the
+///   links of mounted files. Its usual path is left to the image and the service.
+/// - Engines mount shorter paths first, and paths of equal depth in any order. Through a link in the image, such as
+///   `/var/run` or `/lib`, a later mount can thus cover a target. The engine is then given a deeper path to the same
+///   place, through the links in `/.conclave-root`. `covered(in:)` detects the cases that this misses.
 struct ContainerLayout {
     /// A path of the host that is mounted read-only at `target` in the container.
     typealias Bind = (source: String, target: String)
@@ -19,7 +19,7 @@ struct ContainerLayout {
     private(set) var files: [MountedFile] = []
     /// The folders of secrets and of configs.
     private(set) var folders: [Bind] = []
-    /// The task's file system in memory.
+    /// The task's in-memory file system.
     private let memory: String?
     /// The targets of the service's own mounts.
     private let mounted: [[String]]
@@ -55,9 +55,10 @@ struct ContainerLayout {
         return [("\(memory)/\(Self.detour)", "/\(Self.detour)")] + directBinds.map { ($0.source, prefix + $0.target) }
     }
 
-    /// A way to `/` that makes each target deeper than every mount that may cover it; `nil`: all are so already.
+    /// A path to `/` that makes each target deeper than every mount that may cover it; `nil`: no detour is needed.
     ///
-    /// The image's links are not known here. Nearly all keep a folder's name, so a mount that ends in one of those counts.
+    /// The image's links are not known here. Nearly all links keep the folder's name, so a mount counts if its last
+    /// component is the name of a folder above a target.
     private var detourPrefix: String? {
         let lacking = directBinds.map(\.target.pathParts).flatMap { parts in
             mounted.filter { $0.last.map(parts.dropLast().contains) ?? false }.map { $0.count - parts.count }
@@ -76,7 +77,7 @@ struct ContainerLayout {
         try links.link("root", to: "..")
     }
 
-    /// Why a container with the mounts `table` does not see one of its files; `nil`: no mount hides any.
+    /// The reason why a container with the mounts `table` can't see one of its files; `nil`: no file is hidden.
     func covered(in table: MountTable) -> String? {
         guard let memory, let device = MountTable.device(of: memory) else { return nil }
         for mount in table.mounts where mount.device == device {
@@ -89,7 +90,7 @@ struct ContainerLayout {
         return nil
     }
 
-    /// Why the engine did not start the container, in plain words if the cause is one of these mounts.
+    /// Rephrases the engine's reason for a failed start, if one of these mounts caused it.
     func explain(startFailure reason: String) -> String {
         let isReadOnly = reason.lowercased().contains("read-only file system")
         if isReadOnly, let target = folders.first(where: { reason.contains($0.source) })?.target {

@@ -1,18 +1,19 @@
 import Model
 import Seams
 
-/// One reader of a container's output: from the engine while that has the container, then from the file.
+/// One reader of a container's output: from the engine while the container exists, then from the log file.
 ///
 ///     waiting ──there──▶ engine ⟲ away, or it ended early
 ///        └────removed────▶ file ◀──removed──┘
 ///
-/// Whoever wants only what comes has what is there counted first, or lines with the same time could not be told from it.
-/// Whoever follows from the last lines on, or from within a second on, may be told some of that second twice, when Podman
-/// removes a container in it, or is asked by another leader.
+/// For a reader that wants only new lines, the existing lines are counted first; otherwise new lines with the same
+/// timestamp could not be distinguished from them. A reader that follows from the last lines, or from the middle of a
+/// second, may get some lines of that second twice if Podman removes the container during that second or another leader
+/// repeats the request.
 final class ContainerLogReader: LogReading {
     private let runner: ContainerRunner
     private let launch: TaskLaunch
-    /// What is asked of the engine; its position is the cursor's.
+    /// The query for the engine; the position is kept in the cursor instead.
     private var query: LogQuery
     private let events: (LogEvent) -> Void
     private var source: (any LogReading)?
@@ -22,13 +23,13 @@ final class ContainerLogReader: LogReading {
     private var isPaused = false
     private var isStopped = false
 
-    /// Between two looks for a container that is to come, or for an engine that is away.
+    /// The delays between polls for a container that has yet to start, and for an engine that is unavailable.
     private static let pause = Duration.milliseconds(100)
     private static let longPause = Duration.seconds(1)
-    /// Lines that are read again, since Podman takes a time for a little less or more than it is.
+    /// How far back lines are read again, in nanoseconds, because Podman compares times imprecisely.
     private static let overlap: UInt64 = 1_000_000
     private static let second: UInt64 = 1_000_000_000
-    /// What is counted of what is there already: Podman's times are whole seconds.
+    /// How far back existing lines are counted: Podman's timestamps are whole seconds.
     private static let counted = 2 * second
 
     init(
@@ -87,7 +88,7 @@ final class ContainerLogReader: LogReading {
         }
     }
 
-    /// What is still wanted.
+    /// The query for the remaining lines.
     private func rest(follow: Bool) -> LogQuery {
         cursor.begin()
         var rest = query
@@ -119,7 +120,7 @@ final class ContainerLogReader: LogReading {
         look(after: isCounting ? .zero : Self.pause)
         guard isCounting else { return }
         isCounting = false
-        // Whoever reads knows from now on where to go on.
+        // Gives the reader a position to resume from.
         let beginning = begun.rawValue - begun.rawValue % Self.second
         events(.lines([], missed: 0, next: cursor.next > 0 ? cursor.next : beginning))
     }

@@ -1,7 +1,7 @@
 import Model
 import Seams
 
-/// Puts the output that the engine has of an ended container into the task's log, where it outlives the container.
+/// Copies an ended container's output from the engine to the task's log, where it outlives the container.
 final class ContainerLogSaver {
     private let host: any Host
     private let file: LogFile
@@ -10,10 +10,10 @@ final class ContainerLogSaver {
     private var timer: (any Seams.Timer)?
     private var isBegun = false
 
-    /// What the engine has not told by then is lost: a task that ended is not kept waiting for its output.
+    /// Output that the engine has not sent within this time is lost, so that an ended task is not held up.
     private static let patience = Duration.seconds(30)
 
-    /// - Parameter done: whether there is no more to be had.
+    /// - Parameter done: receives whether all obtainable output was saved.
     init(_ host: any Host, _ file: LogFile, done: @escaping (Bool) -> Void) {
         self.host = host
         self.file = file
@@ -33,7 +33,7 @@ final class ContainerLogSaver {
         }
     }
 
-    /// The first lines take the place of what was saved before: an earlier agent may not have come to the end.
+    /// The first lines replace any that were saved before: an earlier agent may not have finished.
     private func save(_ lines: [LogLine]) {
         source?.pause()
         let isFirst = !isBegun

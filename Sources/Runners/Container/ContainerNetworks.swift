@@ -2,23 +2,23 @@ import Model
 import Seams
 import Text
 
-/// The networks that tasks of this node asked for by name: each is made as it is needed, and removed with its last user.
+/// The named networks of this node's tasks: each is created on demand and removed with its last user.
 ///
-/// One that was there before is used and never removed. Tasks take turns, or two that look for the same network at once
-/// would both make it, and one that is being removed would be taken as there. Daemons that share an engine can't: so
-/// whoever made a network looks whether it is the only one of its name, and of several the oldest stays.
+/// A network that already existed is used and never removed. Tasks take turns; otherwise two tasks could both create
+/// the same network, or use one that is being removed. Daemons that share an engine can't take turns, so a daemon that
+/// creates a network checks for others of the same name, and the oldest one stays.
 final class ContainerNetworks {
     private typealias Turn = (_ over: @escaping () -> Void) -> Void
 
     private let time: any Time
-    /// Names this daemon among those that share the engine.
+    /// Identifies this daemon among the daemons that share the engine.
     private let node: String
     private var users: [String: Set<TaskID>] = [:]
-    /// At most one of each task that begins and of each that ends, and one that sweeps.
+    /// Queued turns: at most one per starting task, one per ending task, and one sweep.
     private var waiting: [Turn] = []
     private var isBusy = false
 
-    /// Between two looks at networks of one name, and how often another daemon is given time to remove its own.
+    /// The delay between checks for duplicate networks, and the number of checks while another daemon removes its own.
     private static let pause = Duration.milliseconds(50)
     private static let mostTries = 20
 
@@ -27,12 +27,12 @@ final class ContainerNetworks {
         self.time = time
     }
 
-    /// Counts `task` among the users of a network that is there already.
+    /// Counts `task` among the users of an existing network.
     func use(_ name: String, by task: TaskID) { users[name, default: []].insert(task) }
 
-    /// Sees to it that all of `names` are there.
+    /// Ensures that all networks in `names` exist.
     func make(_ names: [String], for task: TaskID, _ engine: Engine, done: @escaping Engine.Answer<Void>) {
-        // Counted first, so that nobody removes them meanwhile.
+        // The task is counted first, so that the networks are not removed in the meantime.
         for name in names { use(name, by: task) }
         takeTurn { [self] over in
             make(names[...], engine) { result in
@@ -52,7 +52,7 @@ final class ContainerNetworks {
             switch result {
             case .success: next(.success(()))
             case .failure(let error) where error.isMissing: make(name, engine, done: next)
-            // There are several, perhaps.
+            // The name may be ambiguous.
             case .failure(let error): settle(name, engine, own: nil, error, done: next)
             }
         }
@@ -70,20 +70,20 @@ final class ContainerNetworks {
         }
     }
 
-    // MARK: - One of a name
+    // MARK: - Duplicate names
 
-    /// Sees to it that there is only one network of the name: whoever made a younger one than another removes it.
+    /// Ensures that only one network has the name: the daemon that created a newer duplicate removes it.
     ///
     /// - Parameters:
-    ///   - own: the one that was just made here; `nil`: none.
-    ///   - error: why there is none, if there is none.
+    ///   - own: the ID of the network that this daemon just created, if any.
+    ///   - error: the error to report if no network has the name.
     private func settle(
         _ name: String, _ engine: Engine, own: String?, _ error: EngineError, tries: Int = ContainerNetworks.mostTries,
         done: @escaping Engine.Answer<Void>
     ) {
         engine.networks((name: "name", value: name)) { [self] result in
             guard case .success(let found) = result else { return done(result.map { _ in }) }
-            // The engine looks for what has the name in it.
+            // The engine's filter matches substrings.
             let all = found.filter { $0.name == name }
             guard all.count > 1 else { return done(all.isEmpty ? .failure(error) : .success(())) }
             if let own, own != all[0].id {
@@ -97,8 +97,8 @@ final class ContainerNetworks {
         }
     }
 
-    /// Nobody removes what is left, since a daemon died or another one is in use: so the younger go first, but for what
-    /// a container is in, which the engine refuses to remove.
+    /// Removes the duplicates that remain because a daemon died or its network is in use. The newest are removed first;
+    /// the engine refuses to remove a network that has a container.
     private func thin(
         _ rest: ArraySlice<EngineNetwork>, of count: Int, _ engine: Engine, done: @escaping Engine.Answer<Void>
     ) {
@@ -117,8 +117,8 @@ final class ContainerNetworks {
 
     // MARK: - Removal
 
-    /// `task` has left all networks: those of ours that nobody is in are removed. What is in use after all, by the
-    /// container of another daemon, stays.
+    /// Takes `task` out of all networks and removes those of ours that are now unused. A network that another daemon's
+    /// container still uses stays.
     func leave(_ task: TaskID, _ engine: Engine, done: @escaping () -> Void) {
         let left = users.keys.sorted().filter { users[$0]?.contains(task) ?? false }
         for name in left {
@@ -133,7 +133,7 @@ final class ContainerNetworks {
         }
     }
 
-    /// Removes those that this daemon made and that nobody uses: an agent died between its last task and its network.
+    /// Removes unused networks that this daemon created: an agent may die between removing a task and its network.
     func sweep(_ engine: Engine) {
         takeTurn { [self] over in
             engine.networks((name: "label", value: "\(ContainerPlan.Label.node)=\(node)")) { [self] result in

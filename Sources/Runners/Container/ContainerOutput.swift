@@ -2,12 +2,12 @@ import Bytes
 import Model
 import Text
 
-/// Reads the lines of a container's output as the engine tells them, in whatever pieces they come. It has no I/O of
-/// its own.
+/// Parses a container's output into lines, however the engine's stream is split into chunks. Does no I/O.
 ///
-/// Without a terminal each frame of the stream begins with the time of its writing, and is a line or a part of one. With
-/// a terminal the stream is all there is: a time is where a line begins, and after `LogFile.lineBytes` of a line, where
-/// Docker parts it. Podman has one before each part of a line, which can't be told from output and stays.
+/// Without a terminal, each frame of the stream begins with a timestamp and holds a line or part of one. With a
+/// terminal there are no frames: a timestamp appears at the start of a line and after `LogFile.lineBytes` of a line,
+/// where Docker splits it. Podman puts a timestamp before each part of a line; it can't be distinguished from output
+/// and is kept.
 struct ContainerOutput {
     /// `nil`: there is a terminal.
     private var parts: OutputDemultiplexer?
@@ -16,7 +16,7 @@ struct ContainerOutput {
 
     init(terminal: Bool) { parts = terminal ? nil : OutputDemultiplexer() }
 
-    /// - Throws: for bytes that are not parted as they should be; nothing may be given to it then.
+    /// - Throws: for invalid framing; the parser must not be used after that.
     mutating func take(_ bytes: Bytes) throws(HTTPError) -> [LogLine] {
         var lines: [LogLine] = []
         guard let pieces = try parts?.take(bytes) else {
@@ -33,7 +33,7 @@ struct ContainerOutput {
         return lines
     }
 
-    /// What is left is a line without its end.
+    /// Returns the remaining data as unterminated lines.
     mutating func finish() -> [LogLine] {
         var lines: [LogLine] = []
         output.finish(&lines)
@@ -42,17 +42,17 @@ struct ContainerOutput {
     }
 }
 
-/// One line that is not whole yet, of one of the two streams.
+/// The incomplete line of one of the two streams.
 private struct Line {
     let isError: Bool
     private var data: [UInt8] = []
-    /// Of the data's beginning, and the newest that was told.
+    /// The timestamp of the start of `data`, and the newest timestamp seen.
     private var time = Timestamp.zero
     private var newest = Timestamp.zero
-    /// What was read of a time so far; `nil`: none is expected.
+    /// The part of a timestamp read so far; `nil`: no timestamp is expected.
     private var stamp: [UInt8]? = []
 
-    /// `2026-11-23T18:53:07.137167601+01:00` and more.
+    /// Room for `2026-11-23T18:53:07.137167601+01:00`, with some to spare.
     private static let stampBytes = 40
 
     init(isError: Bool) { self.isError = isError }

@@ -3,11 +3,11 @@ import Seams
 import Text
 import Wire
 
-/// What the engine is asked to make of a task. Pure: the same launch gives the same container.
+/// The container that the engine is asked to create for a task. Pure: the same launch gives the same container.
 struct ContainerPlan {
     let launch: TaskLaunch
     let limits: EngineLimits
-    /// Names this daemon among those that share the engine.
+    /// Identifies this daemon among the daemons that share the engine.
     let node: String
     var isForPodman = false
 
@@ -21,7 +21,7 @@ struct ContainerPlan {
     var program: ProgramSpec { launch.spec.program ?? ProgramSpec() }
     var container: ContainerSpec { launch.spec.container ?? ContainerSpec() }
     var image: ImageName { ImageName(container.image) }
-    /// As the engine's own command line shows it.
+    /// The container's name, as the engine's own command line shows it.
     var name: String { "\(launch.name).\(launch.task)" }
 
     /// Networks that are not built in, in the order in which they are joined.
@@ -29,7 +29,7 @@ struct ContainerPlan {
 
     private static func isBuiltIn(_ network: String) -> Bool { ["none", "host", "bridge"].contains(network) }
 
-    /// The first network is joined as the container is made, the others before it starts.
+    /// The first network, which is joined when the container is created; the others are joined before it starts.
     var mode: String { launch.spec.networks.first?.network ?? "bridge" }
 
     // MARK: - The container
@@ -39,7 +39,7 @@ struct ContainerPlan {
         var body: JSONObject = [
             "Image": JSON(container.image.isEmpty ? "" : image.reference), "Env": Self.strings(program.environment),
             "Labels": labels, "Tty": JSON(program.terminal), "OpenStdin": JSON(program.openInput),
-            // The agent looks after its tasks' health in one way for all runners.
+            // The agent runs health checks itself, in the same way for all runners.
             "Healthcheck": ["Test": ["NONE"]], "HostConfig": .object(host()),
         ]
         if !program.command.isEmpty { body["Entrypoint"] = Self.strings(program.command) }
@@ -87,7 +87,7 @@ struct ContainerPlan {
         return host
     }
 
-    /// Two files, so that the turn from one to the other costs half of the output. Podman has one, and starts it anew.
+    /// Two log files, so that a rotation loses only half of the output. Podman keeps one file and truncates it.
     private static let log: JSON = [
         "Type": "json-file", "Config": ["max-size": JSON("\(LogFile.usualBytes)"), "max-file": "2"],
     ]
@@ -96,7 +96,7 @@ struct ContainerPlan {
         ["Name": JSON(limit.name), "Soft": JSON(limit.soft), "Hard": JSON(limit.hard)]
     }
 
-    /// `address name` as engines have it, the other way round.
+    /// Converts `address name` to the engines' form, `name:address`.
     private static func extraHost(_ line: String) -> JSON? {
         let words = line.split(separator: " ")
         return words.count == 2 ? "\(words[1]):\(words[0])" : nil

@@ -1,12 +1,12 @@
-/// What a restarted agent needs to find a task's container again. No value.
+/// The facts that a restarted agent needs to find a task's container again. Holds no secret value.
 ///
-/// A text file `container` in the task's state directory, one `name word…` a line, there from before the container is
-/// asked for until it is gone:
+/// A text file `container` in the task's state directory, with one `name word…` per line. It exists from before the
+/// container is requested until the container is gone:
 ///
-///     boot 5f0c…            the host's boot; process numbers of another boot name nothing
-///     id 2d64e3e8…          the engine's; none: whether it was made is not known
-///     program 4713 998879   number 1 inside, and its start in clock ticks
-///     signal 15             what stops it
+///     boot 5f0c…            the host's boot; PIDs from another boot are meaningless
+///     id 2d64e3e8…          the engine's ID; absent: the container may or may not exist
+///     program 4713 998879   process 1 inside, and its start time in clock ticks
+///     signal 15             the stop signal
 ///     watchdog 4714 998880
 struct ContainerRecord: Equatable {
     var boot = ""
@@ -27,7 +27,7 @@ struct ContainerRecord: Equatable {
 
     init() {}
 
-    /// Reads what `text` wrote; lines of another shape are passed over.
+    /// Parses the output of `text`; malformed lines are skipped.
     init(parsing text: String) {
         for line in text.split(separator: "\n") {
             let words = line.split(separator: " ").map { String($0) }

@@ -4,22 +4,22 @@ import Model
 import Seams
 import Text
 
-/// Runs images in containers of the engine of this host, Docker or Podman.
+/// Runs images as containers in this host's engine, Docker or Podman.
 ///
 ///     daemon ──HTTP over a unix socket──▶ engine ──▶ container
-///        └────────────pidfd of the container's number 1───┘
+///        └────────────pidfd of the container's process 1──┘
 ///
-/// The engine makes, starts, describes and removes containers. What must not depend on it goes past it: a task's end is
-/// seen, and its signals are sent, by a pidfd; its secrets lie in a file system of the daemon's own that the container
-/// has bound. So an engine that goes away and comes back takes no task along, unless it ends them itself.
+/// The engine creates, starts, inspects and removes containers. Anything that must not depend on the engine bypasses
+/// it: a pidfd detects a task's end and delivers its signals, and the task's secrets are in a file system that the
+/// daemon owns and the container bind-mounts. So tasks survive an engine restart, unless the engine stops them itself.
 package final class ContainerRunner: Runner, TaskKeeper {
     package struct Options {
-        /// Where the engine is looked for, in this order; none: containers are not run here.
+        /// The sockets at which to look for the engine, in order; empty: this node runs no containers.
         package var sockets: [SocketAddress] = ["/var/run/docker.sock", "/run/docker.sock", "/run/podman/podman.sock"]
             .map { .unix(path: $0) }
-        /// Of the daemon; names it among the daemons that share an engine.
+        /// The daemon's state directory, which identifies it among the daemons that share an engine.
         package var stateDirectory: String
-        /// `false`: mounted files are replaced as on a kernel before 6.5, so that tests reach that way on any kernel.
+        /// `false`: mounted files are replaced as on a kernel before 6.5, so that tests cover that path on any kernel.
         var mountsBeneath = true
 
         package init(stateDirectory: String) {
@@ -33,10 +33,10 @@ package final class ContainerRunner: Runner, TaskKeeper {
     let networks: ContainerNetworks
     private let finder: EngineFinder
     var tasks: [TaskID: ContainerTask] = [:]
-    /// Those that an earlier agent had.
+    /// The tasks inherited from an earlier agent.
     private var kept: Set<TaskID> = []
 
-    /// Between two looks for what belongs to nobody.
+    /// The interval between sweeps for orphans.
     private static let sweepPause = Duration.seconds(60)
 
     package init(host: any Host, options: Options) {
@@ -52,7 +52,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         finder.engine.map { [(name: NodeDescription.engineAttribute, value: "\($0.socket)")] } ?? []
     }
 
-    /// The engine, if it was found; its requests fail while it is away.
+    /// The engine, once it has been found; requests fail while it is unavailable.
     var engine: Engine? { finder.engine }
     var limits: EngineLimits { finder.limits }
 
@@ -116,7 +116,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         return reader
     }
 
-    /// Who can tell what a task wrote; of one that is gone, its log.
+    /// The source of a task's output; the log file if the task is gone.
     func output(of task: TaskID) -> ContainerTask.Output { tasks[task]?.output ?? .file }
 
     func logFile(_ launch: TaskLaunch) -> LogFile? {
@@ -153,8 +153,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
         }
     }
 
-    /// Removes the containers of this daemon that belong to no task, and the networks that nobody uses: an agent died
-    /// between making and noting one, its notes are gone, or the engine made it when nobody waited for it any more.
+    /// Removes this daemon's containers that belong to no task, and unused networks. They are left when an agent dies
+    /// between creating and recording one, when its records are lost, or when the engine creates one after a timeout.
     private func sweep() {
         guard let engine, unavailable == nil else { return }
         let label = "\(ContainerPlan.Label.node)=\(options.stateDirectory)"
@@ -169,7 +169,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
         return task.map { tasks[$0] == nil && !kept.contains($0) } ?? true
     }
 
-    /// The networks come last: none is removed that a container is in.
+    /// Networks are removed last: a network that still has a container can't be removed.
     private func remove(_ orphans: ArraySlice<String>, _ engine: Engine) {
         guard let id = orphans.first else { return networks.sweep(engine) }
         engine.remove(id) { [weak self] _ in self?.remove(orphans.dropFirst(), engine) }

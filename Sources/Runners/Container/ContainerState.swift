@@ -1,21 +1,21 @@
 import Text
 
-/// What the engine says of a container.
+/// A container's state as the engine reports it.
 struct ContainerState: Equatable {
     var id = ""
-    /// Number 1 inside, as the engine's own process namespace numbers it; 0: it does not run.
+    /// The PID of the container's process 1 in the engine's own PID namespace; 0: not running.
     var pid: Int32 = 0
     var isRunning = false
     /// `created`, `running`, `exited` …
     var status = ""
     var exitCode: Int32 = 0
     var ranOutOfMemory = false
-    /// Why it did not start.
+    /// The reason why the container did not start.
     var error = ""
-    /// As the user or the image has it; empty: TERM.
+    /// The stop signal set by the user or the image; empty: TERM.
     var stopSignal = ""
 
-    /// Reads what it knows of an answer, and passes over the rest.
+    /// Reads the known fields of a response and ignores the rest.
     init(_ answer: JSON) {
         let state = answer["State"]
         id = answer["Id"]?.string ?? ""
@@ -29,9 +29,9 @@ struct ContainerState: Equatable {
         stopSignal = signal?.string ?? signal?.integer.map { "\($0)" } ?? ""
     }
 
-    /// Whether it is on its way to another state: how its program ended is not known yet, if ever.
+    /// Whether the container is in transition: its program's exit status is not known yet, and may never be.
     var isPassing: Bool { status == "removing" || status == "stopping" }
 
-    /// Whether its program was ever started.
+    /// Whether the container's program was ever started.
     var hasRun: Bool { status != "created" && status != "initialized" && status != "configured" }
 }

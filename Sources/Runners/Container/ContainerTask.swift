@@ -10,7 +10,7 @@ import Text
 ///                     └──────────────────────failed────────────┴───────────────┘
 ///     adopt ──▶ running | over
 ///
-/// Whatever fails, `cleanUp` removes the container: also one that was made and never started.
+/// After any failure `cleanUp` removes the container, even one that was created and never started.
 final class ContainerTask: KeptTask {
     private enum State {
         case preparing, ready, starting, running, over
@@ -19,7 +19,7 @@ final class ContainerTask: KeptTask {
     let launch: TaskLaunch
     private let layout: ContainerLayout
     let mountedFiles: MountedFiles
-    /// The engine's ID of the container; `nil`: it is not known to be there.
+    /// The engine's ID of the container; `nil`: the container is not known to exist.
     var id: String? { record?.id }
     private unowned let runner: ContainerRunner
     private var events: (TaskEvent) -> Void = { _ in }
@@ -32,15 +32,15 @@ final class ContainerTask: KeptTask {
     private var graceTimer: (any Seams.Timer)?
     private var isKilled = false
     private var thawTimer: (any Seams.Timer)?
-    /// Whether the task's own log has what the container wrote.
+    /// Whether the container's output has been saved to the task's own log.
     private var isSaved = false
 
-    /// How long the engine may take to tell how a program ended, or what became of one: it may be starting again.
+    /// How long the engine may take to report a program's exit status or state: the engine may be restarting.
     private static let patience = Duration.seconds(20)
     private static let pause = Duration.milliseconds(50)
-    /// Between a kill and a look for what holds it up.
+    /// The delay between a kill and an attempt to unpause a container that survived it.
     private static let thawPause = Duration.seconds(1)
-    /// To remove a container whose program has just ended.
+    /// The number of retries to remove a container whose program has just ended.
     private static let mostTries = 40
 
     init(_ launch: TaskLaunch, runner: ContainerRunner) {
@@ -61,9 +61,9 @@ final class ContainerTask: KeptTask {
 
     var isRunning: Bool { state == .running }
 
-    /// Who can tell what a task wrote.
+    /// The source of a task's output.
     enum Output {
-        /// Until it runs.
+        /// There is no source until the task runs.
         case nobody
         case engine(container: String, isOver: Bool)
         case file
@@ -106,7 +106,7 @@ final class ContainerTask: KeptTask {
         }
     }
 
-    /// The networks, and what the mounts need.
+    /// Creates the networks and the prerequisites of the mounts.
     private func provideSurroundings(_ plan: ContainerPlan, _ engine: Engine, done: @escaping Engine.Answer<Void>) {
         runner.networks.make(plan.networks.map { $0.network }, for: launch.task, engine) { [self] result in
             guard case .success = result, engine.isPodman else { return done(result) }
@@ -116,7 +116,7 @@ final class ContainerTask: KeptTask {
 
     private static func error(_ detail: String) -> SystemError { SystemError("start a task", detail: detail) }
 
-    /// What would end the header that carries them is refused, without a word of what it is.
+    /// Refuses credentials with bytes that could end their header; the error does not quote them.
     private static func check(_ credentials: SecretBox?) throws(SystemError) {
         let isPlain = unsafe credentials?.borrow { bytes in unsafe bytes.allSatisfy { (0x21...0x7e).contains($0) } }
         guard isPlain ?? true else {
@@ -124,7 +124,7 @@ final class ContainerTask: KeptTask {
         }
     }
 
-    /// The image, fetched if it is not there, or if its tag is to be looked up again.
+    /// Provides the image, pulling it if it is missing or its tag must be resolved again.
     private func image(
         _ name: ImageName, _ engine: Engine, _ credentials: SecretBox?, done: @escaping Engine.Answer<PreparedTask>
     ) {
@@ -139,7 +139,7 @@ final class ContainerTask: KeptTask {
             engine.pull(name, credentials: credentials) { pulled in
                 switch (pulled, found) {
                 case (.success, _): self.fetched(name, engine, done: done)
-                // A registry that can't be asked takes nothing away: what the node has is run, as Swarm does.
+                // If the registry is unreachable, the node's local image is run, as in Swarm.
                 case (.failure, .success(let image)):
                     self.describe(image, name, engine, isFetched: false, done: done)
                 case (.failure(let error), .failure):
@@ -192,7 +192,7 @@ final class ContainerTask: KeptTask {
                     done(result.map { prepared }.mapError { Self.error("\($0)") })
                 }
             case .failure(let error) where error.status == 409 && !isAgain:
-                // The name is taken by what an earlier attempt left: the task's own, since its ID is in the name.
+                // A container from an earlier attempt has the name. It is this task's, since the name contains its ID.
                 engine.remove(plan.name) { _ in self.create(plan, engine, prepared, done, isAgain: true) }
             case .failure(let error): done(.failure(Self.error("\(error)")))
             }
@@ -224,17 +224,17 @@ final class ContainerTask: KeptTask {
         }
         engine.start(id) { result in
             switch result {
-            // An engine that did not answer may have started it.
+            // An engine that did not answer may have started the container.
             case .success, .failure(.unreachable): self.conclude(since: self.host.time.now)
             case .failure(let error): self.fail(self.layout.explain(startFailure: "\(error)"))
             }
         }
     }
 
-    /// A container runs whose program is not known yet.
+    /// Finds and checks the program of a container that was just seen running.
     private func meet(_ found: ContainerState, _ since: Moment) {
         guard let handle = try? host.processes.adopt(pid: found.pid, startTime: nil) else {
-            // So short-lived that it is over already, and the engine does not know.
+            // The program has already exited, and the engine has not noticed yet.
             return again(since, "its process \(found.pid) was not found on this host")
         }
         if let why = MountTable.current(of: found.pid).flatMap(layout.covered) ?? Self.stale(launch, in: found.pid) {
@@ -261,9 +261,9 @@ final class ContainerTask: KeptTask {
         if isKilled { kill() }
     }
 
-    /// An engine that resolved the folder of secrets in other mounts than ours gives the container another folder, and
-    /// says nothing: so what the container has is looked at. What can't be seen, since the program is over or has
-    /// changed its root, is not held against it.
+    /// Checks which folders the container really has: an engine that resolves the secrets folder in a different mount
+    /// namespace silently mounts another folder. A folder that can't be inspected, because the program has ended or
+    /// changed its root, passes the check.
     static func stale(_ launch: TaskLaunch, in pid: Int32) -> String? {
         for (ours, theirs) in ContainerLayout(launch).folders {
             guard let expected = FolderIdentity(ours),
@@ -295,7 +295,7 @@ final class ContainerTask: KeptTask {
             let handle = try? host.processes.adopt(pid: program.pid, startTime: program.startTime)
         {
             watchdog = Watchdog.find(noted.watchdog, for: launch, host)
-            // No need of the engine, which may be away.
+            // The engine is not needed here, and may be unavailable.
             host.time.atEndOfTurn { self.run(handle) }
             return
         }
@@ -308,13 +308,13 @@ final class ContainerTask: KeptTask {
         guard state != .over, graceTimer == nil else { return }
         guard state == .running else { return kill() }
         signal(stopSignal)
-        // Number 1 of a PID namespace ignores what it has no handler for.
+        // Process 1 of a PID namespace ignores signals for which it has no handler.
         graceTimer = host.time.after(grace) { [weak self] in self?.kill() }
     }
 
     func signal(_ number: Int32) { _ = try? program?.signal(number) }
 
-    /// One that is just starting may be started all the same, and is killed then.
+    /// Kills the task. A container that is just starting may still start, and is killed then.
     func kill() {
         guard state != .over else { return }
         isKilled = true
@@ -322,7 +322,7 @@ final class ContainerTask: KeptTask {
         if let id { runner.engine?.remove(id) { _ in } }
     }
 
-    /// What somebody has paused does not even die, where control groups are those of version 1.
+    /// Unpauses the container: under cgroups v1, a paused process does not die even of SIGKILL.
     private func thaw() {
         guard thawTimer == nil else { return }
         thawTimer = host.time.after(Self.thawPause) { [weak self] in
@@ -342,7 +342,7 @@ final class ContainerTask: KeptTask {
         conclude(since: host.time.now)
     }
 
-    /// Asks the engine what became of the container until it knows.
+    /// Polls the engine until it knows the container's state.
     private func conclude(since: Moment) {
         guard state == .starting || state == .running else { return }
         find { result in
@@ -359,7 +359,7 @@ final class ContainerTask: KeptTask {
             case .failure(let error) where error.isMissing:
                 self.program == nil ? self.fail("the container is gone") : self.end(-1, "the container was removed")
             case .failure(let error):
-                // Whether it runs is not known, and given up it would run beside the one that follows it.
+                // The container may be running; if it were given up, it would run beside its replacement.
                 let mayRun =
                     error.isUnreachable && self.program == nil && self.record?.program == nil
                     && self.record?.boot == Boot.id
@@ -375,7 +375,7 @@ final class ContainerTask: KeptTask {
         host.time.after(Self.pause) { self.conclude(since: since) }
     }
 
-    /// The container by its ID, or by its label where the answer that had the ID was lost.
+    /// Finds the container by its ID, or by its label if the response with the ID was lost.
     private func find(done: @escaping Engine.Answer<ContainerState>) {
         guard let engine = runner.engine else { return done(.failure(.unreachable(runner.unavailable ?? ""))) }
         if let id { return engine.inspect(id, done: done) }
@@ -403,7 +403,7 @@ final class ContainerTask: KeptTask {
         events(.failed(reason: reason))
     }
 
-    /// Removes the container, whatever it does, then what only it used.
+    /// Removes the container in any state, then the resources that only it used.
     func cleanUp(done: @escaping (Result<Void, SystemError>) -> Void) {
         state = .over
         graceTimer?.cancel()
@@ -436,7 +436,7 @@ final class ContainerTask: KeptTask {
         saver.start(engine, id, terminal: plan.program.terminal)
     }
 
-    /// An engine that is just learning of the end of a container refuses to remove it for a moment.
+    /// An engine that has not yet processed a container's exit briefly refuses to remove it.
     private func remove(_ engine: Engine, tries: Int, done: @escaping Engine.Answer<Void>) {
         find { result in
             switch result {
@@ -459,7 +459,8 @@ final class ContainerTask: KeptTask {
         runner.networks.leave(launch.task, engine) { done(.success(())) }
     }
 
-    /// Whether it is written. Later than the first time a task is found by its label without that.
+    /// Writes the record and returns whether that worked. If a write after the first fails, the container is still
+    /// found by its label.
     @discardableResult
     private func save() -> Bool {
         guard let record else { return false }
@@ -467,7 +468,7 @@ final class ContainerTask: KeptTask {
     }
 }
 
-/// Names a folder whatever paths lead to it.
+/// Identifies a folder regardless of the paths that lead to it.
 private struct FolderIdentity: Equatable {
     var device: UInt
     var inode: UInt

@@ -5,8 +5,8 @@ import Text
 
 /// The container engine behind one socket: Docker or Podman, through the API that both speak.
 ///
-/// Each request has a connection of its own: the socket is local, and nothing waits for anything else. The answer
-/// comes later, never inside the call, and exactly once.
+/// Each request has its own connection: the socket is local, and no request waits for another. The answer is delivered
+/// exactly once, and never from inside the call.
 package final class Engine {
     package typealias Answer<T> = (Result<T, EngineError>) -> Void
 
@@ -16,16 +16,16 @@ package final class Engine {
     private let network: any Network
     private let time: any Time
 
-    /// What the requests here are written for.
+    /// The API version that these requests are written for.
     private static let version = APIVersion(1, 41)
     /// An engine under load is slow, but not silent for this long.
     package static let silence = Duration.seconds(60)
-    /// A pull says something whenever it gets something.
+    /// A pull reports progress whenever it receives data.
     private static let pullSilence = Duration.seconds(300)
-    /// Of an answer; the longest is a list of containers.
+    /// The maximum size of a response; the longest is a list of containers.
     private static let mostBytes = 8 << 20
 
-    /// - Parameter oldest: the oldest version that the engine speaks, as it said.
+    /// - Parameter oldest: the oldest API version that the engine says it supports.
     init(socket: SocketAddress, oldest: APIVersion, isPodman: Bool, network: any Network, time: any Time) {
         self.socket = socket
         self.isPodman = isPodman
@@ -36,21 +36,21 @@ package final class Engine {
 
     // MARK: - Requests
 
-    /// Asks, and reads the whole answer; one without a body is `null`.
+    /// Sends a request and reads the whole response; an empty body is `null`.
     package func ask(
         _ request: HTTPRequest, silence: Duration = Engine.silence, done: @escaping Answer<JSON>
     ) {
         Self.ask(request, at: socket, prefix: prefix, network, time, silence: silence, done: done)
     }
 
-    /// Asks for an action whose status tells all. The body of a success is not read: Podman's may be a plain `OK`.
+    /// Sends a request for which only the status matters. A success's body is ignored: Podman's may be a plain `OK`.
     private func order(_ request: HTTPRequest, done: @escaping Answer<Void>) {
         Self.ask(request, at: socket, prefix: prefix, network, time, silence: Self.silence, readsBody: false) {
             done($0.map { _ in })
         }
     }
 
-    /// Asks for a stream.
+    /// Sends a request whose response is a stream.
     private func open(
         _ request: HTTPRequest, silence: Duration?, events: @escaping (EngineCall.Event) -> Void
     ) -> EngineCall {
@@ -58,7 +58,7 @@ package final class Engine {
             request, to: socket, prefix: prefix, network: network, time: time, silence: silence, events: events)
     }
 
-    /// What is behind `socket`: the engine, or why there is none.
+    /// Probes `socket` and returns the engine behind it, or the reason why there is none.
     package static func find(
         at socket: SocketAddress, network: any Network, time: any Time, done: @escaping Answer<Engine>
     ) {
@@ -125,15 +125,15 @@ extension Engine {
         ask(HTTPRequest(.get, "images", name.reference, "json"), done: done)
     }
 
-    /// What an image was fetched by, of several digests that it has. Podman counts among them that of the one image for
-    /// machines like this, which other nodes may have no use for. `nil`: the engine can't tell, as Docker can't.
+    /// The digest by which an image with several digests was pulled. Podman also lists the digest of the image for this
+    /// platform, which other nodes may be unable to use. `nil`: the engine does not report it, as with Docker.
     func digest(_ name: ImageName, done: @escaping (String?) -> Void) {
         ask(HTTPRequest(.get, "libpod", "images", name.reference, "json")) { result in
             done((try? result.get())?["Digest"]?.string)
         }
     }
 
-    /// Fetches an image. `credentials`: as `X-Registry-Auth` has them.
+    /// Pulls an image. `credentials` is the value of `X-Registry-Auth`.
     func pull(_ name: ImageName, credentials: SecretBox?, done: @escaping Answer<Void>) {
         let request = HTTPRequest(
             .post, "images", "create",
@@ -163,7 +163,7 @@ extension Engine {
 // MARK: - Containers
 
 extension Engine {
-    /// The containers that have all of `labels`, whatever became of them.
+    /// The containers that have all of `labels`, in any state.
     func containers(labels: [String], done: @escaping Answer<[JSON]>) {
         list(["label": .array(labels.map { JSON($0) })], done: done)
     }
@@ -179,14 +179,14 @@ extension Engine {
         }
     }
 
-    /// - Returns: its ID.
+    /// - Returns: the container's ID.
     func create(_ name: String, _ body: JSON, done: @escaping Answer<String>) {
         let request = HTTPRequest(
             .post, "containers", "create", query: [("name", name)], body: Bytes(utf8: body.text))
         ask(request) { done(Self.identifier($0)) }
     }
 
-    /// Also succeeds if a volume of that name is there.
+    /// Creates a volume; also succeeds if a volume with that name exists.
     func createVolume(_ volume: JSON, done: @escaping Answer<Void>) {
         let request = HTTPRequest(.post, "volumes", "create", body: Bytes(utf8: volume.text))
         order(request) { [self] result in
@@ -207,13 +207,13 @@ extension Engine {
         ask(HTTPRequest(.get, "containers", id, "json")) { done($0.map { ContainerState($0) }) }
     }
 
-    /// What a container uses now.
+    /// A container's current resource usage.
     func usage(of id: String, done: @escaping Answer<TaskUsage>) {
         let query = [(name: "stream", value: "false"), (name: "one-shot", value: "true")]
         ask(HTTPRequest(.get, "containers", id, "stats", query: query)) { done($0.map { TaskUsage(engine: $0) }) }
     }
 
-    /// What its program wrote, each line after its time; the answer goes on while it runs if `follow` says so.
+    /// Streams a container's output, each line after its timestamp; with `follow`, until the container ends.
     func logs(
         of id: String, follow: Bool, since: Timestamp, tail: UInt64?, events: @escaping (EngineCall.Event) -> Void
     ) -> EngineCall {
@@ -223,11 +223,11 @@ extension Engine {
         if follow { query.append(("follow", "1")) }
         if let tail { query.append(("tail", "\(tail)")) }
         let request = HTTPRequest(.get, "containers", id, "logs", query: query.map { (name: $0.0, value: $0.1) })
-        // A program may be silent for ever, and Podman is until it writes.
+        // A program may stay silent forever, and Podman sends nothing until it writes.
         return open(request, silence: follow ? nil : Self.silence, events: events)
     }
 
-    /// Removes a container, whatever it does, with the volumes that have no name. Gone already is success.
+    /// Removes a container in any state, with its anonymous volumes. Succeeds if the container is already gone.
     func remove(_ id: String, done: @escaping Answer<Void>) {
         order(HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", "1")])) { result in
             if case .failure(let error) = result, !error.isMissing { return done(.failure(error)) }
@@ -249,7 +249,7 @@ extension Engine {
         ask(HTTPRequest(.post, "containers", id, "exec", body: Bytes(utf8: body.text))) { done(Self.identifier($0)) }
     }
 
-    /// Starts it, and hands over the connection for its input and output.
+    /// Starts an exec; the engine hands over the connection for the program's input and output.
     func startExec(_ id: String, terminal: Bool, events: @escaping (EngineCall.Event) -> Void) -> EngineCall {
         let body: JSON = ["Detach": false, "Tty": JSON(terminal)]
         var request = HTTPRequest(.post, "exec", id, "start", body: Bytes(utf8: body.text))
@@ -270,12 +270,12 @@ extension Engine {
 // MARK: - Networks
 
 extension Engine {
-    /// By its name or ID; refused if several have the name.
+    /// Looks up a network by name or ID; refused if several networks have the name.
     func network(_ name: String, done: @escaping Answer<EngineNetwork>) {
         ask(HTTPRequest(.get, "networks", name)) { done($0.map { EngineNetwork($0) }) }
     }
 
-    /// All networks of a name, of which engines may have several, or those that have a label; the oldest first.
+    /// All networks with a name (engines allow duplicates) or with a label, oldest first.
     func networks(_ filter: (name: String, value: String), done: @escaping Answer<[EngineNetwork]>) {
         let filters: JSON = .object([filter.name: [JSON(filter.value)]])
         ask(HTTPRequest(.get, "networks", query: [("filters", filters.text)])) {
@@ -283,7 +283,7 @@ extension Engine {
         }
     }
 
-    /// - Returns: its ID.
+    /// - Returns: the network's ID.
     func createNetwork(_ name: String, labels: JSON, done: @escaping Answer<String>) {
         let body: JSON = ["Name": JSON(name), "Driver": "bridge", "CheckDuplicate": true, "Labels": labels]
         ask(HTTPRequest(.post, "networks", "create", body: Bytes(utf8: body.text))) { done(Self.identifier($0)) }

@@ -6,20 +6,20 @@ import Seams
 ///
 ///     dialling ──▶ asked ──head──▶ answering ──▶ over
 ///
-/// Held by its connection, or its dial, until it is over.
+/// The call is retained by its connection, or its dial, until it is over.
 final class EngineCall: ConnectionEvents {
     enum Event {
         case head(HTTPHead)
         case body(Bytes)
-        /// All that was written has left; only after `write` found the connection full.
+        /// All written bytes have been sent; only after `write` found the connection full.
         case drained
-        /// Last of all.
+        /// The final event.
         case ended
         case failed(EngineError)
     }
 
     private let time: any Time
-    /// How long nothing may be heard, while it is listened to and until the connection is handed over.
+    /// The idle timeout. It applies only while the call is not paused, and until the connection is handed over.
     private var silence: Duration?
     private let handsOver: Bool
     private var events: ((Event) -> Void)?
@@ -30,12 +30,12 @@ final class EngineCall: ConnectionEvents {
     private var heard = Moment.zero
     private var isPaused = false
 
-    /// A local socket that takes longer has nobody behind it.
+    /// A local socket that takes longer has no listener.
     private static let dialTimeout = Duration.seconds(5)
 
     /// - Parameters:
-    ///   - silence: how long the engine may say nothing; `nil`: for ever. Once it has handed over the connection, what
-    ///     comes is not the engine's.
+    ///   - silence: how long the engine may send nothing; `nil`: forever. After the connection is handed over, the
+    ///     bytes come from the program and the timeout no longer applies.
     ///   - credentials: the value of `X-Registry-Auth`, which is wiped here once it is sent.
     init(
         _ request: HTTPRequest, to socket: SocketAddress, prefix: String, network: any Network, time: any Time,
@@ -74,14 +74,14 @@ final class EngineCall: ConnectionEvents {
         watch()
     }
 
-    // MARK: - The connection handed over
+    // MARK: - After the handover
 
-    /// Sent to the program, once the engine has handed over the connection; wiped then.
+    /// Sends bytes to the program after the engine has handed over the connection, then wipes them.
     func write(_ bytes: Bytes) {
         if let connection { connection.write(wiping: [bytes]) } else { bytes.wipe() }
     }
 
-    /// No more comes from this end.
+    /// Closes the sending side of the connection.
     func end() { connection?.end() }
 
     func pause() {
@@ -95,7 +95,7 @@ final class EngineCall: ConnectionEvents {
         connection?.resume()
     }
 
-    /// Nothing is heard of it any more.
+    /// Aborts the call; no further events are delivered.
     func cancel() {
         events = nil
         timer?.cancel()
@@ -138,7 +138,7 @@ final class EngineCall: ConnectionEvents {
                 }
             }
         } catch {
-            // Cut off is the engine's own end; anything else is no engine.
+            // A truncated response means that the engine went down; any other error, that the peer is not an engine.
             fail(parser.wasCutOff ? .unreachable(error.reason) : .garbled(error.reason))
         }
     }
@@ -154,7 +154,7 @@ final class EngineCall: ConnectionEvents {
         events(event)
     }
 
-    /// One timer however much comes: it looks when it fires.
+    /// Arms one idle timer, however much data arrives: the timer checks the last activity when it fires.
     private func watch() {
         guard let silence else { return }
         timer = time.after(heard + silence - time.now) { [weak self] in

@@ -1,21 +1,21 @@
 import Text
 
-/// Why the engine did not do what it was asked.
+/// The reason why a request to the engine failed.
 package enum EngineError: Error, Equatable {
-    /// Nobody answers at its socket, or no more: what it was asked may have been done.
+    /// The engine does not answer, or has stopped answering: the request may have been carried out.
     case unreachable(String)
-    /// It said no, and why.
+    /// The engine refused the request, with a reason.
     case refused(status: Int, String)
-    /// What it said is nothing that an engine says.
+    /// The response is not one that an engine would send.
     case garbled(String)
 
-    /// Of HTTP; `nil`: it said none.
+    /// The HTTP status of a refusal; `nil` for other errors.
     var status: Int? { if case .refused(let status, _) = self { status } else { nil } }
     var isMissing: Bool { status == 404 }
 
     var isUnreachable: Bool { if case .unreachable = self { true } else { false } }
 
-    /// The same, with what could not be done before why.
+    /// The same error, with the failed action prefixed to a refusal's reason.
     func after(_ what: String) -> EngineError {
         guard case .refused(let status, let why) = self else { return self }
         return .refused(status: status, "\(what): \(why)")
@@ -33,7 +33,7 @@ extension EngineError: CustomStringConvertible {
 }
 
 extension String {
-    /// What an engine says, fit to be shown in one line.
+    /// An engine's message, cleaned up for display on one line.
     var asReason: String {
         let end = lastIndex { !$0.isWhitespace }
         return String(end.map { self[...$0] } ?? "").printable.truncated(to: 500)

@@ -3,25 +3,25 @@ import Glibc
 import Model
 import Seams
 
-/// Looks for the engine, and looks after it: whether it is there is what the node says of itself.
+/// Finds the engine and monitors it: the node reports whether the engine is available.
 ///
 ///     looking ──answers──▶ found ⟲ answers
 ///        ⟲ silent            └──silent──▶ looking
 ///
-/// The engine that was found stays the one that is asked: it may come back any moment.
+/// Once an engine is found, only that engine is polled: it may come back at any moment.
 final class EngineFinder {
     private let sockets: [SocketAddress]
     private let network: any Network
     private let time: any Time
     private(set) var engine: Engine?
     private(set) var limits = EngineLimits.of(0)
-    /// Why there is none that can be used; `nil`: there is.
+    /// The reason why no engine is usable; `nil`: an engine is usable.
     private(set) var reason: String?
     private var changed: () -> Void = {}
     private var isKnown: Bool
     private var waiting: [() -> Void] = []
 
-    /// Between two looks.
+    /// The interval between polls.
     private static let pause = Duration.seconds(5)
 
     init(_ sockets: [SocketAddress], network: any Network, time: any Time) {
@@ -43,7 +43,7 @@ final class EngineFinder {
         if isKnown { time.atEndOfTurn(body) } else { waiting.append(body) }
     }
 
-    /// Asks one after the other.
+    /// Tries the sockets in order.
     private func look(at rest: ArraySlice<SocketAddress>, _ reasons: String) {
         guard let socket = rest.first else { return know(nil, "no container engine answers: \(reasons)") }
         Engine.find(at: socket, network: network, time: time) { [weak self] result in
@@ -56,7 +56,7 @@ final class EngineFinder {
         }
     }
 
-    /// Who is behind the socket is told by a connection to it.
+    /// Identifies the engine's process from the peer credentials of a connection to its socket.
     private func meet(_ found: Engine, at socket: SocketAddress) {
         network.connect(socket, timeout: Self.pause) { [weak self] result in
             guard let self else { return }
@@ -72,8 +72,8 @@ final class EngineFinder {
         "the container engine runs in a separate mount namespace and can't see the files "
         + "of this daemon's tasks; start both in the host's namespace (no PrivateMounts= or similar)"
 
-    /// Whether process `pid` sees other mounts than this one. Not to know counts as no: a look at the running container
-    /// will tell.
+    /// Whether process `pid` is in a different mount namespace. Unknown counts as no: the check of the running
+    /// container will catch it.
     static func isApart(_ pid: Int32) -> Bool {
         guard pid > 0, let theirs = try? Folder("/proc/\(pid)/ns"), let ours = try? Folder("/proc/self/ns"),
             let their = theirs.target(of: "mnt")

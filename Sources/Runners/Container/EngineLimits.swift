@@ -1,23 +1,23 @@
 import Glibc
 import Model
 
-/// How many of a thing a process of the engine may have: no container can be given more where the engine lacks the
-/// capability to raise it, and engines ask for more by default.
+/// The resource limits of the engine's process. An engine without the capability to raise them can't give a container
+/// more, yet engines ask for more by default.
 struct EngineLimits: Equatable {
-    /// `nil`: as many as it likes.
+    /// `nil`: unlimited.
     var openFiles: UInt64?
     var processes: UInt64?
 
-    /// What engines give a container that says nothing, where they can.
+    /// The engines' default for a container that sets no limit, where they can grant it.
     private static let usualOpenFiles: UInt64 = 1_048_576
 
-    /// Those of process `pid`, or of this one where that can't be read.
+    /// The limits of process `pid`, or of this process if those can't be read.
     static func of(_ pid: Int32) -> EngineLimits {
         let text = SmallFile.text("/proc/\(pid)/limits") ?? SmallFile.text("/proc/self/limits") ?? ""
         return EngineLimits(parsing: text)
     }
 
-    /// Reads the hard limits of a file `limits` of `/proc`.
+    /// Parses the hard limits from a `limits` file in `/proc`.
     init(parsing text: String) {
         openFiles = Self.number("Max open files", in: text)
         processes = Self.number("Max processes", in: text)
@@ -31,7 +31,7 @@ struct EngineLimits: Equatable {
         return nil
     }
 
-    /// The bounds of a container: those that its spec names, and always one for files and one for processes.
+    /// A container's ulimits: those in its spec, and always one for files and one for processes.
     func ulimits(of given: [Ulimit]) -> [Ulimit] {
         var all = given
         let files = min(openFiles ?? Self.usualOpenFiles, Self.usualOpenFiles)

@@ -2,13 +2,13 @@ import Bytes
 import Model
 import Seams
 
-/// The lines that the engine has of a container's output, told a batch at a time, and the next one only when the last
-/// was taken: what waits here is what one read from the connection holds.
+/// Streams a container's log lines from the engine in batches, each only after the previous one was consumed. At most
+/// one read from the connection is buffered here.
 final class EngineLogs: LogReading {
     enum Event {
         /// At most `LogFile.pieceBytes` when encoded.
         case lines([LogLine])
-        /// Last of all.
+        /// The final event.
         case ended
         case failed(EngineError)
     }
@@ -17,7 +17,7 @@ final class EngineLogs: LogReading {
     private var call: EngineCall?
     private var output: ContainerOutput
     private var head = HTTPHead()
-    /// What the engine says when it refuses.
+    /// The response body of a refusal.
     private var refusal: [UInt8] = []
     private var waiting: ArraySlice<LogLine> = []
     private var last: Event?
@@ -25,7 +25,7 @@ final class EngineLogs: LogReading {
 
     private static let refusalBytes = 4096
 
-    /// - Parameter query: of lines that are there already, if it does not follow.
+    /// - Parameter query: selects only existing lines, unless it follows.
     init(_ engine: Engine, _ container: String, _ query: LogQuery, terminal: Bool, events: @escaping (Event) -> Void) {
         self.events = events
         output = ContainerOutput(terminal: terminal)

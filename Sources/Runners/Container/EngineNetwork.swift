@@ -1,15 +1,15 @@
 import Text
 
-/// What the engine says of a network.
+/// A network as the engine reports it.
 struct EngineNetwork: Equatable {
     var id = ""
     var name = ""
-    /// Nanoseconds since 1970; 0: it does not say.
+    /// The creation time in nanoseconds since 1970; 0: not reported.
     var created: Int64 = 0
-    /// Whether it was made for tasks, by a daemon of this host.
+    /// Whether a daemon on this host created the network for tasks.
     var isOurs = false
 
-    /// Reads what it knows of an answer, and passes over the rest.
+    /// Reads the known fields of a response and ignores the rest.
     init(_ answer: JSON) {
         id = answer["Id"]?.string ?? ""
         name = answer["Name"]?.string ?? ""
@@ -18,7 +18,7 @@ struct EngineNetwork: Equatable {
     }
 }
 
-/// The older one is before the younger one; all daemons of a host agree on that.
+/// Older networks sort first; all daemons on a host agree on this order.
 extension EngineNetwork: Comparable {
     static func < (left: EngineNetwork, right: EngineNetwork) -> Bool {
         (left.created, left.id) < (right.created, right.id)

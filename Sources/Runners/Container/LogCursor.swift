@@ -1,30 +1,30 @@
 import Model
 
-/// How far a reader of a container's output has come, whoever tells the lines: the engine, again after a pause, or the
-/// file that holds them at last. All tell the same lines in the same order with the same times, of which many may be
-/// equal: Podman tells seconds.
+/// A reader's position in a container's output, whichever source supplies the lines: the engine, the engine again after
+/// a pause, or finally the log file. All sources give the same lines in the same order with the same timestamps, many
+/// of which may be equal: Podman reports whole seconds.
 ///
-/// So each line has a number: its time in nanoseconds, or one more than the line before it where that is not less. Lines
-/// that are told again from the beginning of a second on have the numbers that they had, which are below the next
-/// second's as long as there are no more lines than nanoseconds in it.
+/// So each line gets a number: its time in nanoseconds, or the previous line's number plus one if that is greater.
+/// Lines that are replayed from the start of a second get the same numbers again. These stay below the next second's
+/// numbers as long as a second has no more lines than nanoseconds.
 struct LogCursor {
-    /// The least number of a line that was not told yet; 0: none was.
+    /// The lowest number of a line that has not been delivered; 0: no line has been delivered.
     private(set) var next: UInt64
-    /// The least number of the next line of this telling.
+    /// The lowest number that the current source's next line can have.
     private var told: UInt64 = 0
 
     init(next: UInt64 = 0) { self.next = next }
 
-    /// From when on lines are to be told again: the beginning of the last one's second.
+    /// The time from which lines must be replayed: the start of the last delivered line's second.
     var time: Timestamp {
         let last = max(next, 1) - 1
         return Timestamp(rawValue: last - last % 1_000_000_000)
     }
 
-    /// Another begins to tell, at the latest with the first line that has `time`.
+    /// Switches to a new source, which must begin no later than the first line at `time`.
     mutating func begin() { told = 0 }
 
-    /// Whether this line was never told before.
+    /// Whether this line has not been delivered before.
     mutating func isNew(_ line: LogLine) -> Bool {
         let number = max(told, line.time.rawValue)
         told = number + 1

@@ -9,16 +9,16 @@ import Model
 ///         link        leads to the current generation as the container sees it; see `Helper/replace.h`
 ///
 /// The files are hard links into generations, called pins. A pin keeps a mounted file from being overwritten when its
-/// generation goes, and the kernel mounts nothing over or beneath a file whose name is gone. This folder is all the state
-/// there is, so a restarted agent carries on where the last one stopped.
+/// generation is removed, and the kernel mounts nothing over or beneath an unlinked file. This folder is the only
+/// state, so a restarted agent carries on where the last one stopped.
 struct MountedFile: Equatable {
     /// An absolute path in the container.
     let target: String
     private let place: FilePlace
-    /// The task's file system in memory, on the host.
+    /// The task's in-memory file system, on the host.
     private let memory: String
     private let number: Int
-    /// Where the container sees the folder of the file's tree.
+    /// The path at which the container sees the folder of the file's tree.
     private let treeFolder: String
 
     private static let parent = "mounted"
@@ -46,16 +46,16 @@ struct MountedFile: Equatable {
 
     // MARK: - Pins
 
-    /// A pin of a newer file than `source`.
+    /// A pin of a file that is newer than `source`.
     struct Pin {
         fileprivate let name: String
-        /// Whether no earlier try can have mounted it.
+        /// Whether the pin is new, so that no earlier attempt can have mounted it.
         fileprivate let isNew: Bool
     }
 
     /// Pins the file of the current generation. `nil`: there is nothing to replace.
     func pinCurrent() throws(RunnerError) -> Pin? {
-        // A container of an older build has links to the current generation in place of mounts.
+        // A container started by an older build has links to the current generation instead of mounts.
         guard Self.inode(folder) != nil else { return nil }
         guard let inode = Self.inode(current) else { throw .system("find the file for \(target)", errno) }
         guard inode != Self.inode(source) else { return nil }
@@ -64,7 +64,7 @@ struct MountedFile: Equatable {
         return Pin(name: "\(inode)", isNew: isNew)
     }
 
-    /// The options of the helper's `replace`, but for `task`.
+    /// The options of the helper's `replace`, except for `task`.
     ///
     /// - Parameter beneath: whether the helper tries to mount the file before it resorts to the link.
     func helperOptions(for pin: Pin, beneath: Bool) throws(RunnerError) -> [String] {
@@ -73,14 +73,14 @@ struct MountedFile: Equatable {
             + old.map { "old=\($0)" }
     }
 
-    /// `pin` is mounted: it becomes `source`, and the other pins go.
+    /// Makes the now mounted `pin` the `source`, and removes the other pins.
     func keepOnly(_ pin: Pin) throws(RunnerError) {
         let opened = try Folder(folder)
         for name in try pinNames() where name != pin.name { Eraser.removeFile(name, in: opened) }
         guard unsafe rename("\(folder)/\(pin.name)", source) == 0 else { throw .system("rename to \(source)", errno) }
     }
 
-    /// This try did not mount `pin`.
+    /// Removes a `pin` that this attempt failed to mount, unless an earlier attempt may have mounted it.
     func abandon(_ pin: Pin) {
         if pin.isNew, let opened = try? Folder(folder) { Eraser.removeFile(pin.name, in: opened) }
     }

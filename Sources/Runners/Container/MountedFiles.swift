@@ -4,8 +4,8 @@ import Seams
 
 /// Keeps the files that are mounted into one container at the current generation.
 ///
-/// A round runs the helper's `replace` for each file that is out of date, one after the other. Rounds never overlap, and
-/// the first begins when the container runs.
+/// A round runs the helper's `replace` for each outdated file in turn. Rounds never overlap, and the first begins when
+/// the container runs.
 final class MountedFiles {
     typealias Answer = (Result<Void, SystemError>) -> Void
 
@@ -31,7 +31,7 @@ final class MountedFiles {
         self.options = options
     }
 
-    /// The container runs. A round begins in any case: an earlier agent may have died within one.
+    /// Called when the container runs. Always begins a round: an earlier agent may have died during one.
     func follow(_ program: any ProcessHandle) {
         self.program = program
         refresh { _ in }
@@ -63,7 +63,7 @@ final class MountedFiles {
         }
     }
 
-    /// A file that fails does not hold back the others; the first failure is told.
+    /// A file that fails does not hold back the others; the first failure is reported.
     private func continueRound(_ rest: ArraySlice<MountedFile>, failure: SystemError?, done: @escaping Answer) {
         guard let program, !isClosed else { return done(.success(())) }
         guard let file = rest.first else { return done(failure.map { .failure($0) } ?? .success(())) }
@@ -75,7 +75,7 @@ final class MountedFiles {
         }
     }
 
-    /// - Parameter done: gets the reason why the container lacks the current file; `nil`: it has it.
+    /// - Parameter done: receives the reason why the container lacks the current file; `nil`: success.
     private func replace(_ file: MountedFile, in program: any ProcessHandle, done: @escaping (String?) -> Void) {
         var pinned: MountedFile.Pin?
         do {
@@ -98,7 +98,7 @@ final class MountedFiles {
         }
     }
 
-    /// Keeps the pins that may be mounted after the helper's end, and returns why it failed.
+    /// Keeps the pins that may be mounted after the helper has exited, and returns the reason if the helper failed.
     private static func settle(_ pin: MountedFile.Pin, of file: MountedFile, after status: ExitStatus) -> String? {
         guard case .exited(let code) = status, code <= targetIsForeign else { return "the helper did not finish" }
         guard code != 0 else {

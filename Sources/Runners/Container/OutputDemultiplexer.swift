@@ -1,12 +1,12 @@
 import Bytes
 
-/// Parts a stream in which the engine mixes a program's output with its errors, when there is no terminal: a header of
-/// eight bytes (1 or 2 for which, three zeros, the count in big-endian), then so many bytes.
+/// Splits the stream in which the engine multiplexes standard output and error when there is no terminal. Each frame is
+/// an eight-byte header (1 or 2 for the stream, three zeros, a big-endian length), then that many bytes.
 struct OutputDemultiplexer {
     struct Piece: Equatable {
         var bytes: Bytes
         var isError: Bool
-        /// Whether what follows a header begins here.
+        /// Whether this piece begins a frame's payload.
         var isFirst: Bool
     }
 
@@ -15,7 +15,7 @@ struct OutputDemultiplexer {
     private var isFirst = true
     private var left = 0
 
-    /// - Throws: for a header that is none; nothing may be given to it then.
+    /// - Throws: for an invalid header; the demultiplexer must not be used after that.
     mutating func take(_ bytes: Bytes) throws(HTTPError) -> [Piece] {
         var pieces: [Piece] = []
         var rest = bytes

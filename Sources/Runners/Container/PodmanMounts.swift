@@ -2,10 +2,10 @@ import Model
 import Seams
 import Text
 
-/// Makes up for what Podman leaves out of Docker's API, without a word, when it is given a container's mounts.
+/// Makes up for the parts of Docker's API that Podman silently ignores in a container's mounts.
 ///
-/// It ignores a volume's driver, options, labels and `NoCopy`, so data meant for NFS or for memory would go to the node's
-/// disk. And it creates a bind mount's source that is missing.
+/// Podman ignores a volume's driver, options, labels and `NoCopy`, so data meant for NFS or for memory would go to the
+/// node's disk. It also creates the missing source of a bind mount.
 struct PodmanMounts {
     let mounts: [Mount]
 
@@ -15,7 +15,7 @@ struct PodmanMounts {
         return "\(mount.source):\(mount.target):nocopy" + (mount.readOnly ? ",ro" : "")
     }
 
-    /// Checks the sources and creates the named volumes; a volume that is there stays as it is, as with Docker.
+    /// Checks the sources and creates the named volumes; an existing volume is left unchanged, as with Docker.
     func provide(by engine: Engine, on host: any Host, done: @escaping Engine.Answer<Void>) {
         let files = host.files
         // A source may be on a file system that is slow to answer.

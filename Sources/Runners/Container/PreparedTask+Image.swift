@@ -2,7 +2,7 @@ import Model
 import Text
 
 extension PreparedTask {
-    /// What the engine says of the image `name`.
+    /// Reads the engine's description of the image `name`.
     init(_ image: JSON, _ name: ImageName) {
         self.init()
         let digests = (image["RepoDigests"]?.array ?? []).compactMap { $0.string }
@@ -13,7 +13,7 @@ extension PreparedTask {
 }
 
 extension HealthCheck {
-    /// As images have it: durations in billionths of a second. `nil`: it says nothing.
+    /// Reads an image's health check, whose durations are in nanoseconds. `nil`: the image defines no test.
     init?(_ given: JSON) {
         func milliseconds(_ name: String) -> UInt64 { UInt64(clamping: (given[name]?.integer ?? 0) / 1_000_000) }
         self.init()

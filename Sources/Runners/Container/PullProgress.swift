@@ -1,16 +1,16 @@
 import Bytes
 import Text
 
-/// What an engine tells while it fetches an image: JSON objects, one a line, of which an `error` is the outcome.
+/// The engine's progress reports during a pull: one JSON object per line. An `error` in any of them fails the pull.
 ///
-/// The status comes before the outcome is known, so it tells only of what failed at once.
+/// The HTTP status is sent before the outcome is known, so it shows only immediate failures.
 struct PullProgress {
     var head = HTTPHead()
     private var line: [UInt8] = []
     private var isLineTooLong = false
     private var error: String?
 
-    /// Of a line; a longer one is passed over.
+    /// The maximum length of a line; a longer line is skipped.
     private static let lineBytes = 64 << 10
 
     mutating func take(_ bytes: Bytes) {
@@ -34,7 +34,7 @@ struct PullProgress {
         if let text = said["error"]?.string ?? (head.isGood ? nil : said["message"]?.string) { error = text }
     }
 
-    /// Asked for once, at the end.
+    /// The result of the pull; read once, at the end.
     var outcome: Result<Void, EngineError> {
         mutating get {
             readLine()

@@ -1,4 +1,4 @@
-// The last step of a task's start: join its cgroups, give up everything, execute.
+// The last step of a task's start: join its cgroups, drop all privileges, execute the program.
 
 enum { MOST_CGROUPS = 8, MOST_LIMITS = 16, MOST_GROUPS = 32, ENVIRONMENT_BYTES = 262144, ENVIRONMENT_WORDS = 4096, PATH_BYTES = 4096 };
 
@@ -7,15 +7,15 @@ struct resource_limit { word soft, hard; };
 struct drop {
     word uid, gid;
     int has_user;
-    unsigned int groups[MOST_GROUPS];  // Beside `gid`.
+    unsigned int groups[MOST_GROUPS];  // Supplementary groups, in addition to `gid`.
     int group_count;
     int cgroups[MOST_CGROUPS];  // Open `cgroup.procs` files.
     int cgroup_count;
     int limit_kinds[MOST_LIMITS];
     struct resource_limit limits[MOST_LIMITS];
     int limit_count;
-    int report;       // Where a failure's reason goes; closed by a successful exec. -1: none.
-    int environment;  // A file of `NAME=value` words, each ended by a zero byte. -1: keep what there is.
+    int report;       // Receives a failure's reason; closed by a successful exec. -1: none.
+    int environment;  // A file of zero-terminated `NAME=value` words. -1: keep the inherited environment.
     const char *directory;
     int dies_with_parent;
     char **command;
@@ -54,7 +54,7 @@ static void drop_defaults(struct drop *drop) {
     drop->environment = -1;
 }
 
-/// Reads a bound of `setrlimit`: a number, or `max`.
+/// Reads a limit for `setrlimit`: a number, or `max`.
 static word limit_number(const char **text, int *ok) {
     const char *rest = after(*text, "max");
     if (rest == 0) return number(text, ok);
@@ -62,14 +62,14 @@ static word limit_number(const char **text, int *ok) {
     return ~0ul;
 }
 
-/// Takes one option; 0 when it is not one of `drop`'s or is wrong.
+/// Parses one option; returns 0 if it is invalid or not one of `drop`'s.
 static int drop_option(struct drop *drop, const char *option) {
     const char *value;
     int ok = 1;
     if ((value = after(option, "uid="))) {
         drop->uid = number(&value, &ok);
         drop->has_user |= 1;
-        // The last ID means "no change" to the kernel.
+        // The highest ID means "no change" to the kernel.
         return ok && *value == 0 && drop->uid < 0xffffffff;
     }
     if ((value = after(option, "gid="))) {
@@ -114,7 +114,7 @@ static int drop_option(struct drop *drop, const char *option) {
     return 0;
 }
 
-/// Replaces the environment by what the daemon wrote, or explains why not.
+/// Returns the environment that the daemon wrote, or exits with the reason why it can't.
 static char **read_environment(const struct drop *drop, char **inherited) {
     if (drop->environment < 0) return inherited;
     word filled = 0;
@@ -136,7 +136,7 @@ static char **read_environment(const struct drop *drop, char **inherited) {
     return environment_words;
 }
 
-/// Back to what a program expects: no signal blocked, none ignored, one file mask.
+/// Restores the defaults that a program expects: no blocked or ignored signals, and a fixed umask.
 static void reset_process(void) {
     byte action[32];
     word none = 0;
@@ -152,10 +152,11 @@ static void forbid_tracing(const struct drop *drop) {
     if (result < 0) fail(drop, "cannot forbid tracing", result, 125);
 }
 
-/// Leaves the session keyring of whoever started the daemon: file systems use its keys without a call that a filter sees.
+/// Leaves the session keyring that the daemon inherited: file systems use its keys without any system call that a
+/// filter could see.
 static void leave_keyring(const struct drop *drop) {
     long result = CALL2(keyctl, 1 /* KEYCTL_JOIN_SESSION_KEYRING */, 0);
-    // The kernel may have no keyrings, or the daemon may run in a container that keeps it from them.
+    // The kernel may have no keyrings, or the daemon may run in a container that denies access to them.
     if (result < 0 && result != -ENOSYS && result != -EPERM) fail(drop, "cannot leave the session keyring", result, 125);
 }
 
@@ -172,7 +173,7 @@ static void filter_system_calls(const struct drop *drop) {
 /// After this the process has one user, one group, no capability and no way to get one.
 static void give_up_privileges(const struct drop *drop) {
     long result;
-    // Each of these needs a capability, so the order is: what limits later gains, who it is, what it may do.
+    // Each step needs a capability, so the order is: limits on later gains, then the IDs, then the capabilities.
     word bits = SECBIT_NOROOT | SECBIT_NOROOT_LOCKED | SECBIT_KEEP_CAPS_LOCKED | SECBIT_NO_CAP_AMBIENT_RAISE |
                 SECBIT_NO_CAP_AMBIENT_RAISE_LOCKED;
     if ((result = CALL5(prctl, PR_SET_SECUREBITS, bits, 0, 0, 0)) < 0)
@@ -190,7 +191,7 @@ static void give_up_privileges(const struct drop *drop) {
         fail(drop, "cannot change the group", result, 125);
     if ((result = CALL3(setresuid, drop->uid, drop->uid, drop->uid)) < 0)
         fail(drop, "cannot change the user", result, 125);
-    // A change of the user resets this flag to `fs.suid_dumpable`; user 0 was protected by its capabilities so far.
+    // Changing the user resets this flag to `fs.suid_dumpable`; until now, capabilities protected user 0.
     forbid_tracing(drop);
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
     struct __user_cap_data_struct none[2], held[2];
@@ -198,7 +199,7 @@ static void give_up_privileges(const struct drop *drop) {
     if ((result = CALL2(capset, &header, none)) < 0) fail(drop, "cannot give up the capabilities", result, 125);
     if ((result = CALL5(prctl, PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)) < 0)
         fail(drop, "cannot forbid new privileges", result, 125);
-    // Trust, but look: a task that kept a capability could read what is not its own.
+    // Verifies the result: a task that kept a capability could read other tasks' files.
     memset(held, 0xff, sizeof held);
     result = CALL2(capget, &header, held);
     word left = held[0].effective | held[0].permitted | held[0].inheritable | held[1].effective | held[1].permitted |
@@ -206,7 +207,7 @@ static void give_up_privileges(const struct drop *drop) {
     if (result < 0 || left != 0) fail(drop, "capabilities are left", result, 125);
 }
 
-/// Executes the command: as it is if it has a slash, else from the first folder of `PATH` that has it.
+/// Executes the command: directly if it contains a slash, otherwise from the first folder of `PATH` that has it.
 __attribute__((noreturn)) static void execute(const struct drop *drop, char **environment) {
     const char *name = drop->command[0];
     const char *path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -234,7 +235,7 @@ __attribute__((noreturn)) static void execute(const struct drop *drop, char **en
             full[at++] = '/';
             memcpy(full + at, name, length(name) + 1);
             long result = CALL3(execve, full, drop->command, environment);
-            // One that is there but may not be executed says more than the many where there is none, and than a
+            // A file that exists but can't be executed is the most useful error, more so than a missing file or a
             // folder that this user may not search.
             int there = CALL3(faccessat, AT_FDCWD, full, 0) == 0;
             if (there && result != -ENOENT && result != -ENOTDIR) worst = result;
@@ -263,15 +264,15 @@ __attribute__((noreturn)) static void drop_and_execute(const struct drop *drop, 
     leave_keyring(drop);
     give_up_privileges(drop);
     filter_system_calls(drop);
-    // As the user that it is for: a folder that only root may enter is refused here.
+    // Runs as the task's user, so a folder that only root may enter is refused here.
     if (drop->directory != 0 && (result = CALL1(chdir, drop->directory)) < 0)
         fail(drop, "cannot enter the working directory", result, 125);
-    // The kernel forgets this one when the user changes, so it comes last.
+    // The kernel clears this setting when the user changes, so it comes last.
     if (drop->dies_with_parent) CALL5(prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
     execute(drop, environment);
 }
 
-/// Ends with a child's code as a shell tells it.
+/// Exits with a child's exit code, as a shell would report it.
 __attribute__((noreturn)) static void leave_like(int status) {
     int signal = status & 0x7f;
     leave(signal == 0 ? (status >> 8) & 0xff : 128 + signal);

@@ -1,11 +1,12 @@
-// A further program in a running task: joins its namespaces, drops in a child, waits, passes signals on.
+// Runs an additional program in a running task: joins its namespaces, forks a child that drops privileges, waits for
+// the child, and forwards signals.
 //
 // With `terminal` the child gets a terminal of the sandbox's own /dev/pts, so that `tty` and `ttyname` work;
 // this process then carries bytes between it and its own standard descriptors.
 
 enum { PUMP_BYTES = 16384, DRAIN_ROUNDS = 64 };
 
-/// What the daemon may say on the control pipe: 8 bytes, little-endian.
+/// A message from the daemon on the control pipe: 8 bytes, little-endian.
 struct control {
     byte kind;  // 's': send signal `first`; 'w': the window has `first` rows and `second` columns
     byte zero;
@@ -20,7 +21,7 @@ struct pump {
 
 struct window { unsigned short rows, columns, x, y; };
 
-/// Opens a terminal of the sandbox. The master is returned, the other end stored.
+/// Opens a terminal of the sandbox. Returns the master and stores the other end in `slave`.
 static int open_terminal(const struct drop *drop, int *slave) {
     int unlock = 0;
     long master = CALL4(openat, AT_FDCWD, "/dev/pts/ptmx", O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC, 0);
@@ -30,7 +31,7 @@ static int open_terminal(const struct drop *drop, int *slave) {
     result = CALL3(ioctl, master, TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC);
     if (result < 0) fail(drop, "cannot open a terminal", result, 125);
     *slave = (int)result;
-    // The program may open its terminal by name, so it is the task's.
+    // The program may open its terminal by name, so the task's user must own it.
     CALL3(fchown, *slave, drop->uid, drop->gid);
     return (int)master;
 }
@@ -50,7 +51,7 @@ static void pump_flush(struct pump *pump) {
     pump->start += (word)put;
 }
 
-/// What `poll` shall wait for on this pump, one descriptor at a time.
+/// The event that `poll` should wait for on this pump, one descriptor at a time.
 static struct pollfd pump_wish(const struct pump *pump) {
     struct pollfd wish = {-1, 0, 0};
     if (pump->start < pump->end) { wish.fd = pump->to; wish.events = POLLOUT; }
@@ -65,7 +66,7 @@ static void pump_turn(struct pump *pump, struct pollfd event) {
 
 static struct pump inward, outward;
 
-/// To all of the program's processes: the child leads their group, once it has got so far.
+/// Signals all of the program's processes, or only the child if it does not lead their group yet.
 static void signal_program(long child, int number) {
     if (CALL2(kill, -child, number) < 0) CALL2(kill, child, number);
 }
@@ -80,7 +81,7 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
     inward.to = master;
     outward.from = master;
     outward.to = 1;
-    // A reader who pauses must not keep the child from being reaped: the sandbox can't end before that.
+    // A paused reader must not keep the child from being reaped: the sandbox can't end before that.
     if (master >= 0) CALL3(fcntl, 1, F_SETFL, O_NONBLOCK);
     for (;;) {
         struct pollfd wishes[4] = {
@@ -91,7 +92,7 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
             long got = CALL3(read, control, (byte *)&order + have, sizeof order - have);
             if (got > 0) have += (word)got;
             if (got == 0 || (got < 0 && got != -EAGAIN && got != -EINTR)) {
-                signal_program(child, SIGKILL);  // Whoever asked for the program is gone.
+                signal_program(child, SIGKILL);  // The client that asked for the program is gone.
                 control = -1;
             }
             if (have == sizeof order) {
@@ -107,12 +108,12 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
         if (ended == child) break;
     }
     if (master >= 0) CALL3(fcntl, 1, F_SETFL, 0);
-    // What the program wrote before its end still comes; a daemon of its own that keeps the terminal doesn't count.
+    // Drains the output written before the exit; does not wait for a background process that keeps the terminal.
     for (int round = 0; master >= 0 && round < DRAIN_ROUNDS && outward.to >= 0; round++) {
         struct pollfd wish = pump_wish(&outward);
         if (wish.fd < 0) break;
         struct timespec { long seconds, nanoseconds; } none = {0, 0};
-        // A reader who pauses gets all of it; one who is gone ends this by closing the pipe.
+        // A paused reader still gets all output; a reader that is gone ends this loop by closing the pipe.
         if (CALL5(ppoll, &wish, 1, wish.events == POLLOUT ? 0 : &none, 0, 0) <= 0) break;
         pump_turn(&outward, wish);
     }
@@ -160,7 +161,7 @@ __attribute__((noreturn)) static void enter_main(char **words, char **environmen
         }
         drop_and_execute(&drop, environment);
     }
-    // The program's end of a pipe must be the last, or its reader would wait for this process too.
+    // Only the program may hold its end of a pipe, or the reader would wait for this process too.
     if (slave >= 0) CALL1(close, slave);
     if (!terminal) for (int each = 0; each < 3; each++) CALL1(close, each);
     for (int each = 3; each < 1024; each++) if (each != control && each != master) CALL1(close, each);

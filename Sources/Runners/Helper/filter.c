@@ -1,8 +1,8 @@
-// Writes the system call filter of tasks to standard output, as the kernel loads it. `embed` runs this program when the
-// helper is built, so that a host needs no libseccomp and no task can start without the filter.
+// Writes the tasks' system call filter to standard output, in the form that the kernel loads. `embed` runs this program
+// when the helper is built, so that a host needs no libseccomp and no task can start without the filter.
 //
-// The measure is Docker's default profile for a container without capabilities. A call that is newer than this list
-// fails with ENOSYS, on which C libraries fall back to an older call.
+// The baseline is Docker's default profile for a container without capabilities. A call that is newer than this list
+// fails with ENOSYS, which makes C libraries fall back to an older call.
 #include <errno.h>
 #include <linux/sched.h>
 #include <seccomp.h>
@@ -14,7 +14,7 @@
 
 #define COUNT(list) (sizeof(list) / sizeof *(list))
 
-/// The last call that was judged for this list: `futex_requeue` of Linux 6.7, on every architecture.
+/// The last call that was reviewed for this list: `futex_requeue` of Linux 6.7, on every architecture.
 enum { LAST_JUDGED_CALL = 456 };
 
 /// These calls fail with EPERM.
@@ -22,7 +22,7 @@ static const char *const refused[] = {
     // Namespaces and mounts: in a user namespace a task would have every capability.
     "unshare", "setns", "chroot", "pivot_root", "mount", "umount2", "mount_setattr", "move_mount", "open_tree", "fsopen",
     "fsconfig", "fsmount", "fspick", "open_by_handle_at", "sethostname", "setdomainname",
-    // Keyrings belong to a user, in whichever sandbox.
+    // Keyrings belong to a user, and are shared across sandboxes.
     "add_key", "request_key", "keyctl",
     // Large parts of the kernel that need no capability and are often attacked.
     "bpf", "perf_event_open", "userfaultfd", "io_uring_setup", "io_uring_enter", "io_uring_register", "fanotify_init",
@@ -48,7 +48,7 @@ static int is_refused(const char *name) {
     return 0;
 }
 
-/// Processes and threads, but no namespaces.
+/// Allows new processes and threads, but no new namespaces.
 static void judge_clone(scmp_filter_ctx filter) {
     const scmp_datum_t namespaces =
         CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWCGROUP;
@@ -59,7 +59,8 @@ static void judge_clone(scmp_filter_ctx filter) {
     }
 }
 
-/// No socket to the hypervisor or to the kernel's ciphers. The kernel ignores the upper half of the argument; so does the mask.
+/// Refuses sockets to the hypervisor and to the kernel's ciphers. The kernel ignores the upper half of the argument; so
+/// does the mask.
 static void judge_socket(scmp_filter_ctx filter) {
     for (int family = 0; family < AF_MAX; family++) {
         unsigned action = family == AF_VSOCK || family == AF_ALG ? SCMP_ACT_ERRNO(EPERM) : SCMP_ACT_ALLOW;
@@ -67,7 +68,7 @@ static void judge_socket(scmp_filter_ctx filter) {
     }
 }
 
-/// The question, and personalities that change only what `uname` says.
+/// Allows querying the personality, and personalities that change only the output of `uname`.
 static void judge_personality(scmp_filter_ctx filter) {
     const scmp_datum_t allowed[] = {0xffffffff, PER_LINUX, PER_LINUX32, UNAME26, UNAME26 | PER_LINUX32};
     for (size_t at = 0; at < COUNT(allowed); at++)
@@ -77,7 +78,7 @@ static void judge_personality(scmp_filter_ctx filter) {
 int main(void) {
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ERRNO(ENOSYS));
     if (filter == NULL) check(-ENOMEM);
-    // The calls of 32-bit programs have other numbers, and would pass every rule.
+    // The calls of 32-bit programs have different numbers, and would bypass every rule.
     check(seccomp_attr_set(filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_KILL_PROCESS));
     check(seccomp_attr_set(filter, SCMP_FLTATR_CTL_OPTIMIZE, 2 /* a binary tree */));
     for (int call = 0; call <= LAST_JUDGED_CALL; call++) {

@@ -1,13 +1,13 @@
-// The helper: what has to happen between the daemon and a task's program, where no Swift can run.
+// The helper: the steps between the daemon and a task's program, where no Swift can run.
 //
 //   start OPTION… -- PATH WORD…     outside, first: hides other tasks' files, opens the spec's mounts, becomes bwrap
 //   init  OPTION… -- PROGRAM ARG…   process 1 of the sandbox: runs PROGRAM without any privilege, keeps its log
 //   enter OPTION… -- PROGRAM ARG…   joins a task's namespaces, runs PROGRAM without any privilege, and waits
-//   watch OPTION…                   waits for a task's end, then wipes and unmounts its files if nobody did
+//   watch OPTION…                   waits for a task's end, then wipes and unmounts its files if the agent did not
 //   replace OPTION…                 replaces a file that is mounted into a container; has exit codes of its own
 //
 // An option is one word, `name=value`. Descriptors are named by number and were opened by the daemon.
-// Own failures end with 125, a program that cannot be executed with 126, one that is not there with 127.
+// The helper exits with 125 for its own failures, 126 if the program cannot be executed, 127 if it is not found.
 #include "kernel.h"
 #include "drop.h"
 #include "mounts.h"

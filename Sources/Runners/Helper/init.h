@@ -1,32 +1,32 @@
-// Process 1 of a sandbox: starts the task's program, carries its output into the log, reaps, and ends with its code.
+// Process 1 of a sandbox: starts the task's program, copies its output to the log, reaps, and exits with its code.
 //
-// The program gets a pipe and never the log's descriptor, through which it could reserve the whole disk. This process
-// stands between them, not the daemon, whose death would block the task. It interprets nothing that the task writes.
+// The program gets a pipe, never the log's descriptor, with which it could reserve the whole disk. This process does
+// the copying, not the daemon, whose death would block the task. It interprets nothing that the task writes.
 //
 // bwrap's own process 1 is user 0 without capabilities, so a task of user 0 could trace it and open its executable on
-// the host. This one keeps its capabilities and is not dumpable; either makes the kernel refuse both.
+// the host. This process keeps its capabilities and is not dumpable; either is enough for the kernel to refuse both.
 
 enum { MOST_COVERS = 4, OUTPUT_BYTES = 65536, TRIM_BYTES = 1 << 20 };
 
 struct output {
     int pipe, log;
-    long kept;       // Bytes at the log's end that are never given back here.
+    long kept;       // Bytes at the log's end that this process never frees.
     long untrimmed;  // Bytes written since the last trim.
 };
 
 /// A file of the task's own, `source`, which is shown in place of the host's `target`.
 struct cover { const char *source, *target; };
 
-/// Gives the oldest bytes of the log back to the disk. The daemon does so earlier, but it may be slow or dead.
+/// Frees the disk space of the log's oldest bytes. The daemon does so earlier, but it may be slow or dead.
 static void trim_log(struct output *output) {
     output->untrimmed = 0;
     long old = CALL3(lseek, output->log, 0, 2 /* SEEK_END */) - output->kept;
     if (old <= 0) return;
-    // A file system without holes costs the old output, never the bound.
+    // On a file system without holes, the old output is dropped so that the size limit holds.
     if (CALL4(fallocate, output->log, 3 /* KEEP_SIZE, PUNCH_HOLE */, 0, old) < 0) CALL2(ftruncate, output->log, 0);
 }
 
-/// Moves one portion from the pipe to the log, and returns its length. A full disk costs output, and never stops the task.
+/// Copies one chunk from the pipe to the log and returns its length. A full disk loses output but never stops the task.
 static long carry_output(struct output *output) {
     static byte bytes[OUTPUT_BYTES];
     long got = CALL3(read, output->pipe, bytes, sizeof bytes);
@@ -37,7 +37,7 @@ static long carry_output(struct output *output) {
     return got;
 }
 
-/// Carries what is in the pipe now, and no more: children of the program may go on writing.
+/// Copies only the bytes that are in the pipe now: children of the program may keep writing.
 static void drain_output(struct output *output) {
     int left = 0;
     CALL3(ioctl, output->pipe, FIONREAD, &left);
@@ -63,7 +63,7 @@ static long mount_covers(const struct cover *cover) {
 
 /// Protects the files of the host that bwrap leaves to their owner, user 0.
 static void protect_kernel_files(const struct drop *drop) {
-    // These are the host's own nodes. On a read-only mount a device can still be written, but its mode can't be changed.
+    // These are the host's device nodes. On a read-only mount a device is still writable, but its mode is fixed.
     static const char *const devices[] = {"/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/tty", 0};
     static const char *const hidden[] = {"/proc/keys", "/proc/timer_list", "/proc/sched_debug", 0};
     long result;
@@ -75,12 +75,12 @@ static void protect_kernel_files(const struct drop *drop) {
         result = CALL5(mount, "/dev/null", *path, 0, MS_BIND, 0);
         if (result < 0 && result != -ENOENT) fail(drop, "cannot hide a file of /proc", result, 125);
     }
-    // A mode that is changed in one /proc is changed in all.
+    // A file mode that is changed in one /proc changes in every /proc.
     word flags = MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC;
     if (drop->uid == 0 && (result = CALL5(mount, 0, "/proc", 0, flags, 0)) < 0) fail(drop, "cannot protect /proc", result, 125);
 }
 
-/// Forks the program, which writes to `pipe`, and returns its number.
+/// Forks the program, which writes to `pipe`, and returns its PID.
 static long fork_program(const struct drop *drop, int pipe, char **environment) {
     long child = CALL5(clone, SIGCHLD, 0, 0, 0, 0);
     if (child < 0) fail(drop, "cannot fork", child, 125);
@@ -92,12 +92,13 @@ static long fork_program(const struct drop *drop, int pipe, char **environment) 
     if (result >= 0) result = CALL3(dup3, result, 0, 0);
     for (int each = 1; result >= 0 && each < 3; each++) result = CALL3(dup3, pipe, each, 0);
     if (result < 0) fail(drop, "cannot open the standard streams", result, 125);
-    // Its owner may open the pipe again as /dev/stdout.
+    // The program must own the pipe to reopen it as /dev/stdout.
     CALL3(fchown, pipe, drop->uid, drop->gid);
     drop_and_execute(drop, environment);
 }
 
-/// Whether `status`, of `wait4`, tells the end of `child`. A child that asked to be traced reports a stop too, and is let go.
+/// Whether the `wait4` status means that `child` has ended. A child that asked to be traced also reports stops, and is
+/// detached.
 static int has_ended(long child, int status) {
     if ((status & 0xff) != 0x7f) return 1;
     CALL4(ptrace, 17 /* PTRACE_DETACH */, child, 0, (status >> 8) & 0xff);
@@ -149,7 +150,7 @@ __attribute__((noreturn)) static void init_main(char **words, char **environment
 
     // First, since a change of the file system user makes a process dumpable where `fs.suid_dumpable` says so.
     attach_mounts(&drop, options);
-    // `prlimit` asks for no capability where all IDs are the caller's. No task has two different group IDs.
+    // `prlimit` needs no capability if all the target's IDs are the caller's. No task has two different group IDs.
     if ((result = CALL3(setresgid, 65534, 0, 0)) < 0) fail(&drop, "cannot change the group", result, 125);
     forbid_tracing(&drop);
     protect_kernel_files(&drop);
@@ -160,11 +161,11 @@ __attribute__((noreturn)) static void init_main(char **words, char **environment
     long children = CALL4(signalfd4, -1, &child_signal, 8, O_CLOEXEC | O_NONBLOCK);
     if (children < 0) fail(&drop, "cannot watch the program", children, 125);
     if ((result = CALL2(pipe2, ends, O_CLOEXEC)) < 0) fail(&drop, "cannot open a pipe", result, 125);
-    // The task can read its own pipe, and take bytes that were announced here.
+    // Non-blocking, because the task can read its own pipe and take bytes that `poll` reported here.
     output.pipe = ends[0];
     CALL3(fcntl, output.pipe, F_SETFL, O_NONBLOCK);
     long program = fork_program(&drop, ends[1], environment);
-    // The daemon waits until its descriptors are closed. The pipe keeps a writer, so that it never reports an end.
+    // The daemon waits until its descriptors are closed. The pipe keeps a writer, so that it never reports EOF.
     for (int each = 0; each < 64; each++)
         if (each != output.log && each != ends[0] && each != ends[1] && each != children && each != mounts) CALL1(close, each);
     serve_program(program, &output, covers, (int)children, (int)mounts);

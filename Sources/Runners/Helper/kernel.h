@@ -1,5 +1,5 @@
-// What the helper needs of the kernel: raw system calls, so that the program is static, small and starts
-// in a file system that has no libraries. Nothing here allocates.
+// The helper's interface to the kernel: raw system calls, so that the program is static, small and starts in a file
+// system that has no libraries. Nothing here allocates.
 #pragma once
 #include <asm/unistd.h>
 #include <linux/capability.h>
@@ -54,7 +54,7 @@ __asm__(".globl _start\n_start:\n mov x29,#0\n mov x30,#0\n mov x0,sp\n and sp,x
 #define CALL4(n, a, b, c, d) kernel(__NR_##n, (word)(a), (word)(b), (word)(c), (word)(d), 0)
 #define CALL5(n, a, b, c, d, e) kernel(__NR_##n, (word)(a), (word)(b), (word)(c), (word)(d), (word)(e))
 
-// The compiler may call these two by itself.
+// The compiler may emit calls to these two functions.
 void *memset(void *to, int value, word count) {
     for (volatile byte *at = to; count > 0; count--) *at++ = (byte)value;
     return to;
@@ -71,7 +71,7 @@ static word length(const char *text) {
     return count;
 }
 
-/// What follows `prefix` in `text`, or null.
+/// The rest of `text` after `prefix`, or null.
 static const char *after(const char *text, const char *prefix) {
     while (*prefix != 0) if (*text++ != *prefix++) return 0;
     return text;
@@ -82,7 +82,7 @@ static int same(const char *left, const char *right) {
     return rest != 0 && *rest == 0;
 }
 
-/// Reads a decimal number and moves past it. `ok` is cleared when there is none or it is over 2^62.
+/// Reads a decimal number and moves past it. `ok` is cleared if there is no number or it is over 2^62.
 static word number(const char **text, int *ok) {
     word value = 0;
     if (**text < '0' || **text > '9') *ok = 0;

@@ -1,7 +1,8 @@
-// The mounts of a task's spec. bwrap never sees them: it follows links, and finds the helper by a path that they could cover.
+// The mounts of a task's spec. bwrap never sees them: it follows links, and it finds the helper by a path that they
+// could cover.
 //
-// `start` makes each a detached mount while the host's paths are in view, and `init` attaches it before the program is
-// forked. Neither follows a link, so the paths that the daemon has checked are the places that are used. Needs Linux 5.12.
+// `start` creates each as a detached mount while the host's paths are visible, and `init` attaches it before the
+// program is forked. Neither follows links, so the paths that the daemon checked are the ones used. Needs Linux 5.12.
 
 /// Mount number n passes through bwrap as the descriptor `FIRST_MOUNT + n`.
 enum { FIRST_MOUNT = 64 };
@@ -22,7 +23,7 @@ static long open_without_links(long folder, const char *path) {
     return CALL4(openat2, folder, path, &how, sizeof how);
 }
 
-/// A detached copy of `path` with all that is mounted below it, or an error.
+/// A detached copy of `path` with all its submounts, or an error.
 static long copy_tree(const char *path) {
     long source = open_without_links(AT_FDCWD, path);
     if (source < 0) return source;
@@ -43,7 +44,7 @@ static long make_memory(const char *mode, const char *bytes) {
     return result;
 }
 
-/// Makes the mounts of the options up to `--`: each is `[read-only] bind=PATH` or `[read-only] [size=BYTES] memory=MODE`.
+/// Creates the mounts in the options before `--`: `[read-only] bind=PATH` or `[read-only] [size=BYTES] memory=MODE`.
 static void detach_mounts(const struct drop *drop, char **words) {
     const char *bytes = 0, *value;
     for (int next = FIRST_MOUNT, read_only = 0; !same(*words, "--"); words++) {
@@ -96,8 +97,8 @@ static long open_mount_point(const char *path, int is_folder, const struct drop 
     return place;
 }
 
-/// Attaches the mounts in their order. Each has an option `mount=PATH`, or `nested=PATH` if the path lies in a bind
-/// mount: a mount point there is made on the host, so only where the task's user could make it.
+/// Attaches the mounts in order. Each has an option `mount=PATH`, or `nested=PATH` if the path is inside a bind mount.
+/// A nested mount point is created on the host, and therefore with the rights of the task's user.
 static void attach_mounts(const struct drop *drop, char **words) {
     CALL1(umask, 022);
     for (int tree = FIRST_MOUNT; !same(*words, "--"); words++) {

@@ -5,12 +5,12 @@
 //   old=INODE     a file that may be mounted there now; once for each
 //   file=PATH     on the host: the new file. It is mounted beneath the old one, which is then unmounted, so a reader
 //                 finds one of the two at any moment and the number of mounts stays the same. Needs Linux 6.5.
-//   link=PATH     on the host: a symbolic link to the container's own view of the current generation. It is mounted over
-//                 the old file where `file` can't go beneath it. That happens once: the link follows all later changes.
+//   link=PATH     on the host: a symbolic link to the container's own view of the current generation. It is mounted
+//                 over the old file if `file` can't go beneath it. That happens once: the link follows later changes.
 //
-// The container owns every folder and link on the way to the target. So the path is resolved once, inside the
-// container's root, the result must be a mount of an `old` file, and all further calls go by descriptor. This process
-// joins the mount namespace alone: the container's processes can't see it.
+// The container controls every folder and link on the path to the target. So the path is resolved once, inside the
+// container's root; the result must be a mount of an `old` file; and all further calls use descriptors. This process
+// joins only the mount namespace: the container's processes can't see it.
 
 /// Exit codes, as `MountedFiles` reads them. Any other is an `errno`, and no mount has changed.
 enum { REPLACED = 0, TARGET_IS_LINK = 200, TARGET_IS_FOREIGN = 201, OLD_FILE_STAYS = 202 };
@@ -36,7 +36,7 @@ static int is_old_file(char **words, word inode) {
     return 0;
 }
 
-/// Mounts `file` read-only beneath the mount `old`. 0: the kernel can't.
+/// Mounts `file` read-only beneath the mount `old`. Returns 0 if the kernel does not support that.
 static int mount_beneath(long file, long old) {
     struct mount_attr closed = {.attr_set = MOUNT_ATTR_RDONLY};
     long result = CALL5(mount_setattr, file, "", AT_EMPTY_PATH, &closed, sizeof closed);

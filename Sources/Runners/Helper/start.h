@@ -1,8 +1,8 @@
 // The first step of a task's start: a mount namespace without the other tasks' file systems, then bwrap.
 //
-// bwrap shows the host's root with all that is mounted below it. Other tasks' files would be covered there, but
-// present, and would outlive their unmount on the host. No mark on the mounts survives bwrap's own
-// change of propagation, so they are unmounted here, in a namespace of the sandbox's own.
+// bwrap shows the host's root with all its submounts. Other tasks' files would be covered there but still present, and
+// would outlive their unmount on the host. No propagation flag on the mounts survives bwrap's own change of
+// propagation, so they are unmounted here, in the sandbox's own namespace.
 
 __attribute__((noreturn)) static void start_main(char **words, char **environment) {
     struct drop drop;
@@ -20,12 +20,12 @@ __attribute__((noreturn)) static void start_main(char **words, char **environmen
     if (*words == 0 || words[1] == 0 || words[2] == 0 || (tasks == 0) != (keep == 0))
         fail(&drop, "the sandbox's program is missing", 0, 125);
     if ((result = CALL1(unshare, CLONE_NEWNS)) < 0) fail(&drop, "cannot make a mount namespace", result, 125);
-    // What is unmounted here stays mounted on the host. A later mount of the host stays out: it would arrive writable.
+    // Unmounts made here do not affect the host. The host's later mounts stay out: they would arrive writable.
     result = CALL5(mount, 0, "/", 0, MS_REC | MS_PRIVATE, 0);
     if (result < 0) fail(&drop, "cannot part from the host's mounts", result, 125);
     if (tasks != 0) {
         if ((result = CALL1(chdir, tasks)) < 0) fail(&drop, "cannot enter the tasks' folder", result, 125);
-        // All at once and without a look at each: what a start costs does not grow with the tasks that run.
+        // Detaches all tasks' mounts at once, so that the cost of a start does not grow with the number of tasks.
         long own = CALL3(open_tree, AT_FDCWD, keep, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
         if (own < 0) fail(&drop, "cannot keep the task's files", own, 125);
         if ((result = CALL2(umount2, tasks, 2 /* MNT_DETACH */)) < 0)
@@ -38,7 +38,7 @@ __attribute__((noreturn)) static void start_main(char **words, char **environmen
         CALL1(chdir, "/");
     }
     detach_mounts(&drop, options);
-    // The program's path, then its words.
+    // The program's path, then its arguments.
     result = CALL3(execve, words[1], words + 2, environment);
     fail(&drop, "bwrap cannot be executed", result, 125);
 }

@@ -1,9 +1,9 @@
 // The watchdog of a task's files: it holds no value, only the folder's name.
 //
-// When the task has ended, the agent wipes and unmounts. If the agent died for good, nobody would: so this
-// process waits a while after the task's end and does it then. Both find the work done if the other was first.
+// When the task has ended, the agent wipes and unmounts its files. In case the agent has died for good, this process
+// waits a while after the task's end and then does the same. The second of the two finds the work already done.
 
-// The depth is that of `Eraser`.
+// The depth limit matches `Eraser`'s.
 enum { MOST_DEPTH = 40, ENTRIES_BYTES = 8192 };
 
 struct entry {
@@ -15,7 +15,7 @@ struct entry {
 
 static byte zeros[65536];
 
-/// Overwrites every file below the folder `at`, which is closed. Links are not followed, other mounts not left for.
+/// Overwrites every file below the folder `at`, then closes `at`. Links are not followed.
 static void wipe(int at, int depth) {
     byte entries[ENTRIES_BYTES];
     long count;
@@ -44,7 +44,7 @@ static void wipe(int at, int depth) {
     CALL1(close, at);
 }
 
-/// The device number of the file system at `folder`, which each mount of a memory file system has anew, or -1.
+/// The device number of the file system at `folder`, or -1. Each mount of an in-memory file system gets a new one.
 static long device_of(const char *folder) {
     struct statx found;
     memset(&found, 0, sizeof found);
@@ -64,7 +64,7 @@ __attribute__((noreturn)) static void watch_main(char **words) {
         else ok = 0;
     }
     if (!ok || task < 0 || folder == 0 || *folder != '/') leave(125);
-    // It lives as long as the task, so it keeps nothing open but the task, and no signal of a terminal ends it.
+    // The watchdog lives as long as the task, so it keeps only the task's pidfd open and detaches from any terminal.
     CALL1(setsid, 0);
     CALL1(chdir, "/");
     for (int each = 0; each < 1024; each++) if (each != task) CALL1(close, each);

@@ -5,59 +5,59 @@ import Seams
 
 /// The output of a task: a file that process 1 of its sandbox appends to.
 ///
-/// The daemon is not between a task and its log, or its death would block the task on a full pipe. So size and times
-/// are kept from outside: every second, and before each read, `look` notes how long the file is and when it was last
-/// written, and gives the oldest bytes of one that is too long back to the disk. They become a hole: the file goes on
-/// at its end, no byte of the task is lost by it, and how fast a task writes changes nothing but what it writes between
-/// two looks. A limit of the process (`RLIMIT_FSIZE`) would kill it instead. When the daemon is late or dead, process 1
-/// makes the hole, `slackBytes` further back.
+/// The daemon does not sit between a task and its log, or its death would block the task on a full pipe. So size and
+/// times are managed from outside: every second, and before each read, `look` records the file's length and
+/// modification time, and frees the oldest bytes of a file that is too long. They become a hole: the file keeps growing
+/// at its end, no write of the task is lost, and a fast writer only adds more between two calls of `look`. A process
+/// limit (`RLIMIT_FSIZE`) would kill the task instead. If the daemon is late or dead, process 1 makes the hole,
+/// `slackBytes` further back.
 ///
-/// So a line's time is exact when it is the last one before a look, else that of the last one, at most a second later;
-/// of lines that no daemon was there to see, the time of the last one. A position counts the bytes that the task has
-/// ever written. Every call may wait for the disk.
+/// So the last line before a `look` has an exact time, and earlier lines share that time, at most a second late. Lines
+/// written while no daemon was running all get the time of the last one. A position counts all bytes that the task has
+/// ever written. Every call may block on the disk.
 ///
-/// Of a container the engine keeps the output. What it has of one that ended is put here with `clear` and `append`, line
-/// by line with its time, and of the newest ones whether they were errors, before the container is removed.
+/// A container's output is kept by the engine. Before an ended container is removed, its output is copied here with
+/// `clear` and `append`, each line with its time and, for the newest lines, whether it went to standard error.
 struct LogFile: Hashable, Sendable {
     var path: String
-    /// Bytes that are kept of a longer log, which may take twice as many and what is written between two looks.
+    /// The bytes kept when a log is trimmed. A log may reach twice this size, plus the writes between two `look` calls.
     var most: Int
 
-    /// What is kept of a task, twice.
+    /// The default for `most`; a task's log may reach twice this size.
     static let usualBytes = 8 << 20
-    /// How far a log may grow beyond twice `most` before its writer gives the oldest bytes back.
+    /// How far a log may grow beyond twice `most` before its writer frees the oldest bytes.
     static let slackBytes = 8 << 20
-    /// A longer line is told in pieces of this size, as Docker does.
+    /// A longer line is split into pieces of this size, as in Docker.
     static let lineBytes = 16 * 1024
-    /// What is read at once, as it will be encoded: a frame of a worker has room for it.
+    /// The maximum encoded size of one read: it fits in a worker's frame.
     static let pieceBytes = 32 * 1024
-    /// What a line takes beside its bytes when it is encoded, at most.
+    /// The maximum encoding overhead of one line.
     static let lineCost = 24
 
-    /// What was found from a position on.
+    /// The lines read from a position.
     struct Piece: Equatable, Sendable {
         var lines: [LogLine] = []
         /// Bytes that were cut off before they were read.
         var missed: UInt64 = 0
-        /// Where to go on.
+        /// The position for the next read.
         var next: UInt64
     }
 
-    /// Notes what was written, and gives back what is too old.
+    /// Records the file's length and time, and frees the oldest bytes if it is too long.
     ///
-    /// - Returns: whether anything was.
+    /// - Returns: whether any bytes were freed.
     @discardableResult
     func look() -> Bool {
         guard var opened = Opened(self) else { return false }
         return opened.look()
     }
 
-    /// Empties it, for lines of another keeper.
+    /// Empties the log, to make way for lines from the engine.
     func clear() {
         for part in [path, "\(path).times"] { _ = unsafe unlink(part) }
     }
 
-    /// Adds lines that nobody else adds.
+    /// Appends lines to a log that has no other writer.
     func append(_ lines: [LogLine]) {
         let file = unsafe open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600)
         guard file >= 0 else { return }
@@ -65,39 +65,39 @@ struct LogFile: Hashable, Sendable {
         if var opened = Opened(self) { opened.append(lines) }
     }
 
-    /// Where the lines that `query` asks for begin, and where the log ends now.
+    /// The position of the first line that `query` selects, and the current end of the log.
     func range(_ query: LogQuery) -> (start: UInt64, end: UInt64) {
         guard var opened = Opened(self) else { return (0, 0) }
         opened.look()
-        // A position beyond the end was told by another keeper of these lines: the time tells what comes after it.
+        // A position beyond the end came from another source of these lines, so the query's time is used instead.
         if let position = query.position, position <= opened.end { return (position, opened.end) }
         return (opened.start(query), opened.end)
     }
 
     /// Lines from `position` on, empty at the end.
     ///
-    /// - Parameter isOver: whether a last line without its newline is whole.
+    /// - Parameter isOver: whether a last line without a newline counts as complete.
     func read(from position: UInt64, isOver: Bool) -> Piece {
         guard var opened = Opened(self) else { return Piece(next: position) }
         opened.look()
         while true {
             let (piece, end) = (opened.read(from: position, isOver: isOver), opened.end)
             opened.look()
-            // After more than this, the writer's hole may have reached the bytes that were read.
+            // If the log grew by more than this, the writer's hole may have reached the bytes that were read.
             if opened.end <= end + UInt64(Self.slackBytes) { return piece }
         }
     }
 }
 
-/// A log while nobody else cuts it.
+/// An open log, locked against other readers and trimmers.
 private struct Opened: ~Copyable {
     private let log: LogFile
     private let file: Int32
     private var times: LogTimes
-    /// Where the file ends, with its hole.
+    /// The size of the file, including its hole.
     private var size: UInt64 = 0
 
-    /// A file is begun anew at this length, before it meets what a file system allows (ext4: 16 TiB).
+    /// A file is truncated at this length, before it reaches a file system's limit (ext4: 16 TiB).
     private static let longest: UInt64 = 1 << 40
 
     init?(_ log: LogFile) {
@@ -120,13 +120,13 @@ private struct Opened: ~Copyable {
 
     // MARK: - Writing
 
-    /// - Returns: whether bytes were given back.
+    /// - Returns: whether any bytes were freed.
     @discardableResult
     mutating func look() -> Bool {
         var status = stat()
         guard unsafe fstat(file, &status) == 0 else { return false }
         size = UInt64(status.st_size)
-        // The writer has cut it.
+        // The writer has truncated the file.
         if end < times.last.end { times.begin(at: times.last.end) }
         // The file of times was damaged.
         if !(times.base...end).contains(oldest) { times.forget(before: times.base) }
@@ -139,7 +139,7 @@ private struct Opened: ~Copyable {
         return true
     }
 
-    /// A full disk costs lines, never the bound.
+    /// Appends lines. A full disk loses lines, but the size limit holds.
     mutating func append(_ lines: [LogLine]) {
         let at = UInt64(max(0, lseek(file, 0, SEEK_END)))
         var data: [UInt8] = []
@@ -154,16 +154,16 @@ private struct Opened: ~Copyable {
     }
 
     private mutating func cut() {
-        // Noted first: a daemon that dies in between keeps more than it says.
+        // Recorded first: if the daemon dies in between, the file keeps more than the record says.
         times.forget(before: end - UInt64(log.most))
         guard size >= Self.longest || !makeHole(before: oldest - times.base) else { return }
-        // A file system without holes costs the old output, never the bound.
+        // On a file system without holes, the old output is dropped so that the size limit holds.
         times.begin(at: end)
         _ = ftruncate(file, 0)
         size = 0
     }
 
-    /// Gives the pages before `offset` back, through a mapping: `fallocate` is nothing that Swift can call.
+    /// Frees the pages before `offset` through a mapping, because Swift can't call `fallocate`.
     private func makeHole(before offset: UInt64) -> Bool {
         let bytes = Int(offset) / Int(getpagesize()) * Int(getpagesize())
         guard bytes > 0 else { return true }
@@ -186,7 +186,7 @@ private struct Opened: ~Copyable {
         return start
     }
 
-    /// Where the last `count` lines begin.
+    /// The position at which the last `count` lines begin.
     private func start(_ count: UInt64, after first: UInt64) -> UInt64 {
         guard count > 0 else { return max(first, end) }
         var (at, left) = (end, count)
@@ -205,14 +205,14 @@ private struct Opened: ~Copyable {
         return first
     }
 
-    /// The first line that is kept whole; a file without a hole begins with one.
+    /// The position of the first line that is kept whole; a file without a hole begins with a whole line.
     private var firstLine: UInt64 {
         guard oldest > times.base else { return oldest }
         let piece = bytes(oldest, to: min(end, oldest + UInt64(LogFile.lineBytes)))
         return oldest + UInt64(piece.firstIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? 0)
     }
 
-    /// The beginning of the line that goes on at `position`.
+    /// The start of the line that contains `position`.
     private func lineStart(_ position: UInt64) -> UInt64 {
         let from = max(oldest, position - min(position, UInt64(LogFile.lineBytes)))
         let piece = bytes(from, to: position)

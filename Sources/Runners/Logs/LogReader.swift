@@ -1,7 +1,7 @@
 import Model
 import Seams
 
-/// One reader of a task's log: a piece at a time, off the loop, and the next one only when the last was taken.
+/// One reader of a task's log. It reads a piece at a time, off the loop, and only after the last piece was consumed.
 final class LogReader: LogReading {
     private let environment: any Environment
     private let file: LogFile
@@ -9,16 +9,16 @@ final class LogReader: LogReading {
     private let isOver: () -> Bool
     private let events: (LogEvent) -> Void
     private var position: UInt64 = 0
-    /// Where a reader stops that does not follow.
+    /// The position at which a reader stops if it does not follow.
     private var end: UInt64 = 0
     private var isPaused = false
     private var isBusy = true
     private var isStopped = false
 
-    /// How long a reader that waits for more sleeps.
+    /// The polling interval while waiting for more output.
     private static let pause = Duration.milliseconds(100)
 
-    /// - Parameter isOver: whether the task writes no more.
+    /// - Parameter isOver: whether the task has stopped writing.
     init(
         _ environment: any Environment, _ file: LogFile, _ query: LogQuery, isOver: @escaping () -> Bool,
         events: @escaping (LogEvent) -> Void
@@ -37,7 +37,7 @@ final class LogReader: LogReading {
             (position, end) = range
             isBusy = false
             guard !isStopped else { return }
-            // Whoever reads knows from now on where to go on.
+            // Gives the reader a position to resume from.
             events(.lines([], missed: 0, next: position))
             next()
         }
@@ -55,7 +55,7 @@ final class LogReader: LogReading {
     private func next() {
         guard !isBusy, !isPaused, !isStopped else { return }
         isBusy = true
-        // Asked before it is read: what is written after that is read once more.
+        // Checked before the read, so that output written in between gets one more read.
         let isLast = !query.follow || isOver()
         environment.work.job { [file, position] in
             file.read(from: position, isOver: isLast)

@@ -1,12 +1,14 @@
 import Glibc
 import Model
 
-/// When a task's output was written, beside its log: while this value lives, nobody else reads or cuts that log.
+/// The times at which a task's output was written, in a file beside its log. While this value lives, it holds a lock
+/// that keeps others from reading or trimming the log.
 ///
-/// `u64 base | u64 oldest | (u64 end | u64 time)…`, little-endian: the log's first byte has position `base`, the first
-/// that is kept `oldest`, and what stands before position `end` was written by `time`. Both ascend. The highest bit of a
-/// time tells that what ends there is one line of errors. A file that grows too long loses every second mark of its
-/// older half, and what was an error there, so the newest times are exact and the oldest are late.
+/// `u64 base | u64 oldest | (u64 end | u64 time)…`, little-endian. `base` is the position of the log file's first byte
+/// and `oldest` that of the first byte kept; all bytes before position `end` were written by `time`. Ends and times
+/// ascend. The highest bit of a time marks the line that ends there as standard error. A file that grows too long drops
+/// every second mark of its older half, and that half's error bits, so the newest times are exact and the oldest are
+/// late.
 struct LogTimes: ~Copyable {
     struct Mark {
         var end: UInt64
@@ -22,9 +24,9 @@ struct LogTimes: ~Copyable {
     private static let headBytes = 16
     private static let markBytes = 16
     private static let errorBit: UInt64 = 1 << 63
-    /// One mebibyte, nine hours of a task that writes all the time.
+    /// The maximum number of marks: one mebibyte, or nine hours of a task that writes constantly.
     static let most = 65_536
-    /// No task writes so much; but a damaged file says anything.
+    /// No task writes this much, but a damaged file may hold any number.
     private static let furthest: UInt64 = 1 << 60
 
     init?(_ path: String) {
@@ -43,7 +45,7 @@ struct LogTimes: ~Copyable {
         if base > Self.furthest || last.end > Self.furthest { reset() }
     }
 
-    // The lock goes with the descriptor.
+    // Closing the descriptor releases the lock.
     deinit { close(file) }
 
     subscript(place: Int) -> Mark {
@@ -55,7 +57,7 @@ struct LogTimes: ~Copyable {
 
     var last: Mark { count > 0 ? self[count - 1] : Mark(end: 0, time: .zero) }
 
-    /// The first mark for which `isLate` holds, which must hold for all after it; `count`: there is none.
+    /// The index of the first mark that satisfies `isLate`, as all later marks must; `count` if no mark does.
     func first(_ isLate: (Mark) -> Bool) -> Int {
         var (low, high) = (0, count)
         while low < high {
@@ -74,14 +76,14 @@ struct LogTimes: ~Copyable {
         count += 1
     }
 
-    /// What stands before `oldest` is kept no more.
+    /// Records that the bytes before `oldest` are no longer kept.
     mutating func forget(before oldest: UInt64) {
         self.oldest = oldest
         put([base, oldest], at: 0)
         rewrite(marks(from: first { $0.end > oldest }))
     }
 
-    /// The log begins anew, at `position`.
+    /// Restarts the log file at `position`.
     mutating func begin(at position: UInt64) {
         base = position
         oldest = position
@@ -112,7 +114,7 @@ struct LogTimes: ~Copyable {
         return UInt64(littleEndian: number)
     }
 
-    /// A full disk costs times, never output.
+    /// Writes numbers to the file. A full disk loses times, never output.
     private func put(_ numbers: [UInt64], at offset: Int) {
         let encoded = numbers.map(\.littleEndian)
         _ = unsafe encoded.withUnsafeBytes { unsafe pwrite(file, $0.baseAddress, $0.count, off_t(offset)) }

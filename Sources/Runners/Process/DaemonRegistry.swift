@@ -1,15 +1,15 @@
 import Glibc
 
-/// Where the daemons of one host tell each other which of their folders no task may see.
+/// The registry in which the daemons of one host list the folders that no task may see.
 ///
-/// Several daemons may share a host, and each runs tasks that see its root. So each daemon keeps a file in one
-/// fixed folder, `/run/conclave.d`, named after its process, with one absolute path a line: its state directory,
-/// its runtime directory, the folder of its control socket. Every runner masks all of them in every task.
-/// A file is left behind by a daemon that dies, on purpose: its folders stay as secret as they were.
-/// A task that was started before another daemon does not mask that one's folders; there the folders' own
-/// permissions, 0700 of root, are what protects, so root tasks belong on hosts with one daemon.
+/// Several daemons may share a host, and each runs tasks that see the host's root. So each daemon keeps a file in one
+/// fixed folder, `/run/conclave.d`, named after its process, with one absolute path per line: its state directory, its
+/// runtime directory and the folder of its control socket. Every runner masks all of them in every task. A daemon that
+/// dies leaves its file behind on purpose, so that its folders stay hidden. A task that started before another daemon
+/// does not mask that daemon's folders; only their permissions (0700, owned by root) protect them, so root tasks belong
+/// on hosts with one daemon.
 package struct DaemonRegistry {
-    /// The one folder of the host; another one only in tests.
+    /// The host's registry folder; only tests use another.
     package static let standard = "/run/conclave.d"
     private static let mostPaths = 256
 
@@ -19,7 +19,7 @@ package struct DaemonRegistry {
         self.folder = folder
     }
 
-    /// Tells the others of `paths`; replaces what `name`, a plain file name of this daemon's, said before.
+    /// Publishes `paths` under `name`, this daemon's plain file name, replacing its earlier entry.
     package func announce(_ name: String, _ paths: [String]) throws(RunnerError) {
         guard unsafe mkdir(folder, 0o755) == 0 || errno == EEXIST else { throw .system("make \(folder)", errno) }
         var facts = stat()
@@ -33,12 +33,12 @@ package struct DaemonRegistry {
         try SmallFile.replace("\(folder)/\(name)", Array(text.utf8), mode: 0o644)
     }
 
-    /// Takes back what `name` said, when its folders are gone.
+    /// Removes the entry `name`, once its folders are gone.
     package func withdraw(_ name: String) {
         _ = unsafe unlink("\(folder)/\(name)")
     }
 
-    /// Every folder that any daemon of the host has told of; sorted.
+    /// Every folder that any daemon of the host has announced, sorted.
     package func paths() -> [String] {
         guard let opened = try? Folder(folder) else { return [] }
         var all: Set<String> = []

@@ -1,13 +1,13 @@
 import Bytes
 import Seams
 
-/// Reads a stream for its end alone, or for the few bytes before it.
+/// Waits for the end of a stream, keeping at most a few bytes of its content.
 final class EndOfStream: ConnectionEvents {
-    /// The stream, which is closed at the other end's end.
+    /// The stream, which is closed when the peer ends it.
     weak var connection: (any Connection)?
     private(set) var content: [UInt8] = []
     private let ended: () -> Void
-    /// A reason is one line.
+    /// Enough for a one-line reason.
     private static let mostBytes = 1024
 
     init(ended: @escaping () -> Void) {

@@ -3,11 +3,11 @@ import Glibc
 import Model
 import Seams
 
-/// One further program inside a task: the helper's `enter`, with pipes to it.
+/// An additional program inside a task: the helper's `enter`, with pipes to it.
 ///
-/// The helper joins the task's namespaces, and its child the control group before it drops all privileges. A
-/// terminal is one of the sandbox's own; the helper carries its bytes, so that here it is pipes all the same.
-/// When the control pipe closes, because the asker or the daemon is gone, the helper kills the program.
+/// The helper joins the task's namespaces, and its child joins the control group before it drops all privileges. A
+/// terminal belongs to the sandbox, and the helper relays its bytes, so this class only ever sees pipes. When the
+/// control pipe closes, because the client or the daemon is gone, the helper kills the program.
 final class ExecSession: Execution {
     private enum Child {
         static let task: Descriptor = 3
@@ -24,7 +24,7 @@ final class ExecSession: Execution {
     private var outputs: [any Connection] = []
     /// The pipes of `outputs` that have not ended.
     private var openOutputs: [Descriptor: any Connection] = [:]
-    /// How many more bytes are read of each pipe; no entry: all until its end.
+    /// The bytes still to be read from each pipe; a pipe without an entry is read to its end.
     private var remainingBytes: [Descriptor: Int] = [:]
     private var code: Int32?
     private var reason: String?
@@ -48,11 +48,11 @@ final class ExecSession: Execution {
         do {
             try spawn(launch, task, reaper, uid: uid, gid: launch.gid ?? task.record.gid)
         } catch {
-            // Whatever stream began before the failure must not say anything after it.
+            // Streams that were opened before the failure must not deliver events after it.
             control?.abort()
             standardInput?.abort()
             for output in outputs { output.abort() }
-            // The node lacks what it takes.
+            // The node lacks the resources to run the program.
             tellLast(.unreachable(reason: "\(error)"))
         }
     }
@@ -79,7 +79,7 @@ final class ExecSession: Execution {
             let report = try pipe(as: Child.report, reading: false)
             var words = ["conclave-exec", "enter", "task=\(Child.task)", "control=\(Child.control)"]
             words += ["uid=\(uid)", "gid=\(gid)", "report=\(Child.report)"]
-            // Another user has groups of its own, or none.
+            // A different user does not get the task's supplementary groups.
             if launch.uid == nil { words += task.record.groups.map { "group=\($0)" } }
             words += ResourceLimits.options(task.launch.spec.program?.ulimits ?? []) ?? []
             if let size = launch.terminal { words.append("terminal=\(size.rows)x\(size.columns)") }
@@ -93,7 +93,7 @@ final class ExecSession: Execution {
             }
             var request = SpawnRequest(
                 program: try Helper.path(on: runner.host), arguments: words + ["--"] + launch.arguments,
-                // The helper is static: no word of the environment can steer it.
+                // The helper is static, so no environment variable can affect it.
                 environment: TaskAccount(uid: uid, gid: gid).addingHome(to: Self.environment(launch, task.launch)))
             request.directory = "/"
             request.descriptors = descriptors
@@ -112,7 +112,7 @@ final class ExecSession: Execution {
         }
     }
 
-    /// Makes streams of our ends, taking each from `ours`: input, output, errors, orders, report.
+    /// Opens streams on our pipe ends, removing each from `ours`: input, output, errors, orders, report.
     private func attach(_ launch: ExecLaunch, ours: inout [Descriptor]) throws(SystemError) {
         standardInput = try open(ours.removeFirst(), ExecStream { if $0 == .drained { self.events?(.inputDrained) } })
         if !launch.wantsInput { standardInput?.close() }
@@ -186,8 +186,8 @@ final class ExecSession: Execution {
         conclude()
     }
 
-    /// A child in the background may keep the pipes open for ever. All unread output of the program itself is in them
-    /// by now, so that much is still read, however slow the asker is.
+    /// Limits each output to the bytes now in its pipe, because a background child may keep the pipes open forever. All
+    /// unread output of the program itself is in them by now, and is still read however slow the client is.
     private func limitOutputs() {
         for pipe in openOutputs.keys.sorted() {
             var unread: Int32 = 0
@@ -200,7 +200,7 @@ final class ExecSession: Execution {
         if count <= 0 { openOutputs[pipe]?.abort() }
     }
 
-    /// The end comes after all output, the program's own word on it, and the helper's code.
+    /// Reports the end once all output, the start report and the helper's exit code have arrived.
     private func conclude() {
         guard let code, isReported, openOutputs.isEmpty, let events else { return }
         self.events = nil
@@ -220,7 +220,7 @@ final class ExecSession: Execution {
         }
     }
 
-    /// The task's own environment with `launch`'s words over it, and a terminal's name where there is one.
+    /// The task's environment overridden by `launch`'s, plus `TERM` if there is a terminal.
     private static func environment(_ launch: ExecLaunch, _ task: TaskLaunch) -> [String] {
         func key(_ word: String) -> Substring { word.prefix { $0 != "=" } }
         let mine = Set(launch.environment.map { key($0) })
@@ -230,7 +230,7 @@ final class ExecSession: Execution {
     }
 }
 
-/// Holds the reader of the report for its own handler.
+/// Gives the report reader's handler access to the reader itself.
 private final class EndOfStreamBox {
     weak var stream: EndOfStream?
 }

@@ -1,14 +1,15 @@
 import Glibc
 
-/// What the helper, or bwrap before it, says when a program can't be started.
+/// The message from the helper, or from bwrap before it, when a program can't be started.
 enum HelperReport {
-    /// Folders of which a task has its own, whatever the host keeps there.
+    /// Folders that are private to each task, so the host's files in them are hidden.
     private static let ownFolders = ["/tmp", "/run", "/var/run", "/dev"]
 
-    /// A line of it for people. The helper has no C library and names errors by their numbers: `helper: execute: error 2`.
+    /// Makes a line of the report readable. The helper has no C library and gives errors as numbers: `helper: execute:
+    /// error 2`.
     ///
     /// - Parameters:
-    ///   - program: the task's, as its spec names it; `nil`: not known.
+    ///   - program: the task's program, as its spec names it; `nil`: not known.
     ///   - isOnHost: whether the host has a file at an absolute path.
     static func reason(
         _ line: Substring, of program: String? = nil, isOnHost: (String) -> Bool = { _ in false }

@@ -3,13 +3,13 @@ import Text
 
 /// Resolves paths of the host for a privileged step, which then follows no link itself.
 enum HostPath {
-    /// As many as the kernel follows.
+    /// The kernel's limit on links in one path.
     private static let mostLinks = 40
 
     /// The absolute `path` without links, `.`, `..` and empty parts. It need not exist.
     ///
     /// - Parameter covered: folders in which the host's links don't count, since a sandbox has something else there.
-    /// - Throws: when the path leads through a link that anybody but root could have put there.
+    /// - Throws: when the path leads through a link that a user other than root could have put there.
     static func resolve(_ path: String, covered: [String] = []) throws(RunnerError) -> String {
         guard path.utf8.first == UInt8(ascii: "/"), !path.utf8.contains(0), path.utf8.count < PATH_MAX else {
             throw .refused("it is not a valid absolute path")
@@ -49,8 +49,8 @@ enum HostPath {
         return unsafe lstat(path, &facts) == 0 ? facts : nil
     }
 
-    /// Whether only root decides what is in the last of `folders`, each of which is in the one before it.
-    /// A sticky folder protects root's folders in it, but anybody may move one of root's links there.
+    /// Whether only root controls the entries of the last of `folders`, each of which is inside the previous one. A
+    /// sticky folder protects root's subfolders, but any user may move one of root's links into it.
     private static func onlyRootWrites(_ folders: [String]) -> Bool {
         folders.allSatisfy { folder in
             guard let facts = facts(of: folder), facts.st_uid == 0, facts.st_mode & S_IFMT == S_IFDIR else {

@@ -1,11 +1,11 @@
 import Glibc
 
-/// What of `/run` a program needs to look up names.
+/// The parts of `/run` that a program needs to resolve names.
 enum NameResolution {
-    /// Sockets and files of resolvers and of the name service cache; folders, since files in them are replaced.
+    /// The sockets and files of resolvers and the name service cache; whole folders, since their files get replaced.
     private static let known = ["/run/nscd", "/run/resolvconf", "/run/systemd/resolve"]
 
-    /// The folders to show, sorted: the known ones that are there, and the one that `/etc/resolv.conf` leads to.
+    /// The folders to show, sorted: the known ones that exist, and the one that `/etc/resolv.conf` leads to.
     static func paths() -> [String] {
         var all = Set(known.filter { isFolder($0) })
         if let target = resolved("/etc/resolv.conf"), let slash = target.lastIndex(of: "/") {
@@ -19,7 +19,7 @@ enum NameResolution {
         HostPath.facts(of: path).map { $0.st_mode & S_IFMT } == S_IFDIR
     }
 
-    /// `path` with every link followed; `nil`: there is nothing.
+    /// `path` with every link followed; `nil`: the path does not exist.
     static func resolved(_ path: String) -> String? {
         guard let full = unsafe realpath(path, nil) else { return nil }
         defer { unsafe free(full) }

@@ -2,12 +2,12 @@ import Model
 import Seams
 import Text
 
-/// What a program of the host can't have, and what it must not be shown.
+/// The features that a host program can't have, and the paths that it must not see.
 struct ProcessRules {
     /// All paths that lead to directories of daemons, or to a procfs.
     let masks: [String]
 
-    /// - Throws: naming what can't be had, and why.
+    /// - Throws: an error that names the unsupported feature and the reason.
     func check(_ spec: TaskSpec) throws(SystemError) {
         let program = spec.program ?? ProgramSpec()
         let asked: [(what: String, isAsked: Bool)] = [
@@ -22,12 +22,12 @@ struct ProcessRules {
 
     private static func error(_ detail: String) -> SystemError { SystemError("start a task", detail: detail) }
 
-    /// Places that are the sandbox's own.
+    /// Paths that the sandbox reserves.
     private static let taken = ["/proc", "/sys", "/dev", "/run/secrets", "/run/configs"]
 
     /// The mounts, with sources and targets as `HostPath` resolves them; outer ones first, as an engine orders them.
     ///
-    /// - Throws: naming what can't be mounted, and why.
+    /// - Throws: an error that names the refused mount and the reason.
     func checked(_ mounts: [Mount]) throws(SystemError) -> [Mount] {
         var all: [Mount] = []
         for var mount in mounts.sorted(by: { $0.target.pathParts.count < $1.target.pathParts.count }) {

@@ -6,19 +6,19 @@ import Seams
 /// Runs programs of the host in bubblewrap's sandbox.
 ///
 ///     daemon ── monitor (bwrap, root, outside; writes the exit code to a file)
-///                 └─ reaper (the helper's `init`, number 1 inside; writes the log; all inside dies with it)
+///                 └─ reaper (the helper's `init`, process 1; writes the log; the sandbox dies with it)
 ///                      └─ program (without privileges, behind a filter of system calls)
 ///
-/// No process needs the daemon: when it dies the task goes on, and the next daemon finds it by the record and the
-/// exit code in the status file. Only the program is in the task's control group, so that limits count and kill
-/// what is the task's, and the exit code is told by processes that no limit reaches.
+/// No process needs the daemon: when the daemon dies the task keeps running, and the next daemon finds the task by its
+/// record and the exit code in the status file. Only the program is in the task's control group, so that limits count
+/// and kill only the task's own processes, and the exit code is reported by processes that no limit affects.
 package final class ProcessRunner: Runner, TaskKeeper {
     package struct Options {
-        /// Of the daemon; hidden from every task.
+        /// The daemon's state directory; hidden from every task.
         package var stateDirectory: String
         /// Whether a task may run as user 0.
         package var allowsRoot = false
-        /// Bytes of output kept per task, of a longer one: at least this, and at most twice as many.
+        /// The bytes kept of a task's output once it is trimmed: at least this many, and at most twice as many.
         package var logBytes = LogFile.usualBytes
         package var registry = DaemonRegistry()
         package var bubblewrap = ["/usr/bin/bwrap", "/usr/local/bin/bwrap", "/bin/bwrap"]
@@ -34,17 +34,17 @@ package final class ProcessRunner: Runner, TaskKeeper {
     let options: Options
     private let bubblewrapPath: String
     var tasks: [TaskID: SandboxedTask] = [:]
-    /// Those that wait for their start, in order, and how many are on their way.
+    /// The tasks that wait to start, in order, and the number that are starting.
     private var waiting: [SandboxedTask] = []
     private var starting = 0
     private var logTimer: (any Seams.Timer)?
 
-    /// How often size and time of the logs are looked at.
+    /// The interval at which the logs' sizes and times are checked.
     private static let logPause = Duration.seconds(1)
-    /// While a task writes more than is kept of it.
+    /// The shorter interval while a task writes more than its log keeps.
     private static let floodPause = Duration.milliseconds(100)
-    /// Sandboxes made at once. More would be no faster, since the kernel makes namespaces one after the other, and
-    /// would take the processor from the daemon until its lease is over.
+    /// The number of sandboxes created at once. More would be no faster, since the kernel creates namespaces one at a
+    /// time, and would starve the daemon of CPU until its lease expires.
     private static let mostStarting = 4
 
     /// Finds out whether tasks can be run.
@@ -69,7 +69,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
 
     // MARK: - Runner
 
-    /// Whatever runs of a task has a record, by which it is adopted; and what this host has does not change.
+    /// Does nothing: every running task has a record by which it is adopted, and this runner's availability is fixed.
     package func begin(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
 
     package func prepare(
@@ -98,7 +98,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
     private func startNext() {
         while starting < Self.mostStarting, !waiting.isEmpty {
             let task = waiting.removeFirst()
-            // It may have been told to end meanwhile.
+            // The task may have been stopped while it waited.
             guard !task.isOver else { continue }
             starting += 1
             task.start(bubblewrap: bubblewrapPath) { [weak self] in
@@ -149,7 +149,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
 
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         release(task) { [host] result in
-            // One that was prepared and never began has a group all the same.
+            // A task that was prepared but never started still has a control group.
             if case .success = result { try? host.cgroups.find(Self.groupName(task))?.destroy() }
             done(result)
         }
@@ -177,7 +177,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
         }
     }
 
-    /// Limits that cannot be enforced are refused; without any, a group is welcome but not needed.
+    /// Creates the control group. Limits that cannot be enforced are refused; without limits, the group is optional.
     private func makeGroup(_ launch: TaskLaunch) throws(SystemError) {
         do {
             _ = try host.cgroups.make(Self.groupName(launch.task), launch.limits)

@@ -2,20 +2,20 @@ import Model
 
 /// The command line of `bwrap` for one task: which namespaces it has, and what of the host it sees.
 ///
-/// The host's root is there, read-only. Private are `/tmp`, `/run`, `/dev`, `/proc` and the paths of `masks`.
-/// bwrap runs as root and keeps all capabilities, so its program is always the helper's `init`, and it is told no path
-/// of a spec: the helper makes those mounts (`Helper/mounts.h`).
+/// The host's root is visible, read-only. `/tmp`, `/run`, `/dev`, `/proc` and the paths in `masks` are private. bwrap
+/// runs as root and keeps all capabilities, so its program is always the helper's `init`, and it is given no path from
+/// a spec: the helper makes those mounts (`Helper/mounts.h`).
 struct Sandbox: Equatable {
     var hostname = ""
     /// Every path to a daemon's folder or to a procfs of the host; each is covered.
     var masks: [String] = []
-    /// Folders and sockets of `/run` that looking up names needs; each is shown read-only.
+    /// Folders and sockets in `/run` that name resolution needs; each is shown read-only.
     var runPaths: [String] = []
     var secrets: String?
     var configs: String?
     /// The paths of files that the task sees in place of the host's, by their name in `/etc`.
     var ownFiles: [String: String] = [:]
-    /// Folders and files of the host, and memory; as `ProcessRules.checked` returns them.
+    /// The bind and tmpfs mounts, as `ProcessRules.checked` returns them.
     var mounts: [Mount] = []
     /// The child's descriptor that bwrap writes its status to.
     var statusDescriptor: Int32
@@ -23,19 +23,19 @@ struct Sandbox: Equatable {
     var helperDescriptor: Int32
     /// The helper's options for `init`.
     var drop: [String] = []
-    /// The program first.
+    /// The program, followed by its arguments.
     var command: [String] = []
 
-    /// All words after `bwrap` itself.
+    /// All arguments after `bwrap` itself.
     func arguments() -> [String] {
         var words = ["--unshare-pid", "--as-pid-1", "--unshare-ipc", "--unshare-uts"]
         if !hostname.isEmpty { words += ["--hostname", hostname] }
         words += ["--ro-bind", "/", "/"]
-        // Before /tmp and /run, so that what these cover anyway does not show up in them.
+        // Masks come before /tmp and /run, so that a mask below those leaves no mount point visible in them.
         for mask in masks where mask != "/proc" { words += ["--perms", "0755", "--tmpfs", mask, "--remount-ro", mask] }
         words += ["--proc", "/proc"]
         // The kernel lets user 0 write there without any capability: `core_pattern` would run a program on the host.
-        // bwrap covers other such folders, but asks of this one whether it, not what is in it, is writable.
+        // bwrap covers other such folders, but for this one it checks only whether the folder itself is writable.
         words += ["--ro-bind", "/proc/sys", "/proc/sys"]
         words += ["--dev", "/dev", "--perms", "1777", "--tmpfs", "/dev/shm"]
         words += ["--perms", "1777", "--tmpfs", "/tmp", "--perms", "0755", "--tmpfs", "/run"]
@@ -49,12 +49,12 @@ struct Sandbox: Equatable {
             covers += ["cover=/etc/\(name)", "with=/dev/.\(name)"]
         }
         words += ["--chdir", "/", "--json-status-fd", String(statusDescriptor), "--"]
-        // By descriptor: it needs no place in the sandbox.
+        // The helper is executed by descriptor, so it needs no path in the sandbox.
         words += ["/proc/self/fd/\(helperDescriptor)", "init"] + targetOptions + covers + drop + ["--"] + command
         return words
     }
 
-    /// The options of the helper's `start` that say what is mounted.
+    /// The options of the helper's `start` that give the mounts' sources.
     var sourceOptions: [String] {
         mounts.flatMap { mount -> [String] in
             var words = mount.readOnly ? ["read-only"] : []
@@ -64,7 +64,7 @@ struct Sandbox: Equatable {
         }
     }
 
-    /// The options of the helper's `init` that say where.
+    /// The options of the helper's `init` that give the mounts' targets.
     private var targetOptions: [String] {
         mounts.enumerated().map { place, mount in
             let isNested = mounts[..<place].contains {
@@ -74,17 +74,17 @@ struct Sandbox: Equatable {
         }
     }
 
-    /// Whether the way to `path` leads into a mount of the spec, or a task can steer it otherwise.
+    /// Whether `path` resolves into one of the spec's mounts, or a task could otherwise redirect it.
     func isLeftToSpec(_ path: String) -> Bool {
         guard let place = try? HostPath.resolve(path, covered: mounts.map(\.target)) else { return true }
         return mounts.contains { MountTable.rest(of: place, below: $0.target) != nil }
     }
 
-    /// The paths to mask for `folders`: as they are named, as links resolve, and wherever else their file systems are
-    /// mounted; and every procfs. None below another, sorted. `exists` tells which are folders.
+    /// The paths to mask for `folders`: as named, with links resolved, and wherever else their file systems are
+    /// mounted; plus every procfs. Sorted, with no path below another. `exists` returns whether a path is a folder.
     static func masks(for folders: [String], in mounts: MountTable, exists: (String) -> Bool) -> [String] {
         var all = Set(mounts.processViews.filter(exists))
-        // What a dead daemon told of, and is gone, is nowhere.
+        // A folder that a dead daemon announced may no longer exist, and needs no mask.
         for folder in folders where exists(folder) {
             for alias in mounts.aliases(of: folder) where alias != "/" && exists(alias) { all.insert(alias) }
         }

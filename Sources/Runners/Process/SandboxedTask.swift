@@ -13,7 +13,7 @@ final class SandboxedTask: KeptTask {
         case new, starting, running, over
     }
 
-    /// The child's descriptors, beside the standard three.
+    /// The child's descriptors, in addition to the standard three.
     private enum Child {
         static let status: Descriptor = 3
         static let helper: Descriptor = 4
@@ -27,9 +27,9 @@ final class SandboxedTask: KeptTask {
 
     let launch: TaskLaunch
     private(set) var record = TaskRecord()
-    /// Number 1 inside: joined by `exec`, killed to end all.
+    /// Process 1 of the sandbox: `exec` joins its namespaces, and killing it ends every process inside.
     private(set) var reaper: (any ProcessHandle)?
-    /// `reaper`, while its descriptor is one: a handle is closed at its process's end.
+    /// `reaper`, while its descriptor is valid: a handle is closed when its process ends.
     var liveReaper: (any ProcessHandle)? { (try? reaper?.signal(0)) == true ? reaper : nil }
     private unowned let runner: ProcessRunner
     private let events: (TaskEvent) -> Void
@@ -40,7 +40,7 @@ final class SandboxedTask: KeptTask {
     private var watchdog: Watchdog?
     private var group: (any Cgroup)?
     private var wantsKill = false
-    /// Called once the start has come to its end, whichever.
+    /// Called once the start has succeeded or failed.
     private var startOver: (() -> Void)?
     private var graceTimer: (any Seams.Timer)?
     private var aliveStream: (any Connection)?
@@ -61,7 +61,7 @@ final class SandboxedTask: KeptTask {
     private var reportPath: String { "\(launch.stateDirectory)/report" }
     private var recordPath: String { "\(launch.stateDirectory)/record" }
     private var environmentPath: String { "\(launch.stateDirectory)/environment" }
-    /// Of the program and its children; without a control group nothing is known.
+    /// The usage of the program and its children; empty without a control group.
     var usage: TaskUsage { group?.usage() ?? TaskUsage() }
     /// The control groups' lists of members, for the helper to join.
     var groupFiles: [String] { (group?.directories ?? []).map { "\($0)/cgroup.procs" } }
@@ -85,7 +85,7 @@ final class SandboxedTask: KeptTask {
         let processes = host.processes
         group = host.cgroups.find(ProcessRunner.groupName(launch.task))
         for path in [reportPath, recordPath] { _ = unsafe unlink(path) }
-        // This takes the disk's block now: bwrap ends without a word when it can't write its status.
+        // Allocates the disk block now: bwrap exits silently if it can't write its status.
         try replace(statusPath, [UInt8(ascii: "\n")])
         let helper = try Helper.path(on: host)
         let account = TaskAccount(uid: launch.uid, gid: launch.gid)
@@ -100,7 +100,7 @@ final class SandboxedTask: KeptTask {
         }
         try pass("/dev/null", append: false, as: 0)
         try pass("/dev/null", append: true, as: 1)
-        // What bwrap has to complain about, and the helper, tells why the task did not start.
+        // Error messages from bwrap and the helper explain why the task did not start.
         try pass(reportPath, append: true, as: 2)
         try pass(statusPath, append: true, as: Child.status)
         try pass(helper, append: false, as: Child.helper)
@@ -128,7 +128,7 @@ final class SandboxedTask: KeptTask {
             var request = SpawnRequest(
                 program: helper,
                 arguments: start + ["--", bubblewrap, "bwrap"] + sandbox.arguments(),
-                // Never the task's: it would steer bwrap's own libraries, as root.
+                // Never the task's environment: it could control the libraries that bwrap loads as root.
                 environment: ["PATH=/usr/bin:/bin", "LANG=C"])
             request.directory = "/"
             request.descriptors = descriptors
@@ -141,7 +141,7 @@ final class SandboxedTask: KeptTask {
             record.monitor = .init(pid: spawned.pid, startTime: spawned.startTime)
             save()
             spawned.onExit { [weak self, pid = spawned.pid] _ in
-                // A child that bwrap has not yet told of waits for it for ever, and only its process group leads to it.
+                // A child that bwrap has not yet reported waits for bwrap forever; only its process group reaches it.
                 if let self, reaper == nil { Glibc.kill(-pid, SIGKILL) }
                 self?.monitorEnded()
             }
@@ -149,7 +149,7 @@ final class SandboxedTask: KeptTask {
             processes.closeDescriptor(pipe.read)
             throw error
         }
-        // Every copy of the other end is closed once the program is executed, or all are dead.
+        // Every copy of the write end is closed once the program is executed or all processes are dead.
         let watch = EndOfStream { [weak self, spawns] in if self?.spawns == spawns { self?.executed() } }
         let stream = try processes.stream(pipe.read)
         aliveStream = stream
@@ -168,7 +168,7 @@ final class SandboxedTask: KeptTask {
         sandbox.hostname = launch.hostname
         sandbox.masks = runner.masks(launch)
         let program = launch.spec.program ?? ProgramSpec()
-        // As it is now: since the task was prepared, a path may have come to lead elsewhere.
+        // Checked again: a path may resolve differently now than when the task was prepared.
         sandbox.mounts = try ProcessRules(masks: sandbox.masks).checked(program.mounts)
         var files = account.tables
         if !program.hosts.isEmpty {
@@ -195,7 +195,7 @@ final class SandboxedTask: KeptTask {
         return ["tasks=\(folder[..<slash])", "keep=\(folder[folder.index(after: slash)...])"]
     }
 
-    /// The helper's options that say who the task is.
+    /// The helper's options for the task's user, groups, limits and working directory.
     private func drop(report: Descriptor) -> [String] {
         var words = ["uid=\(launch.uid)", "gid=\(launch.gid)", "report=\(report)"]
         words += launch.groups.map { "group=\($0)" }
@@ -204,7 +204,7 @@ final class SandboxedTask: KeptTask {
         return words
     }
 
-    /// The helper became the program, or failed and said so, or bwrap never came that far.
+    /// Called when the helper has executed the program or reported a failure, or bwrap has failed before that.
     private func executed() {
         aliveStream = nil
         endStart()
@@ -215,9 +215,9 @@ final class SandboxedTask: KeptTask {
         if wantsKill { kill() }
     }
 
-    /// Looks up reaper and program, and notes them.
+    /// Looks up the reaper and the program, and records them.
     private func findInside() {
-        // Numbers of another boot may be anybody's by now.
+        // PIDs from another boot may belong to any process by now.
         guard reaper == nil, record.boot == Boot.id,
             let status = SmallFile.text(statusPath).map({ TaskStatus(parsing: $0) }),
             let pid = status.reaper, Self.isNamespace(status.pidNamespace, of: pid)
@@ -238,7 +238,7 @@ final class SandboxedTask: KeptTask {
         events(.started(pid: program?.pid ?? reaper?.pid ?? 0))
     }
 
-    /// Its files are wiped after its end, whatever becomes of the daemon.
+    /// Starts the watchdog, so that the task's files are wiped after its end even if the daemon dies.
     private func watch() {
         guard watchdog == nil, let reaper else { return }
         watchdog = Watchdog.start(for: launch, endingWith: reaper, host)
@@ -253,7 +253,7 @@ final class SandboxedTask: KeptTask {
         if let text = SmallFile.text(recordPath) {
             record = TaskRecord(parsing: text)
         } else {
-            // The disk was full, or the last daemon ended before it was written. What runs is found by what its sandbox told.
+            // The disk was full, or the last daemon died before writing the record. bwrap's status file has the PID.
             (record.boot, record.uid, record.gid, record.groups) = (Boot.id, launch.uid, launch.gid, launch.groups)
             findInside()
             guard reaper != nil || exitCode != nil else {
@@ -274,7 +274,7 @@ final class SandboxedTask: KeptTask {
             if let monitor = task.monitor {
                 monitor.onExit { [weak task] _ in task?.monitorEnded() }
             } else if let reaper = task.reaper {
-                // Its monitor is not known, or somebody killed it: then nobody will tell the code.
+                // The monitor is unknown or was killed; if it was killed, no exit code will be written.
                 reaper.onExit { [weak task] _ in task?.reaperEnded() }
             } else {
                 task.monitorEnded()
@@ -291,14 +291,14 @@ final class SandboxedTask: KeptTask {
 
     func stop(grace: Duration) {
         guard state != .over, graceTimer == nil else { return }
-        // It may run already, and only the news of that is on its way.
+        // The program may already be running, with the notification still in flight.
         if state == .starting { findInside() }
         guard state != .new, let program else { return kill() }
         _ = try? program.signal(launch.stopSignal)
         graceTimer = host.time.after(grace) { [weak self] in self?.kill() }
     }
 
-    /// Kills what is in the control group and number 1 inside, which takes all the others with it.
+    /// Kills the control group's processes and process 1 of the sandbox, which takes all the others with it.
     func kill() {
         guard state != .over else { return }
         if state == .new { return later { $0.fail("the task was stopped before it started") } }
@@ -318,10 +318,10 @@ final class SandboxedTask: KeptTask {
 
     // MARK: - End
 
-    /// What the monitor wrote that the program ended with.
+    /// The program's exit code, as the monitor wrote it.
     private var exitCode: Int32? { SmallFile.text(statusPath).flatMap { TaskStatus(parsing: $0).exitCode } }
 
-    /// The monitor, if it lives, writes the program's code in a moment.
+    /// Waits briefly for the monitor, if it is alive, to write the program's exit code.
     private func reaperEnded(tries: Int = 25) {
         guard exitCode == nil, tries > 0 else { return monitorEnded() }
         host.time.after(.milliseconds(20)) { [weak self] in self?.reaperEnded(tries: tries - 1) }
@@ -331,7 +331,7 @@ final class SandboxedTask: KeptTask {
         guard state != .over else { return }
         let status = TaskStatus(parsing: SmallFile.text(statusPath) ?? "")
         let report = SmallFile.text(reportPath) ?? ""
-        // The monitor may have been killed from outside: the processes inside must not go on unseen.
+        // The monitor may have been killed from outside: the processes inside must not keep running unmonitored.
         if status.exitCode == nil { findInside() }
         killReaper()
         if state == .starting {
@@ -350,15 +350,15 @@ final class SandboxedTask: KeptTask {
 
     private func reason(for report: String) -> String {
         let (line, program) = (report.split(separator: "\n").last ?? "", launch.arguments.first ?? "")
-        // Below a mount of the spec a path is not the host's.
+        // A path below one of the spec's mounts is not a host path.
         let isMounted = (launch.spec.program?.mounts ?? []).contains {
             MountTable.rest(of: program, below: $0.target) != nil
         }
         return HelperReport.reason(line, of: isMounted ? nil : program) { unsafe access($0, F_OK) == 0 }
     }
 
-    /// Makes the sandbox again if bwrap missed a mount of the host that it had just listed: another daemon or an engine
-    /// removed it in between. The program has not run. `false`: the failure stands.
+    /// Creates the sandbox again if a host mount vanished just after bwrap listed it, because another daemon or an
+    /// engine removed it. The program has not run. `false`: the failure stands.
     private func respawn(after report: String) -> Bool {
         guard let bubblewrap, !wantsKill, spawns < Self.mostSpawns, report.hasPrefix("bwrap: "),
             report.contains("Unable to apply mount flags"), report.contains("No such file or directory")
@@ -383,7 +383,7 @@ final class SandboxedTask: KeptTask {
         try? group?.kill()
     }
 
-    /// Removes the control group and the notes. The watchdog ends by itself when the files are unmounted.
+    /// Removes the control group and the state files. The watchdog exits by itself once the files are unmounted.
     func cleanUp(done: @escaping (Result<Void, SystemError>) -> Void) { cleanUp(tries: 50, done) }
 
     private func cleanUp(tries: Int, _ done: @escaping (Result<Void, SystemError>) -> Void) {
@@ -394,7 +394,7 @@ final class SandboxedTask: KeptTask {
         do {
             try group?.destroy()
         } catch {
-            // The kernel takes a moment to let go of the dead.
+            // The kernel takes a moment to release dead processes.
             return retry(tries, error, done)
         }
         group = nil
@@ -411,7 +411,7 @@ final class SandboxedTask: KeptTask {
         host.time.after(.milliseconds(20)) { self.cleanUp(tries: tries - 1, done) }
     }
 
-    // MARK: - Notes
+    // MARK: - Records
 
     private func save() {
         // Without its record a task can't be adopted, but it runs; the next `save` may succeed.
@@ -430,7 +430,7 @@ final class SandboxedTask: KeptTask {
         host.time.atEndOfTurn { body(self) }
     }
 
-    /// Whether `pid` is in the PID namespace `number`: a number used again by another process is not.
+    /// Whether `pid` is in the PID namespace `number`; a process that merely reuses the PID is not.
     private static func isNamespace(_ number: UInt64?, of pid: Int32) -> Bool {
         guard let number, let opened = try? Folder("/proc/\(pid)/ns") else { return false }
         return opened.target(of: "pid") == "pid:[\(number)]"

@@ -1,8 +1,8 @@
 /// A task's user as programs inside look it up. ssh, git and others refuse a user that `/etc/passwd` does not know.
 struct TaskAccount {
-    /// The host's account's, else the task's own `/tmp`: the one folder that every task can write.
+    /// The home of the host's account, or else the task's own `/tmp`: the one folder that every task can write.
     let home: String
-    /// What the task sees as `/etc/passwd` and `/etc/group`, by file name, where the host's file lacks the task's ID.
+    /// The task's own `/etc/passwd` and `/etc/group`, by file name, for each host file that lacks the task's ID.
     private(set) var tables: [(name: String, text: String)] = []
 
     private static let name = "conclave-task"
@@ -20,7 +20,7 @@ struct TaskAccount {
         }
     }
 
-    /// `environment` with `HOME`, unless it has one.
+    /// `environment` with `HOME` added, unless it is already set.
     func addingHome(to environment: [String]) -> [String] {
         environment.contains { $0.hasPrefix("HOME=") } ? environment : environment + ["HOME=\(home)"]
     }
@@ -32,7 +32,7 @@ struct TaskAccount {
 }
 
 extension String {
-    /// The text of a file with further lines, also when its last line has no end.
+    /// The text of a file with lines appended, even if its last line lacks a newline.
     func appending(lines: [String]) -> String {
         (isEmpty || hasSuffix("\n") ? self : self + "\n") + lines.map { $0 + "\n" }.joined()
     }

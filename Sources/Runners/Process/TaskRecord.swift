@@ -1,12 +1,13 @@
-/// What a restarted agent needs to find a task again: processes by number and start, and who it runs as. No value.
+/// The facts that a restarted agent needs to find a task again: its processes by PID and start time, and its user.
+/// Holds no secret value.
 ///
-/// A text file `record` in the task's state directory, one `name number…` a line, beside bwrap's own `status`:
+/// A text file `record` in the task's state directory, one `name number…` per line, beside bwrap's own `status`:
 ///
-///     boot 5f0c…            the host's boot; numbers of another boot name nothing
+///     boot 5f0c…            the host's boot; PIDs from another boot are meaningless
 ///     user 1000 1000
-///     groups 4 24           beside the user's; no line: none
+///     groups 4 24           supplementary groups; omitted if there are none
 ///     monitor 4711 998877   bwrap outside; writes the exit code
-///     reaper 4712 998878    number 1 inside
+///     reaper 4712 998878    process 1 inside
 ///     program 4713 998879
 ///     watchdog 4714 998880
 struct TaskRecord: Equatable {
@@ -37,7 +38,7 @@ struct TaskRecord: Equatable {
 
     init() {}
 
-    /// Reads what `text` wrote; lines of another shape are passed over.
+    /// Parses the output of `text`; malformed lines are skipped.
     init(parsing text: String) {
         for line in text.split(separator: "\n") {
             let words = line.split(separator: " ").map { String($0) }

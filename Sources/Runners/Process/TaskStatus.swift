@@ -1,10 +1,10 @@
-/// What bwrap's status file says: JSON objects, one a line, of which two numbers and one name count.
+/// The contents of bwrap's status file: one JSON object per line, of which three numbers are used.
 struct TaskStatus: Equatable {
-    /// The process that is number 1 inside; when it dies, all inside dies.
+    /// The PID of the sandbox's process 1; when it dies, every process inside dies.
     var reaper: Int32?
-    /// Its PID namespace, as `/proc/<pid>/ns/pid` names it.
+    /// The reaper's PID namespace, as `/proc/<pid>/ns/pid` names it.
     var pidNamespace: UInt64?
-    /// Written by bwrap's monitor when all is over.
+    /// The exit code, which bwrap's monitor writes when the sandbox has ended.
     var exitCode: Int32?
 
     init(parsing text: String) {

@@ -1,7 +1,7 @@
 import Glibc
 import Model
 
-/// Overwrites files that lie in memory.
+/// Overwrites files in an in-memory file system.
 enum Eraser {
     /// Deeper than any path that a task's file may have.
     private static let mostDepth = FilePlace.mostParts + 8
@@ -31,10 +31,10 @@ enum Eraser {
         }
     }
 
-    /// Removes one name of a file, and overwrites the file with its last name.
+    /// Removes one name of a file, and overwrites the file if that was its last name.
     ///
-    /// A file that somebody still reads keeps its bytes until it is closed: zeros in the place of a password would
-    /// be worse than an old password.
+    /// A file that a reader still has open keeps its bytes until it is closed: zeros in place of a password would be
+    /// worse than an old password.
     static func removeFile(_ name: String, in folder: borrowing Folder) {
         var facts = stat()
         _ = unsafe fstatat(folder.descriptor, name, &facts, AT_SYMLINK_NOFOLLOW)
@@ -45,7 +45,7 @@ enum Eraser {
         guard file >= 0 else { return }
         // A task that opens the file during our lease causes a signal. SIGIO would end the daemon; SIGURG is ignored.
         _ = fcntl(file, setSignal, SIGURG)
-        // A write lease is granted only to the one who has the file open alone.
+        // A write lease is granted only if no other descriptor has the file open.
         if fcntl(file, setLease, F_WRLCK) == 0 { zero(file) }
         close(file)
     }

@@ -14,7 +14,7 @@ struct Generations {
     }
 
     let tree: FileTree
-    /// What `..data` points at; 0: nothing yet.
+    /// The generation that `..data` points at; 0: none yet.
     private(set) var current: UInt64 = 0
     private var currentBytes = 0
     private var last: UInt64 = 0
@@ -27,7 +27,7 @@ struct Generations {
         self.tree = tree
     }
 
-    /// Reads back what an earlier process left: the current generation is what `..data` points at.
+    /// Adopts the generations that an earlier process left: the current one is the target of `..data`.
     init(adopting tree: FileTree, in root: borrowing Folder, now: Moment) throws(RunnerError) {
         self.tree = tree
         let folder = try root.folder(tree.rawValue)
@@ -46,7 +46,7 @@ struct Generations {
         }
     }
 
-    /// What one file of `count` bytes takes: whole pages, and one for its name.
+    /// The space that a file of `count` bytes takes: whole pages, plus one page for its name.
     static func cost(_ count: Int) -> Int { (count + 4095) / 4096 * 4096 + 4096 }
 
     var usedBytes: Int {
@@ -80,7 +80,7 @@ struct Generations {
             throw .refused("generation \(number) of \(tree) is not staged")
         }
         let names = staged[place].names
-        // The plain names come before the flip and go after it, so that each is there as long as its file is.
+        // Plain names are added before the flip and removed after it, so that each exists as long as its file does.
         for name in names.subtracting(linked).sorted() { try folder.link(name, to: "..data/\(name)") }
         try folder.link("..data", to: Self.name(number))
         for name in linked.subtracting(names) { folder.unlink(name) }
@@ -93,16 +93,16 @@ struct Generations {
         current = number
     }
 
-    /// Nobody will read the staged generation `number`: it goes with the next that are due.
+    /// Abandons the staged generation `number`: the next `collect` removes it.
     mutating func discard(_ number: UInt64, now: Moment) {
         guard let place = staged.firstIndex(where: { $0.number == number }) else { return }
         replaced.append(Replaced(number: number, bytes: staged.remove(at: place).bytes, due: now))
     }
 
-    /// When the next replaced one may go; `nil`: there is none.
+    /// The time at which the next replaced generation may be removed; `nil`: none is waiting.
     var nextDue: Moment? { replaced.map(\.due).min() }
 
-    /// Removes what is due.
+    /// Removes the generations that are due.
     mutating func collect(in folder: borrowing Folder, now: Moment) {
         for old in replaced where old.due <= now { remove(old.number, in: folder) }
         replaced.removeAll { $0.due <= now }
@@ -124,7 +124,7 @@ struct Generations {
             folder = try folder.folder(part)
         }
         let name = parts[parts.count - 1]
-        // Closed to all others until it has its owner: who opens a file keeps it, whatever its mode becomes.
+        // Private until it has its owner: a process that opens a file keeps access, whatever the mode becomes.
         let opened = unsafe openat(
             folder.descriptor, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
         guard opened >= 0 else { throw .system("make \(file.path)", errno) }

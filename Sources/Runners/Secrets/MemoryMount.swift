@@ -1,7 +1,7 @@
 import Bytes
 import Glibc
 
-/// The file systems that lie in memory: which there are, how one is mounted, how one is recognised.
+/// The kinds of in-memory file system, and how to mount and recognise them.
 enum MemoryMount {
     enum Kind: Equatable {
         /// tmpfs whose pages are never swapped out; Linux 6.4 and later.
@@ -13,10 +13,10 @@ enum MemoryMount {
     }
 
     static let detach: Int32 = 2  // MNT_DETACH
-    /// For three generations of the most files, each at the greatest depth.
+    /// Enough for three generations with the maximum number of files, each at the maximum depth.
     private static let mostInodes = 131_072
 
-    /// Mounts the best that there is at `folder`.
+    /// Mounts the best available kind at `folder`.
     static func mount(
         at folder: String, capacity: Int, demand: SecretsFileSystem.Demand, allowsPrograms: Bool, context: String?
     ) throws(RunnerError) -> Kind {
@@ -38,12 +38,12 @@ enum MemoryMount {
         return .plain
     }
 
-    /// Raises the size of the tmpfs at `folder` to `bytes`; ramfs has none.
+    /// Raises the size of the tmpfs at `folder` to `bytes`; ramfs has no size.
     static func grow(_ folder: String, to bytes: Int) throws(RunnerError) {
         var facts = statvfs()
         guard unsafe statvfs(folder, &facts) == 0 else { throw .system("measure \(folder)", errno) }
         guard facts.f_blocks > 0, facts.f_blocks * facts.f_frsize < bytes else { return }
-        let flags = 32 | facts.f_flag & (2 | 4 | 8)  // MS_REMOUNT, and what it has of MS_NOSUID, MS_NODEV, MS_NOEXEC
+        let flags = 32 | facts.f_flag & (2 | 4 | 8)  // MS_REMOUNT, plus its current MS_NOSUID, MS_NODEV, MS_NOEXEC
         guard unsafe "size=\(bytes)".withCString({ unsafe Glibc.mount(nil, folder, nil, flags, $0) }) == 0 else {
             throw .system("enlarge \(folder)", errno)
         }
@@ -56,14 +56,14 @@ enum MemoryMount {
         }
     }
 
-    /// Whether something is mounted at `folder`: it is on another device than the folder that holds it. A few system
-    /// calls, where the table of mounts grows with every task.
+    /// Whether `folder` is a mount point: it is on a different device than its parent. This takes a few system calls,
+    /// whereas the mount table grows with every task.
     static func isMounted(at folder: String) -> Bool {
         var (own, above) = (stat(), stat())
         return unsafe lstat(folder, &own) == 0 && lstat("\(folder)/..", &above) == 0 && own.st_dev != above.st_dev
     }
 
-    /// What is mounted at `folder` itself; `nil`: nothing, or nothing in memory.
+    /// The kind of file system mounted exactly at `folder`; `nil`: no mount, or not an in-memory one.
     static func kind(at folder: String) -> Kind? {
         guard let mounts = MountTable.current(), let mount = mounts.last(at: folder) else { return nil }
         return switch mount.type {
@@ -73,7 +73,7 @@ enum MemoryMount {
         }
     }
 
-    /// Whether the host has swap space now. Not to know counts as yes.
+    /// Whether the host has swap space now. Unknown counts as yes.
     private static var hasSwap: Bool {
         guard let text = SmallFile.text("/proc/swaps") else { return true }
         return text.split(separator: "\n").count > 1

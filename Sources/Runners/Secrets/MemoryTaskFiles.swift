@@ -3,13 +3,13 @@ import Glibc
 import Model
 import Seams
 
-/// The file systems in memory of all tasks of a node, below one folder.
+/// The in-memory file systems of all tasks of a node, below one folder.
 package final class MemoryTaskFiles: TaskFiles {
     package let protection: Protection
     private let time: any Time
     private let folder: String
     private var systems: [TaskID: SecretsFileSystem] = [:]
-    /// What each task's configs hold now: the same ones are not written again with each new secret.
+    /// Each task's current configs, so that unchanged configs are not rewritten with each new secret.
     private var configs: [TaskID: [Config]] = [:]
     private var timer: (any Seams.Timer)?
     private var timerDue = Moment.zero
@@ -22,7 +22,7 @@ package final class MemoryTaskFiles: TaskFiles {
         var mode: UInt32
     }
 
-    /// - Parameter folder: `<run>/tasks`, whose parent exists; made and marked when it is not yet.
+    /// - Parameter folder: `<run>/tasks`, whose parent exists; created and marked unbindable if necessary.
     package init(time: any Time, folder: String) throws(RunnerError) {
         try TasksFolder.open(folder)
         self.time = time
@@ -55,7 +55,7 @@ package final class MemoryTaskFiles: TaskFiles {
 
     package func adopt(_ task: TaskID) -> TaskFolders? {
         guard let system = SecretsFileSystem.adopt(at: path(task), capacity: 0, now: time.now) else { return nil }
-        // How large it was made is noted nowhere; smaller files than these must find room beside them too.
+        // The original capacity is not recorded; new files must fit beside the current ones even if they are smaller.
         try? system.grow(to: 2 * system.usedBytes)
         systems[task] = system
         collect(after: system)
@@ -108,10 +108,10 @@ package final class MemoryTaskFiles: TaskFiles {
 
     // MARK: - Old generations
 
-    /// What is replaced close together goes together, or each of many tasks' files would have a look of its own.
+    /// Generations that expire close together are removed together; otherwise each task would cause its own pass.
     private static let batch = Duration.milliseconds(100)
 
-    /// Sees to it that what `system` has replaced goes in time.
+    /// Schedules the removal of the generations that `system` has replaced.
     private func collect(after system: SecretsFileSystem) {
         if let due = system.nextDue { collect(at: due) }
     }

@@ -13,38 +13,38 @@ import Seams
 ///         configs/                  likewise, as /run/configs
 ///         mounted/                  the files at absolute targets of a container: `MountedFile`
 ///
-/// A generation is written beside the current one and becomes it by the move of one link, so a reader that
-/// holds the folder `..data` open never sees two generations mixed. The one before stays at least
-/// `retention`: a reader may be between two `open`s.
+/// A generation is written beside the current one and becomes current when one link is moved, so a reader that holds
+/// the folder `..data` open never sees two generations mixed. The previous generation stays for at least `retention`: a
+/// reader may be between two `open`s.
 ///
 /// Not thread-safe; each call is a few system calls on memory.
 package final class SecretsFileSystem {
-    /// What the host must be able to keep from its swap space.
+    /// How strictly the values must be kept out of swap space.
     package enum Demand: Sendable, Equatable {
-        /// Memory that cannot be swapped out, or no task.
+        /// The task runs only with memory that cannot be swapped out.
         case required
-        /// The best that can be had.
+        /// The best available memory is used.
         case preferred
     }
 
-    /// How well the values are kept from a disk.
+    /// How well the values are kept off the disk.
     package enum Protection: String, Sendable, Equatable {
         /// The memory cannot be swapped out.
         case secure
-        /// It could be, but the host has no swap space now.
+        /// The memory could be swapped out, but the host has no swap space now.
         case weak
-        /// It may be written to swap space.
+        /// The memory may be written to swap space.
         case insecure
     }
 
     /// How long a generation outlives its replacement.
     package static let retention = Duration.seconds(5)
-    /// Files in one set: a service's 512, each of which may have two places.
+    /// The maximum number of files in one set: a service's 512, each of which may appear at two paths.
     package static let mostFiles = 1024
 
     /// The absolute path of the file system.
     package let folder: String
-    /// Bytes of content that it may hold, old generations included.
+    /// The bytes of content that the file system may hold, old generations included.
     package private(set) var capacity: Int
     package let protection: Protection
     private var trees: [Generations]
@@ -61,7 +61,7 @@ package final class SecretsFileSystem {
         self.trees = trees
     }
 
-    /// Mounts a new, empty one at `folder`, which is made.
+    /// Creates `folder` and mounts a new, empty file system on it.
     ///
     /// - Throws: `RunnerError.unsupported` when `demand` cannot be met; `system` when the kernel refuses.
     package static func mount(
@@ -83,7 +83,7 @@ package final class SecretsFileSystem {
             trees: FileTree.allCases.map { Generations(tree: $0) })
     }
 
-    /// Takes over what an earlier process of this daemon mounted at `folder`; `nil`: there is none.
+    /// Takes over the file system that an earlier process of this daemon mounted at `folder`; `nil`: there is none.
     ///
     /// The generations that are not current count as replaced at `now`.
     package static func adopt(at folder: String, capacity: Int, now: Moment) -> SecretsFileSystem? {
@@ -113,10 +113,10 @@ package final class SecretsFileSystem {
         capacity = bytes
     }
 
-    /// Writes the whole set `files` as a new generation of `tree` that nobody reads yet.
+    /// Writes the whole set `files` as a new generation of `tree` that is not yet current.
     ///
-    /// - Returns: its number, for `flip` or `discard`; its folder is `..g<number>`.
-    /// - Throws: `full` when it does not fit beside what must still stay: call again after `retention`.
+    /// - Returns: the generation's number, for `flip` or `discard`; its folder is `..g<number>`.
+    /// - Throws: `full` if the set does not fit beside the retained generations: call again after `retention`.
     package func stage(_ files: [TaskFile], in tree: FileTree, now: Moment) throws(RunnerError) -> UInt64 {
         guard files.count <= Self.mostFiles else { throw .refused("over \(Self.mostFiles) files in one task") }
         collect(now: now)
@@ -125,8 +125,8 @@ package final class SecretsFileSystem {
         return try trees[index(tree)].stage(files, in: try Folder(path(of: tree)))
     }
 
-    /// Makes the staged generation `number` the one that the task reads, in one step. Where that fails it has to be staged
-    /// again.
+    /// Atomically makes the staged generation `number` the one that the task reads. After a failure the generation must
+    /// be staged again.
     package func flip(to number: UInt64, in tree: FileTree, now: Moment) throws(RunnerError) {
         do throws(RunnerError) {
             try trees[index(tree)].flip(to: number, in: try Folder(path(of: tree)), now: now)
@@ -152,7 +152,7 @@ package final class SecretsFileSystem {
 
     /// Removes the generations that were replaced `retention` ago or earlier.
     ///
-    /// - Returns: when the next one may go; `nil`: none waits.
+    /// - Returns: the time at which the next generation may be removed; `nil`: none is waiting.
     @discardableResult
     package func collect(now: Moment) -> Moment? {
         for place in trees.indices {
@@ -164,7 +164,7 @@ package final class SecretsFileSystem {
         return nextDue
     }
 
-    /// When the next replaced generation may go; `nil`: none waits.
+    /// The time at which the next replaced generation may be removed; `nil`: none is waiting.
     package var nextDue: Moment? { trees.compactMap(\.nextDue).min() }
 
     /// Overwrites every file, unmounts and removes the folder. Call when no process of the task is left.
@@ -174,14 +174,14 @@ package final class SecretsFileSystem {
 
     /// Wipes the file systems below `folder` whose name is not in `keeping`: those of tasks that are gone.
     ///
-    /// - Returns: the names of what was wiped, in ascending order.
+    /// - Returns: the names of the wiped folders, in ascending order.
     @discardableResult
     package static func sweep(_ folder: String, keeping: Set<String>) -> [String] {
         guard let all = try? Folder(folder) else { return [] }
         var wiped: [String] = []
         for (name, kind) in all.entries() where kind == .folder && !keeping.contains(name) {
             let found = "\(folder)/\(name)"
-            // Only in memory can overwriting do anything, and only there is everything ours.
+            // Overwriting is effective only in memory, and only there do all files belong to this daemon.
             wipe(found, isOurs: MemoryMount.kind(at: found) != nil)
             wiped.append(name)
         }

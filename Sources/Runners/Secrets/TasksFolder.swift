@@ -1,15 +1,15 @@
 import Glibc
 
-/// The folder below which each task has its file system in memory: `<run>/tasks`.
+/// The folder below which each task has its in-memory file system: `<run>/tasks`.
 ///
-/// It is mounted on itself and marked unbindable, which is private too: what is mounted below it appears in no other
-/// namespace that exists already, and no plain bind mount of the host's root takes it along. A sandbox's own
-/// namespace is a copy that has all of it; the helper's `start` unmounts the others' files there.
+/// The folder is mounted on itself and marked unbindable, which implies private: mounts below it appear in no other
+/// existing namespace, and no plain bind mount of the host's root includes them. A sandbox's own namespace is a copy
+/// that has all of them; the helper's `start` unmounts the other tasks' files there.
 package enum TasksFolder {
     private static let bind = UInt(4096)
     private static let unbindable = UInt(1 << 17)
 
-    /// Makes and marks `folder`; a second time changes nothing.
+    /// Creates `folder` and marks it unbindable; a second call changes nothing.
     package static func open(_ folder: String) throws(RunnerError) {
         guard unsafe mkdir(folder, 0o700) == 0 || errno == EEXIST else { throw .system("make \(folder)", errno) }
         guard unsafe chmod(folder, 0o700) == 0 else { throw .system("chmod \(folder)", errno) }

@@ -3,12 +3,12 @@ import Drivers
 import Model
 import Store
 
-// MARK: - A fault that nobody has found yet
+// MARK: - An undiscovered bug
 
 extension ClusterSimulation {
-    /// Every daemon crashes when it does one kind of duty for one service, or for the worker that this service runs on.
+    /// Makes every daemon crash at one kind of duty for one service, or for the worker that runs this service.
     ///
-    /// The crashes end by themselves and `status` tells why. The service can be removed, and no other user has lost anything.
+    /// The crashes must stop by themselves and `status` must say why. The service can then be removed, harming no user.
     package func survive(faultIn kind: Duty.Kind) throws(Failure) {
         (thinking, load) = (kind == .saving ? 1_000_000 : 4_000_000, .updates)
         try begin("--fault \(kind.rawValue) --seed \(seed)")
@@ -25,7 +25,7 @@ extension ClusterSimulation {
             throw failure("the service is not there")
         }
         world.isFatal = { $0.kind == kind && ($0.service == service && $0.revision != .zero || $0.node == node) }
-        // A node's duty is another one with each spec that comes to it.
+        // Each spec that is sent to a node makes that node's duty a different one.
         if kind == .sending { for user in users { user.isEnding = true } }
         for node in managers + [worker] { node.kill() }
         for node in managers + [worker] { boot(node) }
@@ -38,7 +38,7 @@ extension ClusterSimulation {
         for notice in status.careful { note(notice) }
         if kind == .sending || kind == .listening { world.isFatal = { _ in false } }
         try ask(managers[0], .deleteService(make { $0.reference = spec.name }))
-        // A worker that is turned away comes back when the managers were restarted in good order.
+        // A rejected worker comes back after a clean restart of the managers.
         if kind == .listening { try restartAll() }
         try settle()
     }
@@ -50,6 +50,6 @@ extension ClusterSimulation {
             until: {
                 if crashes > last.crashes { last = (crashes, world.now) }
                 return crashes >= Caution.crashes && world.now > last.at + 12_000_000
-            }, else: { "there is no end after \(crashes) crashes" })
+            }, else: { "the crashes do not stop: \(crashes) so far" })
     }
 }

@@ -7,29 +7,29 @@ import Seams
 import Store
 import Worker
 
-/// A value that an agent was sent, without the value.
+/// A record that an agent was sent a value; it does not hold the value.
 struct SentValue: Equatable {
     var node: NodeID
     var secret: SecretID
     var version: UInt64
 }
 
-/// What a member's disk held when its daemon last ran, or when it left or the disk was lost: that it said so was true.
+/// The durable index and term that a member last reported, kept even after it left or lost its disk.
 struct StoredLog {
     var index: Index
     var term: Term
 }
 
-// MARK: - After every happening
+// MARK: - After every event
 
 extension ClusterSimulation {
-    /// Holds a node that has just had its turn against the rules.
+    /// Checks the invariants of a node that has just had its turn.
     func check(_ node: SimulatedNode) {
         guard let daemon = node.daemon else { return }
-        // One that has just left had its last say in the same turn.
+        // A member that has just left sent its last messages in the same turn.
         if let member = daemon.member ?? node.member {
             if node.member !== member || node.memberSteps != member.steps { check(member, node) }
-            // The last that a leader sends may be sent in the turn in which its reign ends.
+            // A leader may send its last deliveries in the turn in which it loses leadership.
             if let leading = node.leading { checkDeliveries(by: leading, member.store, node) }
             if let leading = daemon.leading, leading !== node.leading {
                 node.leading = leading
@@ -60,16 +60,16 @@ extension ClusterSimulation {
             fault("R1: \(nodes[other].host.name) and \(node.host.name) lead term \(consensus.term)")
         }
         if !isMajority(of: consensus.configuration, { $0.term >= consensus.term }) {
-            fault("R2: \(node.host.name) leads term \(consensus.term), which is on the disks of no majority")
+            fault("R2: \(node.host.name) leads term \(consensus.term), which is not durable on a majority")
         }
     }
 
-    /// What is committed for the first time is on the disks of a majority: nobody said so before.
+    /// Checks that a newly committed index is on the disks of a majority, so no member acknowledged it early.
     private func checkCommit(_ consensus: Consensus, _ node: SimulatedNode) {
         guard consensus.commit > committed else { return }
         committed = consensus.commit
         if !isMajority(of: consensus.configuration, { $0.index >= committed }) {
-            fault("R6: \(node.host.name) commits \(committed), which is on the disks of no majority")
+            fault("R6: \(node.host.name) commits \(committed), which is not durable on a majority")
         }
     }
 
@@ -85,22 +85,22 @@ extension ClusterSimulation {
         if let known = states.updateValue(store.stateHash, forKey: store.index), known != store.stateHash {
             fault("S1: \(node.host.name) has another state at \(store.index)")
         }
-        // All of it is looked at: now and then.
+        // This check reads the whole store, so it runs only occasionally.
         if store.index.rawValue.isMultiple(of: 16), let rule = store.fault() { fault("\(node.host.name): \(rule)") }
     }
 
-    /// What was sent since the last look was needed by a task that is assigned to its receiver (D1).
+    /// Checks that each value sent since the last check was needed by a task assigned to its receiver (D1).
     private func checkDeliveries(by leading: Leading, _ store: ReplicatedStore, _ node: SimulatedNode) {
         let deliveries = leading.trace.deliveries
         guard node.deliveries != deliveries.count else { return }
-        // A long reign forgets its first ones.
+        // A long-lived leader drops its oldest deliveries from the trace.
         if node.deliveries > deliveries.count { node.deliveries = 0 }
         for delivery in deliveries[node.deliveries...] {
             delivered += 1
             let task = store.task(delivery.task)
             let needs = task?.spec?.program?.secrets.contains { $0.secretID == delivery.secret } ?? false
             if task?.nodeID != delivery.node || !needs || task?.hasEnded == true {
-                fault("D1: node \(delivery.node) was sent \(delivery.secret) for \(delivery.task), which needs it not")
+                fault("D1: node \(delivery.node) was sent \(delivery.secret) for \(delivery.task), which is unneeded")
             }
             sent[delivery.task, default: []].append(
                 SentValue(node: delivery.node, secret: delivery.secret, version: delivery.version))
@@ -129,17 +129,17 @@ extension ClusterSimulation {
             guard let task = agent.task(task) else { continue }
             for value in task.values {
                 guard task.secrets.contains(where: { $0.secretID == value.secretID }) else {
-                    return fault("D1: \(node.host.name) holds \(value.secretID), which \(task.task.id) needs not")
+                    return fault("D1: \(node.host.name) holds \(value.secretID), which \(task.task.id) does not need")
                 }
                 let trace = SentValue(node: id, secret: value.secretID, version: value.version)
                 guard sent[task.task.id]?.contains(trace) == true else {
-                    return fault("D1: nobody sent \(node.host.name) version \(value.version) of \(value.secretID)")
+                    return fault("D1: \(node.host.name) was never sent version \(value.version) of \(value.secretID)")
                 }
             }
         }
     }
 
-    /// What an agent has was assigned to it, and to no other node: a task never moves (D1).
+    /// Checks that an agent's tasks are assigned to its node and no other: a task never moves (D1).
     private func checkPlaces(_ tasks: [TaskID], _ id: NodeID, _ node: SimulatedNode) {
         guard let store = managers.compactMap({ $0.daemon?.store }).max(by: { $0.index < $1.index }) else { return }
         for task in tasks {
@@ -159,12 +159,12 @@ extension ClusterSimulation {
         node.leaseEnd = end > clock ? world.now + (end - clock) : min(node.leaseEnd, world.now)
     }
 
-    /// A task begins to run. Another one of its slot may go on only if that node's lease once lapsed: the node could not
-    /// be told; or, with the order start-first, one more.
+    /// Checks a task that starts running. Another task of its slot may still run only if that node's lease has lapsed
+    /// at some point, so that the node could not be told; the order start-first allows one more.
     func check(started program: SimulatedProgram, on host: SimulatedHost) {
         started += 1
         lastStarts[program.launch.name] = (host.place, world.now)
-        // A few milliseconds pass between the agent's word and the program's beginning.
+        // A few milliseconds pass between the agent's request and the program's start.
         let own = nodes[host.place]
         if own.leaseEnd + 50_000 < world.now, own.isRunning {
             fault("D2: \(program.launch.name) starts on \(host.name), which holds no lease")
@@ -187,12 +187,12 @@ extension ClusterSimulation {
 
     // MARK: - At rest
 
-    /// Why the cluster is not as its users left it; `nil`: it is.
+    /// How the cluster differs from the state that its users left; `nil` if it does not.
     func unrest(_ users: [SimulatedUser]) -> String? {
         let stores = managers.compactMap { $0.daemon?.store }
         guard let leader = managers.first(where: { $0.daemon?.consensus?.hasCommittedOwnTerm == true }),
             let store = leader.daemon?.store, stores.count == managers.count
-        else { return "nobody leads" }
+        else { return "there is no leader" }
         guard stores.allSatisfy({ $0.index == store.index }) else { return "managers are behind" }
         let voters = leader.daemon?.consensus?.configuration.voters ?? []
         guard voters.count == managers.count else { return "\(voters.count) managers of \(managers.count) vote" }
@@ -234,7 +234,7 @@ extension ClusterSimulation {
         return nil
     }
 
-    /// What the leader believes of a service's tasks that have not ended.
+    /// The leader's view of a service's unfinished tasks.
     private func unfinished(_ service: String) -> String {
         guard let leader = managers.first(where: { $0.daemon?.leading != nil })?.daemon, let store = leader.store,
             let id = try? store.findService(service).id
@@ -246,7 +246,7 @@ extension ClusterSimulation {
         }.joined()
     }
 
-    /// What a service's tasks are and show, against its replicas and the newest values.
+    /// Compares a service's tasks and their files with its replica count and the newest values.
     private func difference(
         _ user: SimulatedUser, _ service: (name: String, believed: SimulatedUser.BelievedService)
     ) -> String? {

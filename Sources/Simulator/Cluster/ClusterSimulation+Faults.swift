@@ -55,17 +55,17 @@ extension ClusterSimulation {
         planRestart(of: node, within: world.pick([200_000, 3_000_000, 12_000_000]))
     }
 
-    /// The power goes in the middle of what is written next.
+    /// Plans a power loss, a kill or an I/O error during one of the next writes.
     private func failAtDisk(_ node: SimulatedNode) {
         guard node.isRunning else { return }
-        // Only a manager must end when its disk fails.
+        // Only a manager must exit when its disk fails.
         let isManager = node.daemon?.member != nil
         node.host.failDisk(within: 3, world.pick(isManager ? [.power, .kill, .error] : [.power, .kill]))
     }
 
     private func restart(_ node: SimulatedNode) {
         guard node.isRunning else { return }
-        note("\(node.host.name) is stopped in good order")
+        note("\(node.host.name) is stopped cleanly")
         node.stop { [self] in
             note("\(node.host.name) has stopped")
             planRestart(of: node, within: 500_000)
@@ -88,7 +88,7 @@ extension ClusterSimulation {
         }
     }
 
-    /// One of the connections between hosts breaks.
+    /// Breaks one of the connections between hosts.
     private func reset() {
         let open = nodes.flatMap { $0.process?.connections ?? [] }.filter(\.isBetweenHosts)
         guard !open.isEmpty else { return }
@@ -104,7 +104,7 @@ extension ClusterSimulation {
         process.pause(for: length)
     }
 
-    /// Bytes of the log change while a manager is down; never of what no other one has.
+    /// Corrupts a manager's log while it is down, but never entries that no other manager has.
     private func damage(_ node: SimulatedNode) {
         guard isSpare(node) else { return }
         damages += 1
@@ -120,7 +120,7 @@ extension ClusterSimulation {
         note("the disk of \(host.name) \(disk.capacity == .max ? "has space again" : "is full")")
     }
 
-    /// No more faults: everything runs, reaches everything, and has space.
+    /// Ends all faults: every node runs, reaches every other, and has disk space.
     func heal() {
         note("all is healed")
         isHealed = true

@@ -9,10 +9,11 @@ import Worker
 // MARK: - A greedy user and a hostile worker
 
 extension ClusterSimulation {
-    /// Beside the usual users, one asks for the greatest sizes while a worker answers with them.
+    /// Adds a user who sends requests of the largest sizes, and a worker that answers with such sizes.
     ///
-    /// Each is answered, no daemon ends, the leader stays, and every message fits. All hosts then start again from what
-    /// they have stored, the greedy user's objects are removed, and the others find theirs as they left them.
+    /// Every request must be answered, no daemon may exit, the leader must stay, and every message must fit. All hosts
+    /// then restart from their disks, the greedy user's objects are removed, and the other users' objects must be
+    /// intact.
     package func bearGreed(requests: Int) throws(Failure) {
         thinking = 4_000_000
         for node in managers { node.logSizes.segmentBytes = 4 << 20 }
@@ -51,7 +52,7 @@ extension ClusterSimulation {
         try settle()
     }
 
-    /// No manager keeps more of a worker's words than their bounds allow.
+    /// Checks that no manager keeps a worker's descriptions or statuses beyond their bounds.
     private func checkWorkersWords() throws(Failure) {
         for daemon in managers.compactMap(\.daemon) {
             guard let store = daemon.store else { continue }
@@ -73,7 +74,7 @@ extension ClusterSimulation {
         node.process?.turn { driver.link.send(type, stream: 0, flags: [], body) }
     }
 
-    /// The honest agent of that node is told that nobody asks any more.
+    /// Answers the node's open streams as the hostile worker, and tells the honest agent that they have ended.
     private func answerStreams(as hostile: inout HostileWorker, at node: SimulatedNode) {
         guard let driver = node.daemon?.agent else { return }
         for (stream, opening) in driver.openStreams {

@@ -7,9 +7,9 @@ import Seams
 private enum Loss: CaseIterable {
     /// Its tasks are gone with it.
     case power
-    /// Its agent is gone, and its tasks go on.
+    /// Its agent is gone, and its tasks keep running.
     case agent
-    /// Agent and tasks go on, and nobody hears of them.
+    /// Agent and tasks keep running, but are unreachable.
     case network
 }
 
@@ -18,8 +18,8 @@ private enum Loss: CaseIterable {
 extension ClusterSimulation {
     /// Loses a worker while services and secrets are updated, and lets it return.
     ///
-    /// Whatever ran on it runs elsewhere a lease and a second later. When it has returned, what it ran before has ended
-    /// and shows no secret, and no task runs twice.
+    /// The worker's tasks must run elsewhere a lease and a second later. After its return, its old tasks must have
+    /// ended and show no secret, and no task may run twice.
     package func loseNode() throws(Failure) {
         load = .updates
         thinking = 1_000_000
@@ -29,7 +29,7 @@ extension ClusterSimulation {
         try pass(5 + world.below(5))
         guard let node = workers.max(by: { living(on: $0).count < living(on: $1).count }),
             let lease = managers.compactMap({ $0.daemon?.lease }).first
-        else { throw failure("there is no worker, or nobody leads") }
+        else { throw failure("there is no worker, or no leader") }
         let lost = living(on: node)
         guard !lost.isEmpty else { throw failure("no worker runs anything") }
 

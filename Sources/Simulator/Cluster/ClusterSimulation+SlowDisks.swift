@@ -5,9 +5,9 @@ import Store
 // MARK: - An election on slow disks
 
 extension ClusterSimulation {
-    /// Ends the leader while some or all managers' disks take longer for a write than an election's timeout.
+    /// Kills the leader while some or all managers' disks take longer for a write than the election timeout.
     ///
-    /// Another leader commits an entry after a few writes, and stays, also while a manager is replaced.
+    /// A new leader must commit an entry after a few writes, and stay leader even while a manager is replaced.
     package func electOnSlowDisks() throws(Failure) {
         thinking = 4_000_000
         try begin("--slow-disks --seed \(seed)")
@@ -41,10 +41,10 @@ extension ClusterSimulation {
         let one = operators[0]
         one.isEnding = true
         follower.host.diskDelay = 0
-        try advance(for: seconds, until: { one.replace(follower) }, else: { "\(follower.host.name) is no manager" })
+        try advance(for: seconds, until: { one.replace(follower) }, else: { "\(follower.host.name) is not a manager" })
         try advance(for: seconds, until: { one.isIdle }, else: { "\(follower.host.name) is not replaced" })
         try pass(20)
-        // Managers that stand still together may keep their leader by luck.
+        // Managers that stall together may keep their leader by luck.
         guard others.map({ $0.process?.syncsOnLoop }) == waits else {
             throw failure("a manager's loop has waited for its disk")
         }

@@ -12,13 +12,13 @@ import Wire
 /// A whole cluster of real daemons in one thread: managers, workers, users at their sockets, and faults from one seed.
 ///
 /// Daemons, drivers, links with their handshakes, logs and stores are the real ones; the world around them, the
-/// programs of tasks and the tasks' file systems are simulated. The rules are checked after every happening. Then
-/// all faults end, and the cluster must come to rest as its users left it, and answer whatever is asked of any manager.
+/// programs of tasks and the tasks' file systems are simulated. The invariants are checked after every event. Then all
+/// faults end, and the cluster must settle in the state that its users left, with every manager answering requests.
 package final class ClusterSimulation {
     package struct Failure: Error, CustomStringConvertible {
         package let what: String
         package let story: [String]
-        /// The command that does it again.
+        /// The command that reproduces the failure.
         package let repetition: String
         package var description: String { (story + [what, "repeat: \(repetition)"]).joined(separator: "\n") }
     }
@@ -31,29 +31,29 @@ package final class ClusterSimulation {
     private(set) var users: [SimulatedUser] = []
     private var readers: [SimulatedReader] = []
     private(set) var operators: [SimulatedOperator] = []
-    /// What was asked of secrets, and what was answered.
+    /// The requests about secrets, and their answers.
     var history = History()
     /// The longest pause between two requests of a user, in microseconds.
     var thinking: UInt64
-    /// What users ask for.
+    /// The kinds of request that users send.
     var load = SimulatedUser.Load.all
     var isHealed = true
-    /// Nothing is wrong, nor has been of late: what is asked is answered, the first time that it is asked.
+    /// Whether there are no current or recent faults, so every request must be answered at the first attempt.
     private(set) var isCalm = false
     private var repetition = ""
     private var story: [String] = []
     private var firstFault: String?
     private let log = LogLines()
-    /// Whether all that happens is printed, as it happens.
+    /// Whether every event is printed as it happens.
     package var isTraced = false
 
-    // What was seen so far, for the checks.
+    // Observations so far, for the checks.
     var leaders: [Term: Int] = [:]
     var states: [Index: UInt64] = [:]
     var sent: [TaskID: [SentValue]] = [:]
     var committed = Index.zero
     var disks: [MemberID: StoredLog] = [:]
-    /// Where and when a task of each name began to run last.
+    /// Where and when a task of each name last started.
     var lastStarts: [String: (place: Int, at: UInt64)] = [:]
 
     package internal(set) var acknowledged = 0
@@ -63,14 +63,14 @@ package final class ClusterSimulation {
     package internal(set) var damages = 0
     package var replaced: Int { operators.reduce(0) { $0 + $1.replaced } }
 
-    /// - Parameter managers: how many there are; otherwise the seed says it.
+    /// - Parameter managers: the number of managers; by default the seed decides.
     package init(seed: UInt64, managers wanted: Int? = nil) {
         self.seed = seed
         world = SimulatedWorld(seed: seed)
         thinking = world.pick([200_000, 1_000_000, 4_000_000])
         let managerCount = wanted ?? world.pick([1, 3, 3, 3, 5])
         let workerCount = 2 + Int(world.below(3))
-        // Few, so that snapshots, and what follows from them, happen all the time.
+        // Few entries, so that snapshots and their consequences happen all the time.
         let snapshotEntries: UInt64 = world.pick([40, 40, 150])
         for place in 0..<managerCount {
             managers.append(SimulatedNode(world.makeHost("m\(place + 1)"), snapshotEntries: snapshotEntries))
@@ -81,22 +81,22 @@ package final class ClusterSimulation {
         nodes = managers + workers
         for number in 1...3 { users.append(SimulatedUser(self, number)) }
         for number in 4...6 { readers.append(SimulatedReader(self, number)) }
-        // Two at once where that leaves a majority.
+        // Two managers are replaced at once where that leaves a majority.
         for _ in 0..<(managerCount / 2) { operators.append(SimulatedOperator(self)) }
         world.started = { [unowned self] host, program in check(started: program, on: host) }
     }
 
-    /// Happenings so far, and the time that they took in the world.
+    /// The number of events so far, and the simulated time that they took.
     package var events: Int { world.events }
     package var milliseconds: UInt64 { world.now / 1000 }
-    /// A number that is the same when two runs were.
+    /// A digest that is equal for identical runs.
     package var digest: UInt64 {
         var digest = world.now &+ UInt64(world.events)
         for node in nodes { digest = digest &* 31 &+ (node.daemon?.store?.stateHash ?? 1) }
         return digest &+ world.random.next()
     }
 
-    /// Builds the cluster, lets `seconds` of faults and load pass, heals everything and waits for rest.
+    /// Builds the cluster, runs `seconds` of faults and load, heals everything and waits until it settles.
     package func run(seconds: UInt64) throws(Failure) {
         try begin("--cluster --seed \(seed) --seconds \(seconds)")
         isHealed = false
@@ -109,9 +109,9 @@ package final class ClusterSimulation {
         if seed % 4 == 0 { try changeLeader() }
     }
 
-    /// Builds the cluster, and lets users begin.
+    /// Builds the cluster and starts the users.
     ///
-    /// - Parameter words: the arguments of `Tools/simulate` that do it again.
+    /// - Parameter words: the arguments of `Tools/simulate` that reproduce the run.
     func begin(_ words: String) throws(Failure) {
         repetition = "Tools/simulate \(words)"
         for node in nodes { boot(node) }
@@ -120,7 +120,7 @@ package final class ClusterSimulation {
         for reader in readers { reader.begin() }
     }
 
-    // MARK: - Happenings
+    // MARK: - Events
 
     func advance() throws(Failure) {
         let process = world.advance()
@@ -153,7 +153,7 @@ package final class ClusterSimulation {
         }
     }
 
-    /// A rule is broken.
+    /// Records a broken invariant; only the first is kept.
     func fault(_ what: String) { firstFault = firstFault ?? what }
 
     func note(_ line: @autoclosure () -> String) {
@@ -169,7 +169,7 @@ package final class ClusterSimulation {
     }
 
     private func describe(_ manager: SimulatedNode) -> String {
-        guard let consensus = manager.daemon?.consensus else { return "\(manager.host.name) is no manager now" }
+        guard let consensus = manager.daemon?.consensus else { return "\(manager.host.name) is not a manager now" }
         return Self.describe(consensus, of: manager.host.name)
     }
 
@@ -185,12 +185,12 @@ package final class ClusterSimulation {
         let name = node.host.name
         let logger = Logger(level: .info) { [log] line in log.add("\(name) \(line.dropFirst(25))") }
         node.boot(logger) { [unowned self, unowned node] failure in
-            // A disk that fails says so first.
+            // A planned disk fault first shows up as an error.
             guard node.host.diskFault == nil else {
                 if node.host.files.disk.hasFailed { node.host.losePower() }
                 return
             }
-            // One without space is weather, too: the service manager tries again.
+            // A full disk is an expected fault too: the service manager tries again.
             if failure.code == .unavailable {
                 let process = node.process
                 return world.plan(after: 0) { process?.kill() }
@@ -199,7 +199,7 @@ package final class ClusterSimulation {
         }
     }
 
-    /// It went with an operation of the disk, or crashed.
+    /// Handles a daemon that died in a disk operation, or crashed.
     private func gone(_ node: SimulatedNode) {
         crashes += 1
         note("\(node.host.name) ended by itself\(node.host.isUp ? "" : ", with its power")")
@@ -217,7 +217,7 @@ package final class ClusterSimulation {
         }
     }
 
-    // MARK: - The beginning
+    // MARK: - Setup
 
     @discardableResult
     func ask(_ node: SimulatedNode, _ operation: Operation) throws(Failure) -> Reply {
@@ -235,7 +235,7 @@ package final class ClusterSimulation {
         }
     }
 
-    /// Founds the cluster at the first manager; the others join by its tokens.
+    /// Creates the cluster at the first manager; the other nodes join with its tokens.
     private func found() throws(Failure) {
         var spec = InitCluster()
         spec.name = managers[0].host.name
@@ -265,7 +265,7 @@ package final class ClusterSimulation {
         note("the cluster is complete")
     }
 
-    // MARK: - The end
+    // MARK: - Settling
 
     func settle() throws(Failure) {
         for user in users { user.isEnding = true }
@@ -276,11 +276,11 @@ package final class ClusterSimulation {
         try advance(for: 120, until: { operators.allSatisfy(\.isIdle) }, else: { "a manager is not replaced" })
         var what: String? = ""
         var looked: UInt64 = 0
-        // Failed tasks are started again after five minutes at most.
+        // Failed tasks are restarted after five minutes at most.
         try advance(
             for: 400,
             until: {
-                // What takes long to look at is looked at ten times a second.
+                // This check is expensive, so it runs only ten times a second.
                 guard world.now >= looked else { return false }
                 looked = world.now + 100_000
                 what = unrest(users)
@@ -292,7 +292,7 @@ package final class ClusterSimulation {
         }
     }
 
-    /// Users ask quickly, any manager, while nothing is wrong.
+    /// Lets users send requests in quick succession, to any manager, with no faults.
     private func calm() throws(Failure) {
         note("all is calm")
         isCalm = true
@@ -305,7 +305,7 @@ package final class ClusterSimulation {
         try settle()
     }
 
-    /// What has run for longer than any time limit goes on under the next leader, which is yet to hear of it.
+    /// Checks that tasks older than any time limit survive under a new leader, which has no report of them yet.
     private func changeLeader() throws(Failure) {
         note("a minute passes, then the leader ends")
         thinking = max(thinking, 4_000_000)
@@ -313,14 +313,14 @@ package final class ClusterSimulation {
         // Only now has every update ended, with all the tasks that it replaces.
         let tasks = livingTasks
         guard let leader = managers.first(where: { $0.daemon?.consensus?.isLeader == true }) else {
-            throw failure("nobody leads")
+            throw failure("there is no leader")
         }
         leader.kill()
         boot(leader)
         try pass(15)
         try settle()
         let replaced = tasks.subtracting(livingTasks).sorted()
-        guard replaced.isEmpty else { throw failure("P2: tasks were replaced that ran well: \(replaced)") }
+        guard replaced.isEmpty else { throw failure("P2: healthy tasks were replaced: \(replaced)") }
     }
 
     private var livingTasks: Set<TaskID> {

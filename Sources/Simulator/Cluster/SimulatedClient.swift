@@ -4,32 +4,32 @@ import Model
 import Seams
 import Wire
 
-/// One request over the control socket of one host: dialled, asked, answered or not.
+/// One request over the control socket of one host, from dialling to the answer, if any.
 final class SimulatedClient: ConnectionEvents {
     typealias Answer = Result<Reply, Failure>
 
     private let process: SimulatedProcess
     private let opening: (type: FrameType, body: Bytes)
-    /// Of a request: it says how the pages of its list are ordered.
+    /// The request's operation, which determines how the pages of a list are ordered.
     private var operation: Operation?
     private var connection: (any Connection)?
     private var pages: [Reply] = []
     private var multiplexer: Multiplexer
     private var done: ((Answer) -> Void)?
-    /// Keeps itself until it is answered.
+    /// Keeps the client alive until it is answered.
     private var itself: SimulatedClient?
 
-    /// How long a daemon may take in all.
+    /// The total time that a daemon may take to answer.
     static let patience: UInt64 = 12_000_000
 
-    /// - Parameter done: called once; a failure of code `unavailable` when nothing is known of the outcome.
+    /// - Parameter done: called once; with a failure of code `unavailable` when the outcome is unknown.
     convenience init(_ process: SimulatedProcess, socket: String, _ request: Request, done: @escaping (Answer) -> Void)
     {
         self.init(process, socket: socket, opening: (.request, request.encodedForWiping()), done: done)
         operation = request.operation
     }
 
-    /// Any stream; the end of one that is no request counts as an empty reply.
+    /// Opens any stream; the end of a stream that is not a request counts as an empty reply.
     init(
         _ process: SimulatedProcess, socket: String, opening: (type: FrameType, body: Bytes),
         done: @escaping (Answer) -> Void
@@ -39,7 +39,7 @@ final class SimulatedClient: ConnectionEvents {
         self.done = done
         multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: process.now)
         itself = self
-        // The host may go, with the process and all that it would be told.
+        // The host may lose power, and then the process receives no more events.
         process.world.plan(after: Self.patience) { [weak self] in self?.finish(Self.unknown) }
         _ = process.connect(.unix(path: socket), timeout: .seconds(2)) { [weak self] result in self?.dialled(result) }
     }

@@ -3,40 +3,40 @@ import Logging
 import Model
 import Seams
 
-/// A host with its daemon, which comes and goes.
+/// A host with its daemon, which starts and stops.
 final class SimulatedNode: SimulatedLife {
     private(set) var daemon: Daemon?
-    /// Where clients of this host run, for as long as it has power.
+    /// The process in which this host's clients run, for as long as the host has power.
     private var clients: SimulatedProcess?
     var logSizes: LogSizes
 
-    // What the checks saw last.
+    // The state at the last check.
     var index = Index.zero
-    /// Its reign, if it leads or did, and how many of its deliveries were checked.
+    /// The node's current or last leader state, and how many of its deliveries were checked.
     var leading: Leading?
     var deliveries = 0
     var leadsTerm = Term.zero
-    /// The manager's part in consensus, and how many events that had seen.
+    /// The manager's part in consensus, and how many events it had processed.
     var member: Member?
     var memberSteps: UInt64 = 0
-    /// The tasks that its agent has, and how many events that had seen then.
+    /// The agent's tasks, and how many events the agent had processed by then.
     var tasks: [TaskID] = []
     var agentEvents: UInt64 = 0
-    /// Until when the node's agent believed to hold its lease, in the world's time.
+    /// When the agent believes that its lease ends, in world time.
     var leaseEnd: UInt64 = 0
-    /// The last moment at which it knew that it held none.
+    /// The last moment at which the agent knew that it held no lease.
     var unleasedAt: UInt64 = 0
 
-    /// Whether it lies about its tasks: then one of them may run twice.
+    /// Whether the node lies about its tasks: then one of them may run twice.
     var isHostile = false
 
     static let socket = "/run/conclave/control.sock"
 
-    /// - Parameter snapshotEntries: after so many entries a cluster that is founded here saves its state.
+    /// - Parameter snapshotEntries: the entries between snapshots, for a cluster that is created here.
     init(_ host: SimulatedHost, snapshotEntries: UInt64) {
         var sizes = LogSizes()
         sizes.snapshotEntries = snapshotEntries
-        // Small, so that segments are begun, covered and written over; the largest value of a user fits.
+        // Small, so that segments are started, covered and reused; a user's largest value still fits.
         sizes.segmentBytes = 262_144
         logSizes = sizes
         super.init(host)
@@ -46,7 +46,7 @@ final class SimulatedNode: SimulatedLife {
 
     /// Starts the daemon, as a service manager does.
     ///
-    /// - Parameter fatal: it can't go on; also when it could not be started.
+    /// - Parameter fatal: called when the daemon can't continue or could not start.
     func boot(_ logger: Logger, fatal: @escaping (Failure) -> Void) {
         guard !isRunning else { return }
         let process = begin()
@@ -74,16 +74,16 @@ final class SimulatedNode: SimulatedLife {
         }
     }
 
-    /// The host goes with all that was on its disk, and gets another one.
+    /// Powers the host off and replaces its disk with an empty one.
     func loseDisk() {
         losePower()
         host.files.erase()
     }
 
-    /// Ends the daemon in good order.
+    /// Stops the daemon cleanly.
     func stop(_ done: @escaping () -> Void) { stop(by: { [daemon] in daemon?.stop($0) }, done) }
 
-    /// The daemon is no more.
+    /// Drops all references to the daemon.
     override func forget() {
         super.forget()
         daemon = nil
@@ -95,7 +95,7 @@ final class SimulatedNode: SimulatedLife {
         agentEvents = 0
     }
 
-    /// A process for a client on this host; `nil`: it has no power.
+    /// A process for a client on this host; `nil` if the host has no power.
     func client() -> SimulatedProcess? {
         guard host.isUp else { return nil }
         if let clients, clients.isAlive { return clients }

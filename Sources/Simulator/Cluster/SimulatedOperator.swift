@@ -4,20 +4,20 @@ import Raft
 import Store
 import Wire
 
-/// Somebody who replaces managers: one leaves, or its disk is lost; what it was is forgotten, and it joins anew.
+/// An operator who replaces managers: a manager leaves or loses its disk, its old node is removed, and it joins again.
 ///
-/// What comes next is told by how things are, not by what was asked before, so it goes on after any fault.
+/// The next step follows from the current state, not from earlier requests, so a replacement survives any fault.
 final class SimulatedOperator {
     private struct Replacement {
         let node: SimulatedNode
-        /// The node that it was.
+        /// The manager's old node ID.
         let old: NodeID
         var isForgotten = false
-        /// Nobody asks that it be forgotten: the manager that comes from its address is enough.
+        /// Whether the operator leaves the removal to the cluster: a new manager joining from that address is enough.
         var isLeftToCluster = false
-        /// The others did not let it go: it goes all the same.
+        /// Whether the manager leaves by force, because the others refused to let it go.
         var isForced = false
-        /// It comes back at another address.
+        /// Whether the manager comes back at another address.
         var isMoving = false
     }
 
@@ -56,7 +56,7 @@ final class SimulatedOperator {
         look()
     }
 
-    /// Replaces a manager by one at another address; `false`: it is none.
+    /// Replaces a manager with one at another address; returns `false` if the node is not in the cluster.
     func replace(_ node: SimulatedNode) -> Bool {
         guard let old = node.daemon?.inspectedNode else { return false }
         replacement = Replacement(node: node, old: old, isMoving: true)
@@ -64,7 +64,7 @@ final class SimulatedOperator {
         return true
     }
 
-    /// Looks a few times a second at what is to be done next.
+    /// Takes the replacement's next step; runs a few times a second.
     private func look() {
         guard let replacement else { return begin() }
         world.plan(after: 50_000 + world.below(400_000)) { [self] in look() }
@@ -119,7 +119,7 @@ final class SimulatedOperator {
         }
     }
 
-    /// Whatever is refused is tried again, or something else is, at the next look.
+    /// Sends a request; after a refusal, the next step retries it or tries something else.
     private func ask(
         _ node: SimulatedNode, _ operation: Operation, done: @escaping (SimulatedClient.Answer) -> Void
     ) {
@@ -136,12 +136,12 @@ final class SimulatedOperator {
     }
 }
 
-// MARK: - What a cluster bears
+// MARK: - Losses that a cluster tolerates
 
 extension ClusterSimulation {
     func isReplacing(_ node: SimulatedNode) -> Bool { operators.contains { $0.isReplacing(node) } }
 
-    /// Whether the members are the managers that run, but for those that are being replaced: one more may go.
+    /// Whether there are more than two voters and all of them run, so that one more manager may be replaced.
     var isComplete: Bool {
         guard let leader = managers.first(where: { $0.daemon?.member?.consensus.hasCommittedOwnTerm == true }),
             let configuration = leader.daemon?.consensus?.configuration, configuration.outgoing.isEmpty
@@ -150,7 +150,7 @@ extension ClusterSimulation {
         return configuration.voters.count > 2 && configuration.voters.allSatisfy(members.contains)
     }
 
-    /// Whether all that a manager has in its log is with each of the others.
+    /// Whether every other manager has all entries of this manager's log.
     func isSpare(_ node: SimulatedNode) -> Bool {
         guard isComplete, let member = node.daemon?.member else { return false }
         return SimulatedLife.isSpare(member, beside: managers.filter { $0 !== node }.map { $0.daemon?.member })

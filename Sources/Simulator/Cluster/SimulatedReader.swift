@@ -3,7 +3,7 @@ import Model
 import Raft
 import Wire
 
-/// Somebody who looks at the users' secrets, at any manager, one after the other. What it is told is in the history.
+/// A client that reads the users' secrets one at a time, at any manager, and records the answers in the history.
 final class SimulatedReader {
     private unowned let cluster: ClusterSimulation
     private let number: Int
@@ -18,7 +18,7 @@ final class SimulatedReader {
     func begin() { world.plan(after: 10_000 + world.below(cluster.thinking)) { [self] in look() } }
 
     private func look() {
-        // Mostly one that changes still, now and then one that is gone.
+        // Mostly a secret that is still changing, occasionally a removed one.
         let names = cluster.users.flatMap { $0.named.suffix(6) }
         guard !names.isEmpty, let process = world.pick(cluster.managers).client() else { return begin() }
         let name = world.pick(names)

@@ -4,14 +4,14 @@ import Model
 import Raft
 import Wire
 
-/// Somebody who changes secrets and services of their own, one request at a time, and knows what must be there.
+/// A user who changes their own secrets and services, one request at a time, and knows which must exist.
 ///
-/// A request of unknown outcome is sent again with its ID, to any manager, until its outcome is known. So what is
-/// believed is exact: what was acknowledged is there, and what was refused is not.
+/// A request of unknown outcome is sent again with its ID, to any manager, until its outcome is known. So the user's
+/// belief is exact: acknowledged changes took effect, and refused ones did not.
 final class SimulatedUser {
     enum Load {
         case all
-        /// Secrets and services are made and updated; none goes away, and no node is drained.
+        /// Secrets and services are created and updated; nothing is removed, and no node is drained.
         case updates
     }
 
@@ -21,16 +21,16 @@ final class SimulatedUser {
         var order = UpdateOrder.stopFirst
     }
 
-    /// Of a service's name: its new tasks may run beside the old ones.
+    /// The name prefix of services whose new tasks may run beside the old ones.
     static let startFirst = "first"
 
     private struct Asked {
         var request: Request
         var what: String
         var done: (Reply) -> Void
-        /// Refusals that may be.
+        /// The failure codes that are acceptable for this request.
         var refusals: [FailureCode]
-        /// What it is to a secret; `nil`: it is about something else.
+        /// The request's effect on a secret; `nil` if it concerns something else.
         var change: (secret: String, request: History.Request)?
         var ticket: History.Ticket?
     }
@@ -41,7 +41,7 @@ final class SimulatedUser {
     private(set) var secrets: [(name: String, version: UInt64, value: [UInt8])] = []
     private(set) var services: [(name: String, believed: BelievedService)] = []
     private var made = 0
-    /// Secrets that were asked for, the newest last, also those that are gone.
+    /// The names of all requested secrets, newest last, including removed ones.
     private(set) var named: [String] = []
     private(set) var isIdle = true
     var isEnding = false
@@ -66,7 +66,7 @@ final class SimulatedUser {
         ask(asked)
     }
 
-    // MARK: - What is asked
+    // MARK: - Requests
 
     private func choose() -> Asked {
         cluster.load == .all ? chooseAny() : chooseUpdate()
@@ -100,7 +100,7 @@ final class SimulatedUser {
         return request
     }
 
-    /// A value that is of this secret's next version alone.
+    /// A value that is unique to this secret's next version.
     private func value(of name: String) -> (SecretBox, [UInt8]) {
         made += 1
         let size = world.below(16) == 0 ? 4000 + Int(world.below(60_000)) : 40
@@ -182,7 +182,7 @@ final class SimulatedUser {
         spec.name = name
         spec.task = task
         spec.replicated = mode
-        // What fails under faults, such as a full disk, is tried again; a paused update would wait for its user.
+        // A task that fails under faults, such as a full disk, is retried; a paused update would wait for its user.
         spec.update = UpdateConfig()
         spec.update?.order = believed.order
         spec.update?.failureAction = .continue
@@ -277,7 +277,7 @@ final class SimulatedUser {
             : .present(version: reply.version, revision: reply.index.rawValue)
     }
 
-    /// While nothing is wrong a request is answered when it is asked for the first time, and soon.
+    /// Checks that, without faults, a request is answered promptly at the first attempt.
     private func checkCalm(_ answer: SimulatedClient.Answer, _ asked: Asked, after microseconds: UInt64) {
         var isAnswered = true
         if case .failure(let failure) = answer { isAnswered = !Self.isOpen(failure.code) }
@@ -287,7 +287,7 @@ final class SimulatedUser {
 
     /// Whether the request may or may not have been executed.
     private static func isOpen(_ code: FailureCode) -> Bool {
-        // A node that has just left answers that it is no manager: `denied`.
+        // A node that has just left answers `denied`, since it is not a manager.
         [.unavailable, .timedOut, .notLeader, .denied, .unknownOutcome].contains(code)
     }
 

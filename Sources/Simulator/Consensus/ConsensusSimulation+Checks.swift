@@ -17,7 +17,7 @@ extension ConsensusSimulation {
         guard hosts[place(member)].disk.hardState.term >= term else {
             throw fail("R2: \(member) leads \(term) before its own vote is stored")
         }
-        // Who stood in an older term may win it late: it owes nothing to what was committed since.
+        // A candidate of an older term may win late: it need not have the entries committed in later terms.
         var index = core.first
         while index.rawValue < UInt64(settled.count), settledIn[Int(index.rawValue)] < term {
             guard core.term(at: index) == settled[Int(index.rawValue)] else {
@@ -27,16 +27,16 @@ extension ConsensusSimulation {
         }
     }
 
-    /// Counted here, so that a mistake in the core's own counting shows.
+    /// Counts the majority independently, so that a mistake in the core's own counting shows.
     func isMajority(of configuration: Configuration, where holds: (MemberID) -> Bool) -> Bool {
         [configuration.voters, configuration.outgoing].allSatisfy { half in
             half.isEmpty || half.count(where: holds) * 2 > half.count
         }
     }
 
-    /// A leader's commit is on the disks of a majority and of its own term; everyone else's is some leader's.
+    /// Checks that a leader commits only entries of its term that a majority stored, and others only a leader's commit.
     mutating func checkCommit(of core: Consensus, led: Bool) throws(Failure) {
-        // A leader that is removed commits that and goes, in one step.
+        // A removed leader commits its removal and steps down, in one step.
         if led {
             guard core.term(at: core.commit) == core.term else {
                 throw fail("R7: leader \(core.id) of \(core.term) commits \(core.commit) of an older term")
@@ -57,14 +57,14 @@ extension ConsensusSimulation {
         }
     }
 
-    /// Whether the member has the entry on disk, or once had it and helps to elect nobody who has not (R14).
+    /// Whether the member has the entry on disk, or once had it and votes for no candidate that lacks it (R14).
     private func vouches(for position: LogPosition, _ voter: MemberID) -> Bool {
         let host = hosts[place(voter)]
         if host.disk.holds(position.index, term: position.term) { return true }
         return [host.disk.hardState.doubt, host.core?.doubt].contains { $0.map { $0 >= position } ?? false }
     }
 
-    /// The last entry that a member said to have, and that some leader committed by now.
+    /// The last entry that a member acknowledged and that some leader has committed by now.
     mutating func noteKept(by member: MemberID) -> Index {
         let at = place(member)
         let said = hosts[at].said
@@ -76,7 +76,7 @@ extension ConsensusSimulation {
         return hosts[at].kept
     }
 
-    /// A leader that a quorum has not reached for long has stepped down.
+    /// Checks that a leader steps down when it has not heard from a quorum for a long time.
     func checkQuorum(of member: MemberID) throws(Failure) {
         let at = place(member)
         guard schedule.now > hosts[at].expects + 3000, hosts[at].core?.isLeader == true else { return }
@@ -88,13 +88,14 @@ extension ConsensusSimulation {
         guard isHeard else { throw fail("leader \(member) of \(core.term) leads a silent quorum") }
     }
 
-    /// R14: only who lost something is in doubt, may have lost its vote too, and is so until its disk has it all again.
+    /// Checks R14: a member is in doubt only after a loss, treats its vote as spent, and stays in doubt until its disk
+    /// has caught up.
     func checkDoubt(of host: Host, after old: LogPosition?) throws(Failure) {
         guard let core = host.core else { return }
         if core.doubt != nil, !host.hasLost { throw fail("R14: \(core.id) is in doubt, and lost nothing") }
-        if core.doubt != nil, core.vote == .none { throw fail("R14: \(core.id) may have lost its vote, and has it") }
+        if core.doubt != nil, core.vote == .none { throw fail("R14: \(core.id) is in doubt, but free to vote") }
         if core.doubt == nil, let old, host.disk.position < old {
-            throw fail("R14: \(core.id) trusts itself, and its disk has not what it lost")
+            throw fail("R14: \(core.id) left doubt, but its disk still lacks lost entries")
         }
     }
 
@@ -120,8 +121,8 @@ extension ConsensusSimulation {
         }
     }
 
-    /// Nobody stands before a majority said that it could win, unless the leader asked for it: who returns from a cut
-    /// would depose a leader that all others hear.
+    /// Checks that a member stands only after a majority granted its pre-vote, or when the leader asked it to:
+    /// otherwise a member returning from a partition would depose a healthy leader.
     func checkCandidacy(of core: Consensus, after event: Consensus.Event) throws(Failure) {
         if case .received(let message) = event, message.kind == .timeoutNow { return }
         guard core.role == .candidate else { return }
@@ -131,7 +132,7 @@ extension ConsensusSimulation {
         }
     }
 
-    /// Who hears its leader helps nobody to depose it.
+    /// Records a granted pre-vote, and checks that its sender is not hearing from a leader.
     mutating func noteChance(_ message: RaftMessage) throws(Failure) {
         guard message.kind == .preVoteResponse, !message.refused else { return }
         let host = hosts[place(message.from)]
@@ -147,7 +148,7 @@ extension ConsensusSimulation {
         if let what = votes.note(message) { throw fail(what) }
         let stored = hosts[place(message.from)].disk.hardState
         guard stored.term > message.term || (stored.term == message.term && stored.vote == choice) else {
-            throw fail("R2: \(message.from) votes for \(choice) in \(message.term), and its disk does not know it")
+            throw fail("R2: \(message.from) votes for \(choice) in \(message.term), but the vote is not on its disk")
         }
     }
 

@@ -2,8 +2,8 @@ import Bytes
 import Model
 import Raft
 
-// What disks do to a member: they fill up, and lose what they had. A majority may lose something at once, but never
-// what nobody else has: the atlas below is held against every loss.
+// Disk faults: disks fill up and lose stored data. A majority may lose data at once, but never an entry's last copy:
+// `isFound` is checked before every loss.
 extension ConsensusSimulation {
     mutating func synchronise(_ member: MemberID) throws(Failure) {
         let at = place(member)
@@ -13,7 +13,7 @@ extension ConsensusSimulation {
             // The file beside the log, written with each batch.
             for known in hosts[at].core!.known { hosts[at].disk.note(known.member, at: known.position) }
             guard hosts[at].disk.holds(kept, term: settled[Int(kept.rawValue)]) else {
-                throw fail("R6: \(member) acknowledged \(kept), which is committed, and its disk has it no more")
+                throw fail("R6: \(member) acknowledged \(kept), which is committed, but its disk has lost it")
             }
             for message in batch.messages { try send(message) }
             try step(member, .persisted(batch.id))
@@ -49,7 +49,7 @@ extension ConsensusSimulation {
         if isUp(member) { try step(member, .room(true)) }
     }
 
-    /// The last thing that goes wrong: one member starts again without a part of its log, under a leader that stays.
+    /// Injects the final fault: one member restarts without a part of its log, under a stable leader.
     mutating func loseLast() throws(Failure) {
         guard let leader = hosts.compactMap(\.core).first(where: \.hasCommittedOwnTerm),
             let member = leader.configuration.members.last(where: { $0 != leader.id }), isUp(member)
@@ -66,7 +66,7 @@ extension ConsensusSimulation {
         if hosts[place(member)].disk.crash(&random) { counts.torn += 1 }
     }
 
-    /// What was synchronised last is damaged, or the snapshot is, and with it everything.
+    /// Damages the most recently synchronised entries, or the snapshot and with it the whole log.
     mutating func damageDisk(of member: MemberID) {
         let disk = hosts[place(member)].disk
         let first = disk.entries.first { $0.index > disk.mark.index }?.index
@@ -82,10 +82,10 @@ extension ConsensusSimulation {
         }
     }
 
-    /// An older copy of the disk is put in its place. Nothing on it tells: somebody who can reach the member must know all
-    /// that is lost, also that its votes of that time are.
+    /// Replaces the disk with an older copy. Nothing on the disk reveals this, so a member that can reach it must know
+    /// the lost log position and the term of the lost votes.
     ///
-    /// - Returns: whether that was done.
+    /// - Returns: whether the disk was replaced.
     mutating func restoreBackup(of member: MemberID) -> Bool {
         let disk = hosts[place(member)].disk
         guard let backup = hosts[place(member)].backup, backup.position < disk.position, disk.hardState.doubt == nil,
@@ -102,13 +102,13 @@ extension ConsensusSimulation {
         counts.oldCopies += 1
         hosts[place(member)].lose()
         hosts[place(member)].disk = backup
-        // What it says now may be of an older term, until it is reminded.
+        // The member's messages may now carry an older term, until it is reminded.
         hosts[place(member)].termSaid = .zero
         return true
     }
 
-    /// The atlas: whether some member that lost nothing has all that is committed, and goes as far as everyone who lost
-    /// something did, `lost` among them. Whoever else is in doubt can then elect it.
+    /// Whether some undamaged voter has all committed entries, and a log at least as long as any that was lost,
+    /// including `lost`. Members in doubt can then elect that voter.
     private func isFound(_ lost: LogPosition, without member: MemberID) -> Bool {
         let newest = Index(UInt64(settled.count - 1))
         var farthest = lost

@@ -19,14 +19,14 @@ extension ConsensusSimulation {
         try noteVote(message)
         try noteChance(message)
         let from = place(message.from)
-        // What leaves after a write may not be forgotten by a restart.
+        // A term that was sent after a write must survive a restart.
         if message.kind == .vote || message.kind == .voteResponse || message.kind == .appendResponse {
             hosts[from].termSaid = max(hosts[from].termSaid, message.term)
         }
-        // Of an earlier term it tells what was; whoever leads by now may have taken that from the log.
+        // A response of an earlier term may be stale: a newer leader may have truncated those entries.
         if message.kind == .appendResponse, !message.refused, message.term == hosts[from].core?.term {
             guard hosts[from].disk.position.index >= message.index else {
-                throw fail("R6: \(message.from) acknowledges \(message.index), which its disk has not")
+                throw fail("R6: \(message.from) acknowledges \(message.index), which is not on its disk")
             }
             hosts[from].said = max(hosts[from].said, LogPosition(term: message.term, index: message.index))
         }
@@ -39,14 +39,14 @@ extension ConsensusSimulation {
         if random.next() % 100 < loss { return }
         let copies = !isHealed && random.next() % 50 == 0 ? 2 : 1
         for _ in 0..<copies {
-            // A long tail, so that messages overtake each other; and some arrive when others have led meanwhile.
+            // A long tail, so that messages overtake each other, and some arrive after a change of leader.
             let most: UInt64 = random.next() % 16 == 0 ? 20_000 : 600
             let tail = random.next() % 16 == 0 && !isHealed ? random.next() % most : 0
             schedule.plan(at: schedule.now + 1 + random.next() % 10 + tail, .deliver(message))
         }
     }
 
-    /// Channels open where there were none.
+    /// Heals all cuts, and opens the channels that they blocked.
     private mutating func mend() throws(Failure) {
         let old = cuts
         cuts.removeAll()
@@ -55,7 +55,7 @@ extension ConsensusSimulation {
         held.removeAll()
     }
 
-    /// Whether a cut keeps the message from arriving now; a part of them arrives later.
+    /// Whether a cut keeps the message from arriving now; some such messages arrive later.
     mutating func isHeld(_ message: RaftMessage) -> Bool {
         guard isCut(message.from, message.to) else { return false }
         if random.next() % 4 == 0 { held.append(message) }
@@ -64,7 +64,7 @@ extension ConsensusSimulation {
 
     private mutating func reach(from: MemberID, to: MemberID) throws(Failure) {
         guard from != to, isUp(from), isUp(to), !isCut(from, to) else { return }
-        // The one before it was lost, which may have gone unnoticed.
+        // The previous channel was lost, which may have gone unnoticed.
         if random.next() % 2 == 0 { try step(from, .unreachable(to)) }
         try step(from, .reached(to))
     }
@@ -111,7 +111,7 @@ extension ConsensusSimulation {
             try reach(from: other, to: member)
             try reach(from: member, to: other)
         }
-        // What it is reminded of, only the others know: it is stored before the next thing may happen to it.
+        // Only the others know the lost position, so their reminder is stored before the next fault may strike.
         if isOldCopy {
             try step(member, .endTurn)
             while !hosts[place(member)].disk.queue.isEmpty { try synchronise(member) }
@@ -124,22 +124,22 @@ extension ConsensusSimulation {
         schedule.plan(at: schedule.now + random.next() % 3000, .restart(member))
     }
 
-    /// The process stands still for longer than an election takes, and goes on as if nothing had been.
+    /// Stalls the process for longer than an election takes; it then continues unaware.
     private mutating func pause(_ member: MemberID) {
         guard hosts[place(member)].pausedUntil <= schedule.now else { return }
         let until = schedule.now + 700 + random.next() % 2500
         hosts[place(member)].pausedUntil = until
-        // Planned first, and so before all that waited.
+        // Planned first, so it precedes all postponed events.
         schedule.plan(at: until, .resume(member))
     }
 
-    /// A leader that was replaced meanwhile does not know it yet: what it is asked first must not be answered wrongly.
+    /// Resumes a member and sends it requests: a leader that was deposed meanwhile must not answer them wrongly.
     mutating func resume(_ member: MemberID) throws(Failure) {
         hosts[place(member)].expects = schedule.now
         if isUp(member) { try ask(member) }
     }
 
-    /// Clients that know no better leader turn to this one.
+    /// Sends the member a read and perhaps a proposal, as clients do that know no better leader.
     mutating func ask(_ member: MemberID) throws(Failure) {
         noteDeposed(member)
         try read(at: member)
@@ -170,12 +170,12 @@ extension ConsensusSimulation {
         if random.next() % 2 == 0 {
             cutPower(of: candidate)
         } else {
-            // It can still vote, and must not lead.
+            // The member can still vote, but must not lead.
             try fillDisk(of: candidate)
         }
     }
 
-    /// Whether the others are a quorum in every configuration that may still be in force, and none of them needs it.
+    /// Whether the others are a quorum in every configuration that may still be in force, and no member is in doubt.
     private func canMiss(_ member: MemberID) -> Bool {
         hosts.compactMap(\.core).allSatisfy { core in
             var index = core.first - 1
@@ -187,9 +187,9 @@ extension ConsensusSimulation {
         }
     }
 
-    // MARK: - What people and fate do
+    // MARK: - Random requests and faults
 
-    /// Sometimes one that has been deposed and does not know.
+    /// A random leader, sometimes one that is deposed and does not know it.
     private mutating func anyLeader() -> MemberID? {
         let leaders = hosts.indices.filter { hosts[$0].core?.isLeader == true && hosts[$0].pausedUntil <= schedule.now }
         return leaders.isEmpty ? nil : MemberID(UInt64(leaders[Int(random.next() % UInt64(leaders.count))] + 1))
@@ -203,7 +203,7 @@ extension ConsensusSimulation {
         }
         if let leader { noteDeposed(leader) }
         let member = anyMember()
-        // Whoever stands still hears nothing of all this.
+        // A paused member receives none of these events.
         let isUp = isUp(member) && hosts[place(member)].pausedUntil <= schedule.now
         switch random.next() % 32 {
         case 24: if isUp { try step(member, .campaign) }
@@ -241,7 +241,7 @@ extension ConsensusSimulation {
         }
     }
 
-    /// Cuts a leader off; the others stand as soon as they may, while it still believes that it leads and is asked.
+    /// Cuts a leader off; the others campaign as soon as they may, while it still acts as leader and gets requests.
     private mutating func isolate(_ leader: MemberID) {
         cut(leader)
         for other in hosts.indices.map({ MemberID(UInt64($0 + 1)) }) where other != leader {
@@ -250,8 +250,8 @@ extension ConsensusSimulation {
         for _ in 0..<4 { schedule.plan(at: schedule.now + 560 + random.next() % 440, .ask(leader)) }
     }
 
-    /// A member is sent much, and its answers are lost: to the leader, whose log soon begins behind a part of that, it is
-    /// as if the member had none of it.
+    /// Sends a member many entries and drops its answers. The leader soon compacts some of those entries, and believes
+    /// that the member has none of them.
     private mutating func leaveBehind(_ member: MemberID, _ leader: MemberID) throws(Failure) {
         guard member != leader else { return }
         cuts.append((member, leader))
@@ -273,7 +273,7 @@ extension ConsensusSimulation {
 
     // MARK: - Members
 
-    /// All that people may ask for, also at once, and also what makes no sense.
+    /// Requests any membership changes that an operator could, including several at once and senseless ones.
     private mutating func changeMembers(at leader: MemberID) throws(Failure) {
         guard let configuration = hosts[place(leader)].core?.configuration else { return }
         var wishes = jointWishes(in: configuration)
@@ -289,7 +289,7 @@ extension ConsensusSimulation {
         if counts.changes > changes { noteChange(wishes, in: configuration) }
     }
 
-    /// Now and then a change that independent wishes seldom add up to: two voters go, or a learner replaces one.
+    /// Occasionally, a change that independent wishes seldom add up to: two voters leave, or a learner replaces one.
     private mutating func jointWishes(in configuration: Configuration) -> [MemberChange] {
         guard let voter = any(of: configuration.voters) else { return [] }
         let others = configuration.voters.filter { $0 != voter }
@@ -322,7 +322,7 @@ extension ConsensusSimulation {
         switch random.next() % 8 {
         case 0...1 where configuration.members.count < 6:
             let gone = hosts.indices.map { MemberID(UInt64($0 + 1)) }.filter { !configuration.contains($0) }
-            // Who was removed may come back, with all that its disk has.
+            // A removed member may come back, with its disk intact.
             if random.next() % 2 == 0 || hosts.count >= 16 { return any(of: gone).map { .addLearner($0) } }
             let newcomer = MemberID(UInt64(hosts.count + 1))
             boot(newcomer, mark: SnapshotMark(index: .zero, term: .zero, configuration: Configuration()))
@@ -374,13 +374,13 @@ extension ConsensusSimulation {
         counts.needless += 1
     }
 
-    /// The last of it arrives, or does not; the sender hears which.
+    /// Ends a transfer, successfully or not, and tells the sender the outcome.
     mutating func receive(_ transfer: Transfer) throws(Failure) {
         let (mark, to) = (transfer.mark, transfer.to)
         let isLost =
             isCut(transfer.from, to) || !isAlive(to, transfer.receiverLife) || (!isHealed && random.next() % 4 == 0)
         if !isLost {
-            // Durable beside the old state before the core hears of it; it counts once the log names it.
+            // The snapshot is stored beside the old state before the core sees it; it counts once the log names it.
             hosts[place(to)].received = transfer.state
             noteNeedless(transfer)
             try step(to, .snapshotReceived(mark, from: transfer.from, term: transfer.term))

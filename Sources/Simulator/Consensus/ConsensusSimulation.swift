@@ -4,7 +4,7 @@ import Raft
 
 /// A cluster of consensus cores in one thread, with network, disks, clocks and faults from one seed.
 ///
-/// Safety is checked while everything goes wrong; then all is healed, and everyone must agree within a bound.
+/// Safety is checked under all faults; then everything is healed, and all members must agree within a bound.
 package struct ConsensusSimulation {
     package struct Failure: Error, CustomStringConvertible {
         package let seed: UInt64
@@ -13,20 +13,20 @@ package struct ConsensusSimulation {
         package var description: String { "\(what)\nrepeat: Tools/simulate --seed \(seed) --steps \(steps)" }
     }
 
-    /// How often something happened: a fault that never happens shows nothing.
+    /// How often each kind of event happened: a fault that never happens tests nothing.
     package struct Counts: Equatable {
         package var elections = 0
         package var changes = 0
-        /// Changes of which several voters are a part; that make voters while others go; that take several away.
+        /// Changes that affect several voters; that add voters while others leave; that remove several voters.
         package var joint = 0
         package var exchanges = 0
         package var removals = 0
         package var installs = 0
-        /// Snapshots that came to who had all that they cover, and more, and did not know it to be committed.
+        /// Snapshots sent to a member that had all their entries and more, without knowing them to be committed.
         package var needless = 0
         package var crashes = 0
         package var reads = 0
-        /// Requests to a leader that another has replaced, and that lacks what was committed since.
+        /// Requests to a deposed leader that lacks entries committed since.
         package var deposed = 0
         package var fullDisks = 0
         package var damages = 0
@@ -57,61 +57,61 @@ package struct ConsensusSimulation {
         case resume(MemberID)
         case room(MemberID)
         case campaign(MemberID)
-        /// The channel to a member breaks, just when the leader has cut its log.
+        /// The channel to a member breaks just after the leader has compacted its log.
         case forsake(MemberID, by: MemberID)
-        /// Clients turn to the member.
+        /// Clients send requests to the member.
         case ask(MemberID)
         case act
     }
 
-    /// A snapshot on its way.
+    /// A snapshot in transit.
     struct Transfer {
         let mark: SnapshotMark
         let state: UInt64
         let from: MemberID
         let to: MemberID
         let term: Term
-        /// Of the sender; a transfer ends with the sender's or the receiver's life.
+        /// The sender's life; a transfer ends when the sender or the receiver restarts.
         let life: UInt64
         let receiverLife: UInt64
     }
 
     struct Host {
         var core: Consensus?
-        /// Counts restarts, whatever the disk says: what was planned for an earlier life is void.
+        /// Counts restarts, independently of the disk: events planned for an earlier life are void.
         var life: UInt64 = 0
         var disk: SimulatedLog
         /// An earlier state of the disk, as a backup would have it.
         var backup: SimulatedLog?
-        /// The store: how far, and a running hash of all that was applied.
+        /// The store: the applied index, and a running hash of all applied entries.
         var applied = Index.zero
         var hash: UInt64 = 0
         /// The state of the last snapshot that arrived.
         var received: UInt64 = 0
-        /// Whether its disk has ever lost something: who has not has no doubt.
+        /// Whether the disk has ever lost data; otherwise the member must not be in doubt.
         private(set) var hasLost = false
-        /// How far it said to have the log of a term's leader.
+        /// The highest position that the member acknowledged to a leader.
         var said = LogPosition()
-        /// The last entry of this that was committed by then.
+        /// The last acknowledged entry that is known to be committed.
         var kept = Index.zero
         var isSlow = false
-        /// The process stands still until then, and notices nothing of it.
+        /// The process is stalled until this time, without noticing.
         var pausedUntil: UInt64 = 0
         /// Writes that were due while the disk was full.
         var owed = 0
         var commitSeen = Index.zero
         var termSaid = Term.zero
-        /// When each member was last heard, and since when a leader may expect it.
+        /// When each member was last heard from.
         var heard: [MemberID: UInt64] = [:]
-        /// When it last heard the leader that it follows.
+        /// When the member last heard from its leader.
         var ledAt: UInt64 = 0
         var expects: UInt64 = 0
-        /// When it was last elected.
+        /// When the member was last elected.
         var reign: UInt64 = 0
-        /// Members that are sent a snapshot, and in which term: until the outcome is told, or they acknowledge something.
+        /// Members that are being sent a snapshot, with the term; kept until the outcome or an acknowledgement arrives.
         var offered: [MemberID: Term] = [:]
 
-        /// Its disk has not all that it had.
+        /// Records that the disk has lost data.
         mutating func lose() {
             hasLost = true
             said = LogPosition()
@@ -122,9 +122,9 @@ package struct ConsensusSimulation {
     let seed: UInt64
     package internal(set) var steps = 0
     package internal(set) var committed: [(term: Term, hash: UInt64)] = [(.zero, 0)]
-    /// Terms of what some leader has committed, from index 0; applied a little later, and then in `committed`.
+    /// The terms of committed entries, from index 0; the entries are applied a little later, and then in `committed`.
     var settled: [Term] = [.zero]
-    /// In which term each of these was committed.
+    /// The term in which each of these entries was committed.
     var settledIn: [Term] = [.zero]
     package internal(set) var counts = Counts()
     var random: SplitMix
@@ -133,24 +133,24 @@ package struct ConsensusSimulation {
     var leaders: [Term: MemberID] = [:]
     var newestTerm = Term.zero
     var votes = Votes()
-    /// Who said that a member could win an election, by member and term.
+    /// The members that granted a pre-vote, by candidate and term.
     var chances: [Ballot: [MemberID]] = [:]
-    /// One-way cuts, from and to.
+    /// One-way network cuts.
     var cuts: [(from: MemberID, to: MemberID)] = []
-    /// What waits at a cut and arrives when it is mended, as over a connection that stood still.
+    /// Messages that wait at a cut and arrive when it is healed, as over a stalled connection.
     var held: [RaftMessage] = []
     var loss: UInt64 = 0
     var isHealed = false
-    /// Is gone, or its disk is full, even when all else is healed: nobody may need it.
+    /// A member that stays down, or whose disk stays full, after healing: the others must not need it.
     var missing = MemberID.none
     var nextOffer: UInt64 = 1
-    /// What was committed when a read was asked for.
+    /// The commit index at the time of each read request.
     var reads: [UInt64: Index] = [:]
     var effects: [Consensus.Effect] = []
     var settings = Consensus.Settings()
     var limit = 0
 
-    /// Whether each step is printed, and what it led to.
+    /// Whether each step and its result are printed.
     package var isTraced = false
 
     /// Simulated time since the start.
@@ -190,13 +190,13 @@ package struct ConsensusSimulation {
         throw fail("no agreement 60 s after everything was healed: \(picture)")
     }
 
-    /// Where nothing goes wrong any more the leader stays, whoever was removed and does not know it, and all reads are
-    /// answered.
+    /// Checks that without faults the leader stays, even if removed members do not know of their removal, and that all
+    /// reads are answered.
     private mutating func rest() throws(Failure) {
-        // A handover that was asked for before may still come to its end.
+        // A handover that was requested earlier may still complete.
         try pass(2000)
         let (term, answered) = (newestTerm, counts.reads)
-        // Whoever was removed may still believe in a leader, which does not answer it any more.
+        // A removed member may still believe in a leader, which no longer answers it.
         let members = hosts.compactMap(\.core).first { $0.hasCommittedOwnTerm }?.configuration.members ?? []
         let readers = members.filter { $0 != missing }
         for reader in readers { try read(at: reader) }
@@ -220,7 +220,7 @@ package struct ConsensusSimulation {
         switch event {
         case .tick(let member, let life):
             guard isAlive(member, life), !postpones(event, at: member) else { return }
-            // Clocks drift, each its own way.
+            // Each clock drifts differently.
             schedule.plan(at: schedule.now + 45 + random.next() % 11, .tick(member, life: life))
             try step(member, .tick)
             try checkQuorum(of: member)
@@ -258,7 +258,7 @@ package struct ConsensusSimulation {
         if steps % 256 == 0 { try checkLogs() }
     }
 
-    /// Whether the member's process stands still: then the event waits for it.
+    /// Whether the member's process is stalled; if so, the event is postponed until it resumes.
     private mutating func postpones(_ event: Event, at member: MemberID) -> Bool {
         let until = hosts[place(member)].pausedUntil
         guard until > schedule.now else { return false }
@@ -277,7 +277,7 @@ package struct ConsensusSimulation {
 
     mutating func step(_ member: MemberID, _ event: Consensus.Event) throws(Failure) {
         let at = place(member)
-        // The array is used again, so that a step allocates none.
+        // The array is reused, so that a step does not allocate one.
         var todo: [Consensus.Effect] = []
         swap(&todo, &effects)
         let (before, doubt) = (
@@ -285,13 +285,13 @@ package struct ConsensusSimulation {
             hosts[at].core!.doubt
         )
         hosts[at].core!.step(event, effects: &todo)
-        // Turns end now and then, so that events gather.
+        // Some turns stay open, so that events accumulate.
         if random.next() % 4 != 0 { hosts[at].core!.step(.endTurn, effects: &todo) }
-        // Before anything is said or applied: the disks are as the commit found them.
+        // Effects do not change the disks at once, so the checks below see them as they were at the commit.
         for effect in todo { try carryOut(effect, of: member) }
         todo.removeAll(keepingCapacity: true)
         swap(&todo, &effects)
-        // Asked in place: a core is copied only when it is looked at closely.
+        // Accessed in place: a core is copied only for the detailed checks.
         guard hosts[at].core != nil else { return }
         hosts[at].core!.checkInvariants()
         if isTraced { print("\(schedule.now) ms  \(event)\n    \(describe(hosts[at].core!))") }
@@ -310,7 +310,7 @@ package struct ConsensusSimulation {
         case .send(let message): try send(message)
         case .persist(let batch):
             if let mark = batch.snapshot {
-                // At a start it is the one that is there already.
+                // At startup, the batch names the snapshot that the disk already has.
                 let isKnown = mark.index == hosts[at].disk.mark.index
                 hosts[at].disk.receive(state: isKnown ? hosts[at].disk.state : hosts[at].received)
             }
@@ -334,7 +334,7 @@ package struct ConsensusSimulation {
         case .sendSnapshot(let target): try sendSnapshot(from: member, to: target)
         case .configured(let configuration, _):
             hosts[at].expects = schedule.now
-            // Of who leaves and comes back nothing is known any more.
+            // The leader forgets all about a member that leaves, even if it comes back.
             hosts[at].offered = hosts[at].offered.filter { configuration.contains($0.key) }
         case .accepted(0, let index, let term):
             guard hosts[at].core!.hasCommittedOwnTerm else {

@@ -2,25 +2,25 @@ import Bytes
 import Model
 import Raft
 
-/// The disk of one member: what is synchronised, and what is on its way, in order.
+/// The disk of one member: its durable state, and the queued writes in order.
 package struct SimulatedLog {
-    /// What the disk did with the oldest write.
+    /// The result of synchronising the oldest write.
     package enum Outcome {
         case done(Consensus.Batch)
-        /// It takes no entries, but the hard states that waited behind them, up to that of the term.
+        /// The disk is full: it stored no entries, only the hard states queued behind them, up to this term.
         case promised(Term, [RaftMessage])
         case nothing
     }
 
     package private(set) var hardState = HardState()
-    /// The snapshot that the log names; one that it does not name counts for nothing.
+    /// The snapshot that the log names; any other snapshot does not count.
     package private(set) var mark: SnapshotMark
     /// The state that this snapshot holds.
     package private(set) var state: UInt64 = 0
     package private(set) var entries: [Entry] = []
     /// Counts the starts.
     package private(set) var life: UInt64 = 0
-    /// How far each member was with what is committed, as it is noted with each batch.
+    /// Each member's known position among the committed entries, recorded with each batch.
     package private(set) var known: [MemberID: LogPosition] = [:]
     /// Written, not yet synchronised.
     package private(set) var queue: [Consensus.Batch] = []
@@ -33,13 +33,13 @@ package struct SimulatedLog {
             ?? LogPosition(term: mark.term, index: mark.index)
     }
 
-    /// The newest one there is.
+    /// The newest configuration on the disk.
     package var configuration: Configuration {
         entries.last { $0.kind == .configuration && $0.index > mark.index }.flatMap { Configuration(body: $0.body) }
             ?? mark.configuration ?? Configuration()
     }
 
-    /// Whether the entry at the place is durable, in the log or below its start.
+    /// Whether the entry at `index` is durable, in the log or below its start.
     package func holds(_ index: Index, term: Term) -> Bool {
         if index <= mark.index { return true }
         guard let first = entries.first, index >= first.index, index <= entries[entries.count - 1].index else {
@@ -79,14 +79,14 @@ package struct SimulatedLog {
         return .promised(newest.term, messages)
     }
 
-    /// A snapshot is durable, and the log names it. A few of the entries that it covers stay, for slow followers.
+    /// Stores a snapshot and names it in the log. A few of the entries that it covers stay, for slow followers.
     package mutating func compact(to newMark: SnapshotMark, state newState: UInt64, keeping kept: UInt64) {
         mark = newMark
         state = newState
         entries.removeAll { $0.index + kept <= newMark.index }
     }
 
-    /// The state of the snapshot that a batch brings; told before the batch is done.
+    /// Sets the state of the snapshot that a batch brings; called before the batch completes.
     package mutating func receive(state newState: UInt64) { arriving = newState }
     private var arriving: UInt64 = 0
 
@@ -113,9 +113,9 @@ package struct SimulatedLog {
         }
     }
 
-    // MARK: - Losing
+    // MARK: - Data loss
 
-    /// What a backup of the folder has: all that is synchronised.
+    /// A backup of the folder: everything that is synchronised.
     package var copy: SimulatedLog {
         var copy = self
         copy.queue = []
@@ -123,9 +123,9 @@ package struct SimulatedLog {
         return copy
     }
 
-    /// Power is lost: some of the queue was written, in order, the last perhaps in part.
+    /// Cuts the power: some of the queued batches were written, in order, the last perhaps in part.
     ///
-    /// - Returns: whether it was a part.
+    /// - Returns: whether a batch was torn.
     package mutating func crash(_ random: inout SplitMix) -> Bool {
         let fitting = isFull ? queue.firstIndex { !$0.entries.isEmpty } ?? queue.count : queue.count
         let kept = Int(random.next() % UInt64(fitting + 1))
@@ -138,9 +138,9 @@ package struct SimulatedLog {
         return count < batch.entries.count
     }
 
-    /// What was synchronised last can't be read any more: entries after `index`, or with `nil` the snapshot and all.
+    /// Makes the latest data unreadable: the entries after `index`, or with `nil` the snapshot and the whole log.
     ///
-    /// Witnesses on the disk tell how far the log went and in which term, but not for whom the vote was.
+    /// Witnesses on the disk show how far the log went and in which term, but not who got the vote.
     package mutating func damage(after index: Index?, of member: MemberID) {
         hardState.doubt = max(hardState.doubt ?? position, position)
         hardState.vote = member

@@ -1,19 +1,19 @@
 import Model
 import Raft
 
-/// A voter's voice in a term.
+/// A voter and a term, which together allow one vote.
 struct Ballot: Hashable {
     let voter: MemberID
     let term: Term
 }
 
-/// Who votes for whom, as the members' messages say: nobody votes for two in a term (R2).
+/// The votes seen in the members' messages: no member votes for two candidates in a term (R2).
 struct Votes {
     private var choices: [Ballot: MemberID] = [:]
 
     subscript(ballot: Ballot) -> MemberID? { choices[ballot] }
 
-    /// For whom the sender votes with `message`, if it does; to ask for votes is to vote for oneself.
+    /// The member that the sender votes for with `message`, if any; a vote request is a vote for the sender.
     static func choice(in message: RaftMessage) -> MemberID? {
         switch message.kind {
         case .vote: message.from
@@ -22,7 +22,7 @@ struct Votes {
         }
     }
 
-    /// Notes the vote that `message` is, if it is one; what is wrong with it, if anything is.
+    /// Records the vote in `message`, if any, and returns the violation that it causes, if any.
     mutating func note(_ message: RaftMessage) -> String? {
         guard let choice = Self.choice(in: message) else { return nil }
         let earlier = choices.updateValue(choice, forKey: Ballot(voter: message.from, term: message.term))

@@ -5,7 +5,7 @@ import Segments
 import Storage
 import Store
 
-// MARK: - After every happening
+// MARK: - After every event
 
 extension MemberSimulation {
     func check(_ node: SimulatedMember) {
@@ -30,7 +30,7 @@ extension MemberSimulation {
         if store.index.rawValue.isMultiple(of: 16), let rule = store.fault() { fault("\(node.host.name): \(rule)") }
     }
 
-    /// Nothing was written behind a torn end that a start found, for as long as its segment is there (L3).
+    /// Checks that nothing is written after a torn end found at startup, for as long as that segment exists (L3).
     func checkSegments(of node: SimulatedMember) {
         let folder = LogFolder(node.host.files, "\(SimulatedLife.state)/log")
         let old = node.tornEnd
@@ -49,7 +49,7 @@ extension MemberSimulation {
         }
     }
 
-    /// What a disk had is there after a start (L1); what was damaged, or missed already, is missed (L6).
+    /// Checks that durable entries survive a restart (L1), and that the member knows of damaged or lost entries (L6).
     func checkStart(_ node: SimulatedMember, _ consensus: Consensus) {
         let position = consensus.position
         if !node.isDamaged, position < node.durable {
@@ -57,7 +57,7 @@ extension MemberSimulation {
         }
         let reached = max(node.durable, node.lost ?? node.durable)
         if max(position, consensus.doubt ?? position) < reached {
-            fault("L6: \(node.host.name) had \(reached), has \(position) and misses nothing")
+            fault("L6: \(node.host.name) had \(reached), has \(position) and reports no loss")
         }
         node.durable = consensus.durablePosition
         node.lost = position < reached ? reached : nil

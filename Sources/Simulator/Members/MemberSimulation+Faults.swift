@@ -51,7 +51,7 @@ extension MemberSimulation {
         }
     }
 
-    /// Is away until all others have started anew: these have no more in memory than what is behind their snapshots.
+    /// Keeps a member down until all others have restarted, so that they hold only the entries after their snapshots.
     private func leaveBehind(_ node: SimulatedMember) {
         guard node.process != nil else { return }
         crashes += 1
@@ -64,7 +64,7 @@ extension MemberSimulation {
         planBoot(of: node, after: 3_000_000 + world.below(3_000_000))
     }
 
-    /// Longer than an election takes, perhaps; what was sent to it waits.
+    /// Stalls a member, perhaps for longer than an election takes; messages to it wait.
     private func pause(_ node: SimulatedMember) {
         guard let process = node.process else { return }
         let length = 100_000 + world.below(world.pick([500_000, 3_000_000]))
@@ -82,22 +82,22 @@ extension MemberSimulation {
 
     private func restart(_ node: SimulatedMember) {
         guard node.process != nil else { return }
-        note("\(node.host.name) is stopped in good order")
+        note("\(node.host.name) is stopped cleanly")
         node.stop { [self] in planRestart(of: node) }
     }
 
-    /// It went with an operation of the disk.
+    /// Handles a member that died in a disk operation.
     func gone(_ node: SimulatedMember) {
         crashes += 1
-        note("\(node.host.name) ended at its disk\(node.host.isUp ? "" : ", with its power")")
+        note("\(node.host.name) died in a disk operation\(node.host.isUp ? "" : ", with its power")")
         node.forget()
         planRestart(of: node)
     }
 
-    /// Its process gave up, perhaps when the power went while it started.
+    /// Handles a member whose process gave up, perhaps after a power loss during startup.
     func ended(_ node: SimulatedMember) {
         if node.host.diskFault == .error, world.below(2) == 0 {
-            // The disk answers again, and its cache takes for stored what never was.
+            // The disk responds again, and its cache treats data as stored that never was.
             node.host.keepDisk()
         }
         if node.host.files.disk.hasFailed {
@@ -119,22 +119,22 @@ extension MemberSimulation {
         world.plan(after: microseconds) { [self] in
             guard node.isRestartPlanned else { return }
             note("\(node.host.name) starts")
-            // Whatever was the matter may not be over; but a damage is found before anything else is lost.
+            // The fault may persist; but damage is detected before anything else is lost.
             if !isHealed, world.below(3) == 0 {
                 node.host.failDisk(within: 30, node.isDamaged ? .kill : world.pick([.power, .kill, .error]))
             }
             let wasDamaged = node.isDamaged
             node.boot()
             guard wasDamaged, world.below(2) == 0 else { return }
-            // What was found out must outlast another end, before the others have made it good.
+            // The knowledge of the damage must survive another crash, before the others have repaired it.
             world.plan(after: world.below(200_000)) { [self] in
                 if !isHealed { crash(node, "is killed again") { $0.kill() } }
             }
         }
     }
 
-    /// Now and then there is space for one more segment, or for less; or for all but segments, so that snapshots are taken
-    /// while entries wait.
+    /// Fills the disk, or frees it again. Sometimes space remains for one more segment, or for less; or for everything
+    /// but segments, so that snapshots are taken while entries wait.
     private func fill(_ node: SimulatedMember) {
         let disk = node.host.files.disk
         if disk.capacity != .max || disk.refused != nil {
@@ -151,7 +151,7 @@ extension MemberSimulation {
         }
     }
 
-    /// Whether a part of its log may be damaged, and nothing is lost that was acknowledged: all others have what it has, or
+    /// Whether the member's log may be damaged without losing an acknowledged entry: all others have its entries, or
     /// all are sound, so that each entry still has a copy.
     func mayLose(_ node: SimulatedMember) -> Bool {
         let others = members.filter { $0 !== node }.map(\.member)
@@ -165,12 +165,12 @@ extension MemberSimulation {
             && others.count { $0.map { configuration.isVoter($0.consensus.id) } ?? false } > 1
     }
 
-    /// Whether nobody could help it, as far as it knows.
+    /// Whether the member is the only voter, as far as it knows, so that no other could repair it.
     private func isOnlyVoter(_ member: Member) -> Bool {
         member.consensus.configuration.isOnlyVoter(member.consensus.id)
     }
 
-    /// Bytes of the log change while a member is down.
+    /// Kills a member and corrupts its log while it is down.
     func damage(_ node: SimulatedMember) {
         damages += 1
         crashes += 1

@@ -8,7 +8,7 @@ import Storage
 // MARK: - Scenes
 
 extension MemberSimulation {
-    /// Plays orders of faults that chance alone seldom brings together. Each begins and ends with members that agree.
+    /// Plays sequences of faults that chance alone seldom produces. Each begins and ends with members that agree.
     func playScenes() throws(ClusterSimulation.Failure) {
         try overruleLeader()
         try goOnWithout(world.pick(members))
@@ -17,8 +17,8 @@ extension MemberSimulation {
         if seed.isMultiple(of: 8) { try loseAllSnapshots() }
     }
 
-    /// The leader stores an entry that its successor takes back; then its log is damaged, and its recovery is killed at every
-    /// step.
+    /// The leader stores an entry that its successor truncates; then its log is damaged, and its recovery is killed at
+    /// every step.
     private func overruleLeader() throws(ClusterSimulation.Failure) {
         guard let old = leader, mayLose(old) else { return }
         isolate(old)
@@ -34,7 +34,7 @@ extension MemberSimulation {
         try settle()
     }
 
-    /// Clients are answered again. Where a majority is left, nobody needs one that is gone, or whose disk is full.
+    /// Checks that clients are answered again; a majority must not need a member that is down or has a full disk.
     private func goOnWithout(_ node: SimulatedMember) throws(ClusterSimulation.Failure) {
         if leader?.member?.consensus.configuration.result(of: { $0 != node.id }) == .won {
             let disk = node.host.files.disk
@@ -44,7 +44,7 @@ extension MemberSimulation {
         let (goal, last) = (acknowledged + 300, world.now + 60_000_000)
         var next = world.now
         while acknowledged < goal {
-            guard world.now < last else { throw failure("nobody answers without \(node.host.name)") }
+            guard world.now < last else { throw failure("clients get no answers without \(node.host.name)") }
             if world.now >= next, let leader {
                 change(at: leader)
                 next = world.now + 20_000
@@ -80,13 +80,13 @@ extension MemberSimulation {
         try settle()
     }
 
-    /// Every snapshot of an idle cluster goes bad, and all members start anew some minutes later.
+    /// Damages every snapshot of an idle cluster, and restarts all members some minutes later.
     private func loseAllSnapshots() throws(ClusterSimulation.Failure) {
         try pass(milliseconds: 1000)
         note("all snapshots are damaged")
         let damaged = members.compactMap { $0.member?.persistence.named }
         for node in members { node.damageSnapshots() }
-        // Until a scrub, and behind the longest pause that a full disk may have caused.
+        // Waits for a scrub, allowing for the longest backoff that a full disk may have caused.
         for _ in 0..<8 where members.contains(where: { $0.member?.persistence.named.map(damaged.contains) == true }) {
             try pass(milliseconds: 40_000)
         }

@@ -11,11 +11,11 @@ import Store
 import Wire
 
 /// Managers without their links: consensus, storage, log and store of each are the real ones, driven by the real
-/// `Member` on a simulated host; what they send each other the simulation hands over.
+/// `Member` on a simulated host; the simulation delivers their messages.
 ///
-/// Snapshots are taken every few entries, so that every way through the life of a file is walked many times a second.
-/// Every effect on a disk is a place where the power may go. After each happening the rules are checked; at the end all
-/// is healed, all members agree, and every change that a client was told of is there.
+/// Snapshots are taken every few entries, so that every path through a file's life cycle is taken many times a second.
+/// The power may fail at every disk operation. The invariants are checked after each event; at the end everything is
+/// healed, all members must agree, and every acknowledged change must be present.
 package final class MemberSimulation {
     package let seed: UInt64
     package let world: SimulatedWorld
@@ -25,25 +25,25 @@ package final class MemberSimulation {
     private var firstFault: String?
     private let log = LogLines()
     var isHealed = false
-    /// Whether all that happens is printed, as it happens.
+    /// Whether every event is printed as it happens.
     package var isTraced = false
-    /// Secrets that clients change, with how many versions they were told of.
+    /// The secrets that clients change, with the number of acknowledged versions.
     private var versions: [SecretID: UInt64] = [:]
     private var nextRequest: UInt64 = 1
-    /// The kinds of faults that there are in this run, by their numbers, and the longest time between two, in microseconds:
-    /// under all kinds, all the time, hardly anything would be done that could go wrong.
+    /// The kinds of fault in this run, by number, and the longest time between two faults, in microseconds. With all
+    /// kinds all the time, the members would hardly do any work that could go wrong.
     let faults: [Int]
     let longestPeace: UInt64
-    /// Entries between two snapshots. Mostly few; but a newer snapshot covers up what recovery makes of a damaged log.
+    /// Entries between two snapshots. Usually few, but not always: a newer snapshot hides mistakes of log recovery.
     let snapshotEntries: UInt64
     /// Requests whose outcome is not known.
     private var openRequests = 0
 
-    // What was seen so far, for the checks.
+    // Observations so far, for the checks.
     var leaders: [Term: Int] = [:]
     var states: [Index: UInt64] = [:]
     var votes = Votes()
-    /// The newest entry of which a client was told.
+    /// The newest entry that was acknowledged to a client.
     private var told = Index.zero
 
     package private(set) var acknowledged = 0
@@ -53,7 +53,7 @@ package final class MemberSimulation {
     package internal(set) var torn = 0
     package internal(set) var installs = 0
 
-    /// What a client asks for, with its outcome once that is known.
+    /// A client's request, with its outcome once that is known.
     private final class KnownRequest {
         let proposal: Proposal
         let sealed: Bytes
@@ -67,7 +67,7 @@ package final class MemberSimulation {
         }
     }
 
-    /// Of these faults: what ends cuts.
+    /// The fault numbers that heal cuts.
     private static let healing = 9...12
 
     package init(seed: UInt64) {
@@ -84,7 +84,7 @@ package final class MemberSimulation {
         }
     }
 
-    /// Happenings so far, and the time that they took in the world.
+    /// The number of events so far, and the simulated time that they took.
     package var events: Int { world.events }
     package var milliseconds: UInt64 { world.now / 1000 }
 
@@ -174,11 +174,11 @@ package final class MemberSimulation {
         if !wishes.isEmpty { leader.change(wishes) }
     }
 
-    /// Whoever is asked knows what any client was told before, or does not answer.
+    /// Checks that a member's read reflects every change acknowledged before, if the member answers at all.
     private func read(at member: SimulatedMember) {
         let known = told
         member.read { [self] index in
-            if index < known { fault("\(member.host.name) answers a read at \(index), and \(known) was told before") }
+            if index < known { fault("\(member.host.name) answers a read at \(index), older than write \(known)") }
         }
     }
 
@@ -190,7 +190,7 @@ package final class MemberSimulation {
         proposal.time = Timestamp(seconds: 1_700_000_000 + world.now / 1_000_000)
         let number = world.below(12) + 1
         let id = SecretID(high: 1, low: number)
-        // Many large ones at once fill several records, and more than a segment.
+        // Many large values at once fill several records, and more than a segment.
         let size = 16 + world.below(world.pick([900, 8000]))
         var sealed = Bytes((0..<size).map { UInt8(truncatingIfNeeded: $0 &* number) })
         if store.cluster == nil {
@@ -212,7 +212,7 @@ package final class MemberSimulation {
         ask(KnownRequest(proposal, sealed, id), at: leader)
     }
 
-    /// Asks a leader, and another one after a while, until what came of it is known: perhaps twice.
+    /// Sends a request to the leader, and again after a while, until its outcome is known; it may be answered twice.
     private func ask(_ request: KnownRequest, at leader: SimulatedMember?) {
         leader?.propose(request.proposal, request.sealed) { [self] applied in answered(request, applied) }
         world.plan(after: 200_000 + world.below(2_000_000)) { [self] in
@@ -233,7 +233,7 @@ package final class MemberSimulation {
         acknowledged += 1
         versions[request.secret, default: 0] += 1
         if outcome.id != (unsafe request.secret.withUnsafeBytes { unsafe Bytes($0) }) {
-            fault("a change of \(request.secret) is answered with what became of another")
+            fault("a change of \(request.secret) is answered with the outcome of another")
         }
     }
 
@@ -256,9 +256,9 @@ package final class MemberSimulation {
 
     // MARK: - At rest
 
-    /// Why the members do not agree, or what is missing; `nil`: all is well.
+    /// Why the members do not agree, or which data is missing; `nil` if all is well.
     private func unrest() -> String? {
-        guard let leader = leader?.member else { return "nobody leads" }
+        guard let leader = leader?.member else { return "there is no leader" }
         for member in members {
             guard let own = member.member else { return "\(member.host.name) does not run" }
             if own.store.index != leader.consensus.last { return "\(member.host.name) is at \(own.store.index)" }
@@ -278,7 +278,7 @@ package final class MemberSimulation {
     }
 }
 
-/// Lines of the members' logs, until they are part of the story. On the simulation's one thread.
+/// The members' log lines, buffered until they join the story. Used only on the simulation's single thread.
 final class LogLines: @unchecked Sendable {
     private var lines: [String] = []
     func add(_ line: String) { lines.append(line) }

@@ -10,29 +10,29 @@ import Storage
 import Store
 import Wire
 
-/// One manager's `Member` on its host; comes and goes.
+/// One manager's `Member` on its host, across stops and starts.
 final class SimulatedMember: SimulatedLife {
     let id: MemberID
     private(set) var member: Member?
     private let founding: Configuration
     private unowned let simulation: MemberSimulation
     private var channels: [Int: SimulatedChannel] = [:]
-    // What the checks saw last.
+    // The state at the last check.
     var steps: UInt64 = 0
     var index = Index.zero
-    /// How far its disk had the log.
+    /// The last log position that was durable.
     var durable = LogPosition()
-    /// How far its log had gone before a damage, as long as it has not come as far again.
+    /// The log position before a damage, until the member has caught up with it again.
     var lost: LogPosition?
-    /// Where its log last had a torn end.
+    /// The last torn end of the log.
     var tornEnd: (file: String, offset: Int)?
-    /// Since it ended, bytes of its log were changed.
+    /// Whether the log was corrupted since the member stopped.
     var isDamaged = false
-    /// The newest segment when that was last done: any later one goes on behind the damage.
+    /// The newest segment at the last corruption: any later segment continues after the damage.
     private var newestWhenDamaged: String?
 
     static let cluster = ClusterID(high: 1, low: 1)
-    /// Small, so that segments are begun, covered and written over all the time.
+    /// Small, so that segments are started, covered and reused all the time.
     static let segmentBytes = 65_536
 
     init(_ simulation: MemberSimulation, _ host: SimulatedHost, _ founding: Configuration) {
@@ -72,7 +72,7 @@ final class SimulatedMember: SimulatedLife {
                 simulation.checkStart(self, member.consensus)
                 if let file = member.damage?.file, file.hasPrefix("seg-"), !maySeeDamage {
                     simulation.fault(
-                        "L7: \(host.name) finds \(file) damaged, in a log that goes on behind every damage")
+                        "L7: \(host.name) finds \(file) damaged, although the log already continues past every damage")
                 }
                 member.events = self
                 member.start()
@@ -83,8 +83,8 @@ final class SimulatedMember: SimulatedLife {
         for other in simulation.members where other !== self { meet(other) }
     }
 
-    /// Starts again and again, killed at its first synchronisation, then at its second, and so on, until a segment
-    /// goes on behind the damage. The start after that gets through, and tells what it found.
+    /// Boots repeatedly, killed at the first sync, then at the second, and so on, until a new segment continues after
+    /// the damage. The next boot succeeds, and reports what it found.
     func bootThroughKills() {
         var syncs = 0
         while process == nil, newestSegment == newestWhenDamaged {
@@ -101,7 +101,7 @@ final class SimulatedMember: SimulatedLife {
         try? host.files.list("\(Self.state)/log").filter { $0.hasPrefix("seg-") }.max()
     }
 
-    /// A channel between two members takes the place of one that was lost: each reminds the other.
+    /// Replaces a lost channel between two members; each then sends the other a reminder.
     private func meet(_ other: SimulatedMember) {
         for (one, two) in [(self, other), (other, self)] {
             guard let process = one.process else { continue }
@@ -135,15 +135,15 @@ final class SimulatedMember: SimulatedLife {
         }
     }
 
-    // MARK: - Ends
+    // MARK: - Stops and damage
 
-    /// Ends it in good order.
+    /// Stops the member cleanly.
     func stop(_ done: @escaping () -> Void) { stop(by: { [member] in member?.stop($0) }, done) }
 
-    /// Changes its log while it is down: often where entries were taken back, since what is left before and behind that
-    /// place contradicts itself.
+    /// Corrupts the log while the member is down: often at a truncation record, since the records before and after it
+    /// contradict each other.
     func damage() {
-        // Afterwards, since the newest segment may be what goes.
+        // Recorded afterwards, since the damage may remove the newest segment.
         defer { noteDamage() }
         let cuts = records.filter { $0.content?.truncateAfter != nil }
         guard !cuts.isEmpty, world.below(2) == 0 else { return damageLog() }
@@ -151,7 +151,7 @@ final class SimulatedMember: SimulatedLife {
         flip(cut.file, at: cut.offset)
     }
 
-    /// The tail may be a second old then, and only the records themselves tell how far the log went.
+    /// Corrupts the newest segment's header. The tail may be a second old, so only the records show the log's end.
     func damageHeaderAfterPowerCut() {
         losePower()
         guard let newestSegment else { return }
@@ -159,7 +159,7 @@ final class SimulatedMember: SimulatedLife {
         flip(newestSegment, at: 100)
     }
 
-    /// The last entries go with every record behind them, so that only the tail tells how far the log went.
+    /// Corrupts the last entries and every later record, so that only the tail shows how far the log went.
     func damageEndAfterPowerCut() {
         losePower()
         let all = records
@@ -199,7 +199,7 @@ final class SimulatedMember: SimulatedLife {
     }
 }
 
-// MARK: - What the member says
+// MARK: - The member's events
 
 extension SimulatedMember: MemberEvents {
     func send(_ message: RaftMessage) {
@@ -213,7 +213,7 @@ extension SimulatedMember: MemberEvents {
     func bulk(to id: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
         let target = simulation.members[Int(id.rawValue) - 1]
         guard let process else { return done(nil) }
-        // Now and then its dialling takes as long as many entries do.
+        // Occasionally dialling takes as long as many entries do.
         world.plan(after: world.delay(0) * (world.below(4) == 0 ? 100 : 1), in: process) { [self] in
             guard target.process?.isAlive == true, !world.isCut(host, target.host) else { return done(nil) }
             done(channel(to: target))
@@ -233,7 +233,7 @@ extension SimulatedMember: MemberEvents {
     func changed(_ role: Consensus.Role, _ term: Term, leader: MemberID) {}
 
     func fatal(_ failure: Model.Failure) {
-        // A disk that fails is weather, as is one without space: the service manager tries again.
+        // A failing or full disk is an expected fault: the service manager tries again.
         if host.diskFault == nil, failure.code != .unavailable {
             simulation.fault("\(host.name) can't go on: \(failure.message): \(failure.why)")
         }
@@ -251,7 +251,7 @@ final class SimulatedChannel: SnapshotChannel {
     private unowned let owner: SimulatedMember
     private weak var other: SimulatedChannel?
     private var nextStream: UInt32
-    /// Data that the other end was sent and has not taken, by stream.
+    /// Bytes that the other end was sent and has not consumed, by stream.
     private var lent: [UInt32: Int] = [:]
     /// When the last frame reaches the other end.
     private var arrival: UInt64 = 0
@@ -291,7 +291,7 @@ final class SimulatedChannel: SnapshotChannel {
         arrival = max(arrival, world.now + world.delay(body.count))
         world.plan(after: arrival - world.now, in: process) { [weak self, weak other] in
             guard let self, let other, other.isOpen, let transfers = other.owner.member?.transfers else { return }
-            // A cut breaks the connection, as it does in the end on Linux.
+            // A cut breaks the connection, as it eventually does on Linux.
             if world.isCut(owner.host, other.owner.host) { return close() }
             other.take(type, stream, body, transfers) { [weak self] in self?.lent[stream]? -= body.count }
         }
@@ -312,7 +312,7 @@ final class SimulatedChannel: SnapshotChannel {
         }
     }
 
-    /// Both ends hear of it, each in a turn of its own.
+    /// Closes both ends; each is notified in a turn of its own.
     func close() {
         guard isOpen else { return }
         isOpen = false

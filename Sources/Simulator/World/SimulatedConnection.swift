@@ -2,9 +2,9 @@ import Bytes
 import Glibc
 import Seams
 
-/// One end of a connection. What is written leaves at the end of the turn and arrives in order, once each.
+/// One end of a connection. Written bytes leave at the end of the turn, and arrive in order, exactly once.
 final class SimulatedConnection: Connection {
-    /// What is on its way to the other end.
+    /// A unit in transit to the other end.
     private enum Segment {
         case data(Bytes)
         case end
@@ -26,14 +26,14 @@ final class SimulatedConnection: Connection {
     private(set) var pendingBytes = 0
     private var isFlushPlanned = false
     private var wasFull = false
-    /// Sent and not yet taken by the other end's process.
+    /// Bytes sent and not yet read by the other end's process.
     private var underWay = 0
     private var wire: [Segment] = []
     private var isWireBusy = false
     private var inbox: [Segment] = []
     private var isDelivering = false
 
-    /// What the two kernels hold between them.
+    /// The bytes that the two kernels buffer between them.
     private static let window = 256 * 1024
 
     private init(_ process: SimulatedProcess, peer: SocketAddress, isLocal: Bool) {
@@ -85,7 +85,7 @@ final class SimulatedConnection: Connection {
     }
 
     func write(wiping pieces: [Bytes]) {
-        // The caller's bytes are wiped, so what is on its way is a copy; appending never shares memory.
+        // The caller's bytes are wiped, so a copy is sent; appending never shares memory.
         var copy: [UInt8] = []
         for piece in pieces { copy += piece }
         write([Bytes(copy)])
@@ -121,12 +121,12 @@ final class SimulatedConnection: Connection {
         finish(.closed)
     }
 
-    // MARK: - Ends
+    // MARK: - Closing
 
-    /// The dialler gave up before it knew of it.
+    /// Aborts a connection whose dialler gave up before learning of it.
     func abandon() { abort() }
 
-    /// The path broke: both ends learn of it, and what was on its way is lost.
+    /// Breaks the path: both ends learn of it, and data in transit is lost.
     func reset() {
         let other = other
         fail(ECONNRESET)
@@ -186,7 +186,7 @@ final class SimulatedConnection: Connection {
             pendingBytes -= piece.count
         }
         if !segment.isEmpty { transmit(.data(Bytes(segment))) }
-        // A writer of so much may hold more back until `drained`; after small writes the event would only cost time.
+        // A writer of this much may hold more back until `drained`; after small writes the event would only cost time.
         if segment.count >= Self.window / 4 { wasFull = true }
         if unsent.isEmpty {
             if isEnded, !isLast { transmit(.end) }
@@ -216,7 +216,7 @@ final class SimulatedConnection: Connection {
     private func arrive() {
         isWireBusy = false
         guard let target = otherProcess?.host, process.host.isUp, !wire.isEmpty else { return }
-        // What does not get through is sent again and again.
+        // A segment that does not get through is retransmitted indefinitely.
         let isLost = !target.isUp || world.isCut(process.host, target)
         guard !isLost else {
             isWireBusy = true
@@ -225,7 +225,7 @@ final class SimulatedConnection: Connection {
         let segment = wire.removeFirst()
         carry()
         guard let other, !other.isClosed else {
-            // Nobody is there any more: the kernel says so.
+            // The other end is closed: its kernel answers with a reset.
             if case .data = segment { world.plan(after: world.delay(0)) { [self] in fail(ECONNRESET) } }
             return
         }

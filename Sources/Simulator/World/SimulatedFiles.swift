@@ -4,10 +4,10 @@ import Glibc
 import Seams
 import Segments
 
-/// The files of one host, by path: on its disk, which may lose them, but for directories.
+/// The files of one host, by path, on a disk that may lose files but not directories.
 ///
-/// These are stored at once, as a file system with a journal does in practice.
-/// On the simulation's one thread.
+/// Directories are stored at once, as a journalling file system does in practice. Used only on the simulation's single
+/// thread.
 package final class SimulatedFiles: Files, @unchecked Sendable {
     package let disk = SimulatedDisk()
     private var directories: Set<String> = ["/"]
@@ -16,19 +16,19 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
 
     package init() {}
 
-    /// The power was lost, and the locks with it.
+    /// Simulates a power loss, which also releases the locks.
     package func crash(_ generator: inout some RandomNumberGenerator) {
         disk.crash(&generator)
         locks = []
     }
 
-    /// Another disk is in its place.
+    /// Replaces the disk with an empty one.
     package func erase() {
         for name in (try? disk.list()) ?? [] { disk.replace(name, with: nil) }
         directories = ["/"]
     }
 
-    /// The process that held them ended.
+    /// Releases the locks of a process that has ended.
     package func releaseLocks() { locks = [] }
 
     // MARK: - Whole files
@@ -121,7 +121,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
         forget(path)
     }
 
-    /// What was in a directory that is gone never comes back, also not in another one of that name.
+    /// Drops a removed directory: its files never come back, not even in a new directory of that name.
     private func forget(_ directory: String) {
         directories.remove(directory)
         disk.storeNames(in: directory)
@@ -225,5 +225,5 @@ private final class SimulatedOpenFile: OpenFile, @unchecked Sendable {
     func close() {}
 }
 
-/// Held until its process ends: no daemon gives one up before.
+/// Held until its process ends: no daemon releases a lock earlier.
 private final class SimulatedLock: FileLock {}

@@ -12,28 +12,28 @@ package final class SimulatedHost {
     package private(set) var processes: [SimulatedProcess] = []
     /// Added to the time of each synchronisation, in microseconds: a slow disk.
     package var diskDelay: UInt64 = 0
-    /// What comes of the disk's next failing operation.
+    /// The effect of the disk's next failing operation.
     enum DiskFault {
-        /// The power goes in the middle of it.
+        /// The power fails during the operation.
         case power
-        /// The process is killed in the middle of it.
+        /// The process is killed during the operation.
         case kill
-        /// It fails, as all do from then on, until the process has ended because of that.
+        /// The operation fails, and so do all later ones, until the process has exited because of that.
         case error
     }
     private(set) var diskFault: DiskFault?
     /// Programs of tasks, by task; kept until they are cleaned up.
     package internal(set) var programs: [TaskID: SimulatedProgram] = [:]
-    /// What the tasks' file systems show: path and content.
+    /// The files that each task sees: path and content.
     package internal(set) var shown: [TaskID: [String: [UInt8]]] = [:]
-    /// Of a program that runs undisturbed: the chance in a thousand that it fails by itself.
+    /// The chance in a thousand that an undisturbed program fails by itself.
     package var failuresInThousand: UInt64 = 0
-    /// What its daemon has crashed in, since the power came.
+    /// The daemon's crashes since power-on.
     var crashes: [Crash] = []
-    /// What listens here, by port or path.
+    /// The listeners, by port or path.
     var listeners: [SocketAddress: SimulatedListener] = [:]
 
-    // Clocks: each host's runs at its own rate, from its own beginning.
+    // Clocks: each host's clock has its own rate and its own origin.
     private let rate: Int64
     private let beginning: UInt64
     /// How far the wall clock is off, in microseconds.
@@ -47,11 +47,11 @@ package final class SimulatedHost {
         beginning = world.below(1_000_000_000)
     }
 
-    /// How often it got another address.
+    /// How often the host changed its address.
     private var moves = 0
     package var address: String { "10.0.\(moves).\(place + 1)" }
 
-    /// Gets another address. Without power, or what runs here would not know of it.
+    /// Changes the address. The host must be off, or its processes would not learn of the change.
     package func move() {
         precondition(!isUp, "\(name) gets another address while it runs")
         moves += 1
@@ -60,7 +60,7 @@ package final class SimulatedHost {
     /// Microseconds of the monotonic clock, which drifts by at most 200 in a million.
     package var clock: UInt64 { beginning + UInt64(Int64(world.now) + Int64(world.now) * rate / 1_000_000) }
 
-    /// How long the world takes for what this host's clock takes `microseconds` for, rounded up.
+    /// The world time in which this host's clock advances by `microseconds`, rounded up.
     func worldTime(_ microseconds: UInt64) -> UInt64 {
         UInt64(Int64(microseconds) - Int64(microseconds) * rate / 1_000_000) + 1
     }
@@ -82,7 +82,7 @@ package final class SimulatedHost {
         files.releaseLocks()
     }
 
-    /// Everything that runs here is gone at once, and what was only in memory with it. Nobody is told.
+    /// Ends all processes at once and discards everything in memory. Peers are not notified.
     package func losePower() {
         isUp = false
         diskFault = nil
@@ -95,7 +95,7 @@ package final class SimulatedHost {
         files.crash(&world.random)
     }
 
-    /// Whether an operation of the disk that `process` has just asked for was its last.
+    /// Carries out a fault that a disk operation of `process` has just triggered; returns whether the process died.
     @discardableResult
     func endsAtDisk(_ process: SimulatedProcess) -> Bool {
         guard let diskFault, files.disk.hasFailed else { return false }
@@ -109,7 +109,7 @@ package final class SimulatedHost {
         return true
     }
 
-    /// The disk goes on, whatever was planned for it.
+    /// Cancels any planned fault, so that the disk works again.
     func keepDisk() {
         diskFault = nil
         files.disk.mend()
@@ -117,12 +117,12 @@ package final class SimulatedHost {
 
     package func powerOn() { isUp = true }
 
-    /// One of the next `count` synchronisations of the disk is the last.
+    /// Makes one of the disk's next `count` syncs fail.
     func failDisk(within count: UInt64, _ fault: DiskFault) {
         if diskFault == nil { failDisk(after: Int(world.below(count)), fault) }
     }
 
-    /// So many synchronisations of the disk succeed, and the next one is the last.
+    /// Lets `count` syncs of the disk succeed, and makes the next one fail.
     func failDisk(after count: Int, _ fault: DiskFault) {
         guard diskFault == nil else { return }
         diskFault = fault

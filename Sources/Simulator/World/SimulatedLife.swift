@@ -3,7 +3,7 @@ import Drivers
 import Model
 import Raft
 
-/// What lives on a host as one process that comes and goes: a daemon, or a part of one.
+/// A program that runs on a host as one restartable process: a daemon, or a part of one.
 class SimulatedLife {
     let host: SimulatedHost
     private(set) var process: SimulatedProcess?
@@ -12,10 +12,10 @@ class SimulatedLife {
     init(_ host: SimulatedHost) { self.host = host }
 
     var isRunning: Bool { process?.isAlive ?? false }
-    /// Its process went at an operation of the disk.
+    /// Whether the process died by itself, as in a disk operation.
     var hasVanished: Bool { process != nil && !isRunning }
 
-    /// Another process, on a host that has power.
+    /// Starts a new process, and powers the host on if necessary.
     func begin() -> SimulatedProcess {
         isRestartPlanned = false
         if !host.isUp { host.powerOn() }
@@ -34,21 +34,21 @@ class SimulatedLife {
         forget()
     }
 
-    /// The disk goes on, unless it failed already.
+    /// Cancels any planned disk fault; a disk that has already failed gets a power cycle first.
     func keepDisk() {
         if host.files.disk.hasFailed { losePower() }
         host.keepDisk()
     }
 
-    /// Ends the process in good order.
+    /// Stops the process cleanly.
     ///
-    /// - Parameter end: asks what runs in it to end, and is told when it has; in a turn of the process.
+    /// - Parameter end: asks the program to stop, and calls back when it has; runs in a turn of the process.
     func stop(by end: (@escaping () -> Void) -> Void, _ done: @escaping () -> Void) {
         guard let process, process.isAlive else { return done() }
         process.turn {
             end { [weak self] in
                 process.world.plan(after: 0) {
-                    // Meanwhile it may have been killed and started again.
+                    // Meanwhile the process may have been killed and restarted.
                     guard let self, self.process === process else { return }
                     self.kill()
                     done()
@@ -57,15 +57,16 @@ class SimulatedLife {
         }
     }
 
-    /// The process is no more.
+    /// Drops the reference to the process.
     func forget() { process = nil }
 }
 
-// MARK: - Logs that are damaged
+// MARK: - Log damage
 
 extension SimulatedLife {
-    /// Whether what a member has in its log is also with all `others`: then it can be damaged, and nothing is lost that was
-    /// acknowledged. Never two at once; and never one whose vote is needed, who may not know what it can vote for.
+    /// Whether all `others` have the member's whole log, so that damaging it loses no acknowledged entry. Never true
+    /// while a member is in doubt, nor for a member whose vote is needed, since it may not know which logs it can vote
+    /// for.
     static func isSpare(_ member: Member, beside others: [Member?]) -> Bool {
         let id = member.consensus.id
         guard others.count >= 2, member.consensus.doubt == nil else { return false }
@@ -76,7 +77,7 @@ extension SimulatedLife {
         }
     }
 
-    /// Whether a majority is left without `id`, by what `other` knows.
+    /// Whether a majority is left without `id`, in the configuration that `other` knows.
     static func canDoWithout(_ id: MemberID, _ other: Member) -> Bool {
         other.consensus.configuration.result(of: { $0 != id }) == .won
     }
@@ -86,7 +87,7 @@ extension SimulatedLife {
     func damageLog() {
         precondition(process == nil, "the log of \(host.name) is damaged while it is in use")
         let disk = host.files.disk
-        // Most of them are segments.
+        // Segments are chosen most often.
         let kinds = ["log/seg-", host.world.pick(["log/seg-", "log/tail", "log/meta-", "snapshots/snap-"])]
         let segments = ((try? disk.list()) ?? []).filter { name in
             kinds.contains { name.hasPrefix("\(Self.state)/\($0)") }

@@ -48,7 +48,7 @@ final class SimulatedListener: Listener {
     func accept(_ connection: SimulatedConnection) { accepted?(connection) }
 }
 
-/// One dial: a way there, a way back.
+/// One connection attempt: a round trip.
 private final class SimulatedDialing: Dialing {
     private let process: SimulatedProcess
     private let address: SocketAddress
@@ -91,7 +91,7 @@ private final class SimulatedDialing: Dialing {
             let (near, far) = SimulatedConnection.pair(process, listener.process, address)
             listener.accept(far)
             world.plan(after: way, in: process) { [self] in
-                // An answer that gets lost is a dial that gets no answer.
+                // If the answer is lost, the dial times out.
                 guard let done, !world.isCut(target, process.host) else { return near.abandon() }
                 self.done = nil
                 done(.success(near))

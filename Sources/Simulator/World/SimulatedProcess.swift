@@ -4,21 +4,21 @@ import Primitives
 import Raft
 import Seams
 
-/// One life of a process on a simulated host, as its `Environment`: ends when it is killed or the power goes.
+/// One run of a process on a simulated host, as its `Environment`; ends when it is killed or the power fails.
 package final class SimulatedProcess: Environment {
     package let host: SimulatedHost
     let world: SimulatedWorld
     package private(set) var isAlive = true
-    /// Stopped, as by a debugger or a starved machine, until then; 0: it runs.
+    /// The process is stalled until this time, as by a debugger or a starved machine; 0: it runs.
     private var pausedUntil: UInt64 = 0
-    /// Turns that came meanwhile.
+    /// Turns that became due during the stall.
     private var waiting: [() -> Void] = []
     private var endOfTurn: [() -> Void] = []
     /// How often a turn, and not a job, has synchronised a file.
     private(set) var syncsOnLoop = 0
     private var isInTurn = false
     private var moment = Moment.zero
-    /// Connections and the order in which they came, so that all is the same in each run.
+    /// Connections in the order of their creation, so that every run is the same.
     var connections: [SimulatedConnection] = []
     var listeners: [SimulatedListener] = []
 
@@ -35,7 +35,7 @@ package final class SimulatedProcess: Environment {
     package private(set) lazy var caution = Caution(after: host.crashes, exchange: Tripwire(self).exchange)
     package func makeGenerator() -> SecureGenerator { SecureGenerator(insecureSeed: random()) }
 
-    /// Runs `body` as a turn of this process's loop. The loop stands still for what the turn waits for a slow disk.
+    /// Runs `body` as a turn of this process's loop. The loop then stalls for the turn's wait for a slow disk.
     package func turn(_ body: () -> Void) {
         precondition(isAlive && !isInTurn, "a turn inside a turn")
         isInTurn = true
@@ -56,28 +56,28 @@ package final class SimulatedProcess: Environment {
         if !host.endsAtDisk(self), isAlive, waited > 0 { pause(for: waited) }
     }
 
-    /// Lets it stand still, while the world goes on.
+    /// Stalls the process while the world continues.
     package func pause(for microseconds: UInt64) {
         let end = max(pausedUntil, world.now + microseconds)
         pausedUntil = end
         world.plan(after: end - world.now) { [self] in if pausedUntil == end { resume() } }
     }
 
-    /// All that waited comes now, its timers as well as what it was sent.
+    /// Ends the stall, and delivers all postponed timers and messages.
     package func resume() {
         pausedUntil = 0
         for run in waiting { world.plan(after: 0, in: self, run) }
         waiting = []
     }
 
-    /// Keeps a turn for later, if the process stands still.
+    /// Postpones a turn if the process is stalled; returns whether it did.
     func holds(_ run: @escaping () -> Void) -> Bool {
         guard pausedUntil > 0 else { return false }
         waiting.append(run)
         return true
     }
 
-    /// Killed: its kernel closes what it had open, and its peers see that.
+    /// Kills the process: its kernel closes its sockets, and its peers see that.
     package func kill() {
         guard isAlive else { return }
         isAlive = false
@@ -86,7 +86,7 @@ package final class SimulatedProcess: Environment {
         host.ended(self)
     }
 
-    /// Gone with its host, without a word to anybody.
+    /// Ends the process with its host; its peers are not notified.
     func vanish() {
         isAlive = false
         release()
@@ -102,7 +102,7 @@ package final class SimulatedProcess: Environment {
     }
 }
 
-/// Ends a process that begins a duty which its world holds to be fatal. The simulator has one thread.
+/// Kills a process when it begins a duty that the world marks as fatal. The simulator has one thread.
 private final class Tripwire: @unchecked Sendable {
     private weak var process: SimulatedProcess?
 
@@ -130,7 +130,7 @@ extension SimulatedProcess: Time {
 
     package func after(_ delay: Duration, _ handler: @escaping () -> Void) -> any Seams.Timer {
         let timer = SimulatedTimer(handler)
-        // No simulation lasts so long.
+        // No simulation lasts this long.
         let parts = min(delay, .seconds(10_000_000)).components
         let microseconds =
             UInt64(max(0, parts.seconds)) * 1_000_000 + UInt64(max(0, parts.attoseconds / 1_000_000_000_000))
@@ -143,7 +143,7 @@ extension SimulatedProcess: Time {
 
     package func atEndOfTurn(_ handler: @escaping () -> Void) {
         endOfTurn.append(handler)
-        // Outside of a turn, as when a daemon is started, it comes with the next one.
+        // Outside a turn, as when a daemon starts, the handler runs with the next turn.
         if !isInTurn, endOfTurn.count == 1 { world.plan(after: 0, in: self) {} }
     }
 
@@ -161,7 +161,7 @@ extension SimulatedProcess: Work {
 
     package func makeSerial(_ name: String, bound: Int) -> any SerialWorker { SimulatedWorker(self, bound) }
 
-    /// Runs `work` below the loop; `done` gets its result and how long the disk took for it.
+    /// Runs `work` off the loop; `done` gets its result and how long the disk took for it.
     func perform<R: Sendable>(
         after microseconds: UInt64, _ work: @escaping @Sendable () -> R, done: @escaping (R, UInt64) -> Void
     ) {

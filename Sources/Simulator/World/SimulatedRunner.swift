@@ -2,16 +2,16 @@ import Bytes
 import Model
 import Seams
 
-/// A task's program on a simulated host: goes on when the agent ends, and is gone with the power.
+/// A task's program on a simulated host: survives the agent, but not a power loss.
 package final class SimulatedProgram {
     package let launch: TaskLaunch
-    /// How it ended; `nil`: it runs.
+    /// How the program ended; `nil` while it runs.
     package internal(set) var ended: (code: Int32, reason: String)?
     /// Whether it has begun to run.
     package internal(set) var isStarted = false
-    /// A moment of the world, in microseconds.
+    /// The start in world time, in microseconds.
     package internal(set) var startedAt: UInt64 = 0
-    /// The runner of the agent that there is now.
+    /// The event handler of the current agent's runner.
     var events: ((TaskEvent) -> Void)?
     fileprivate weak var process: SimulatedProcess?
 
@@ -31,7 +31,7 @@ package final class SimulatedRunner: Runner {
 
     package init(_ process: SimulatedProcess) { self.process = process }
 
-    /// A program's host remembers it.
+    /// Does nothing: the host keeps track of its programs.
     package func begin(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
 
     package func prepare(
@@ -121,7 +121,7 @@ package final class SimulatedRunner: Runner {
         }
     }
 
-    /// Tells the agent that there is now, if there is one.
+    /// Sends an event to the current agent, if there is one.
     private func tell(_ program: SimulatedProgram, _ event: TaskEvent) {
         guard let process = program.process, process.isAlive else { return }
         world.plan(after: 50, in: process) { program.events?(event) }

@@ -3,7 +3,7 @@ import Glibc
 import Model
 import Seams
 
-/// The tasks' file systems in memory on a simulated host: what each task sees, for the simulation to look at.
+/// The tasks' in-memory file systems on a simulated host; the simulation inspects the files that each task sees.
 package final class SimulatedTaskFiles: TaskFiles {
     package let protection = Protection.secure
     private let host: SimulatedHost

@@ -2,14 +2,14 @@ import Bytes
 import Model
 import Raft
 
-/// Hosts, the network between them and everything that is going to happen, from one seed and in one thread.
+/// Hosts, the network between them and all future events, from one seed and in one thread.
 ///
-/// Time is in microseconds. What happens belongs to a process, and is void when that has ended; each happening is a
-/// turn of that process's loop, as on Linux.
+/// Time is in microseconds. An event that belongs to a process is void once that process has ended; each such event is
+/// a turn of the process's loop, as on Linux.
 package final class SimulatedWorld {
     private struct Happening {
         var process: SimulatedProcess?
-        /// Whether it is a turn of the process's loop, or happens below it, in its kernel.
+        /// Whether the event is a turn of the process's loop, or happens outside it, in its kernel.
         var isTurn: Bool
         var run: () -> Void
     }
@@ -17,19 +17,19 @@ package final class SimulatedWorld {
     package var random: SplitMix
     private var schedule = Schedule<Happening>()
     package private(set) var hosts: [SimulatedHost] = []
-    /// Happenings so far.
+    /// The number of events so far.
     package private(set) var events = 0
     /// One-way cuts, by the places of the hosts.
     package var cuts: Set<[Int]> = []
-    /// Of a way over the network, beside what the bytes take: from the least to the most, in microseconds.
+    /// The range of one-way network latency, excluding transmission time, in microseconds.
     package var delays: ClosedRange<UInt64> = 100...400
     /// Whether one delay in a hundred is a hundred times as long, and data comes in pieces.
     package var isRough = false
     /// Called when a task's program has begun to run.
     package var started: ((SimulatedHost, SimulatedProgram) -> Void)?
-    /// What broke a rule that the simulated parts know, such as a wipe under a live task.
+    /// The first invariant violation that a simulated part noticed, such as a wipe under a live task.
     package var wrong: String?
-    /// Stands for a fault that nobody has found yet: a daemon crashes in such a duty.
+    /// Stands for an undiscovered bug: a daemon crashes in any duty for which this is true.
     var isFatal: (Duty) -> Bool = { _ in false }
 
     package init(seed: UInt64) { random = SplitMix(seed: seed) }
@@ -47,9 +47,9 @@ package final class SimulatedWorld {
 
     package func pick<T>(_ list: [T]) -> T { list[Int(below(UInt64(list.count)))] }
 
-    // MARK: - What happens
+    // MARK: - Events
 
-    /// Plans what belongs to no process.
+    /// Plans an event that belongs to no process.
     package func plan(after microseconds: UInt64, _ run: @escaping () -> Void) {
         schedule.plan(at: now + microseconds, Happening(isTurn: false, run: run))
     }
@@ -60,7 +60,7 @@ package final class SimulatedWorld {
         schedule.plan(at: now + microseconds, Happening(process: process, isTurn: isTurn, run: run))
     }
 
-    /// The next happening; the process whose turn it was, if it was one's.
+    /// Runs the next event, and returns the process that it belongs to, if any.
     package func advance() -> SimulatedProcess? {
         while let next = schedule.next() {
             guard let process = next.process else {
@@ -85,7 +85,7 @@ package final class SimulatedWorld {
         !cuts.isEmpty && cuts.contains([from.place, to.place])
     }
 
-    /// How long `bytes` are on their way, at a gigabit a second.
+    /// The transit time of `bytes`, at a gigabit a second.
     func delay(_ bytes: Int) -> UInt64 {
         var delay = delays.lowerBound + below(delays.upperBound - delays.lowerBound + 1)
         if isRough, below(100) == 0 { delay *= 100 }

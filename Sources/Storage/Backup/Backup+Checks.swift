@@ -6,7 +6,7 @@ import Segments
 import Store
 import Wire
 
-// MARK: - Whether it would help
+// MARK: - Whether the backup can be restored
 
 extension Backup {
     /// Opens every value that the store keeps, and forgets it at once; returns how many there are.
@@ -21,7 +21,7 @@ extension Backup {
             }
         }
         for token in store.cluster?.tokens ?? [] {
-            // A token's envelope stands in the place of a secret named by its handle.
+            // A token's envelope is sealed as if it were a secret whose ID is the token's handle.
             _ = try open(token.sealed, SecretID(high: token.handle.high, low: token.handle.low), "a join token")
         }
         return count
@@ -52,10 +52,10 @@ extension Backup {
         }
     }
 
-    /// Begins a cluster from it as a restore does, but in memory: the log is written, opened, and its store loaded and
-    /// held against the invariants.
+    /// Restores a cluster from the backup, but in memory: the log is written and opened, and its store is loaded and
+    /// checked against the invariants.
     ///
-    /// - Throws: `Failure` for what would have failed.
+    /// - Throws: the `Failure` that a real restore would have met.
     package consuming func rehearse(random generator: inout SecureGenerator) throws(Failure) {
         var manager = Node()
         manager.id = NodeID(random: &generator)
@@ -72,7 +72,7 @@ extension Backup {
         do throws(LogError) {
             try Beginning.write(
                 store, log: log, snapshots: snapshots, identity: identity, keys: keys, random: generator)
-            // Only one of the two need be in memory.
+            // Only one of the two stores needs to be in memory.
             store = ReplicatedStore()
             let (_, found) = try LogWriter.open(
                 log, snapshots: snapshots, identity: identity, keys: keys, random: generator)
@@ -94,7 +94,7 @@ extension Backup {
     }
 }
 
-/// A folder in memory: what a rehearsal writes is on no disk.
+/// A folder in memory, so that a rehearsal writes nothing to disk.
 private final class MemoryFolder: SegmentFiles {
     private var files: [String: [UInt8]] = [:]
 

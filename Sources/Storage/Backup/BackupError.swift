@@ -1,28 +1,28 @@
 import Model
 import Store
 
-/// Why a backup can't be made or read. What opens badly says only that: which byte or key it was is for nobody to learn.
+/// The reason why a backup can't be made or read. A failed opening never reveals which byte or key was wrong.
 package enum BackupError: Error, Equatable {
-    /// The text of a key is none; says why.
+    /// The text is not a valid key; the string says why.
     case key(String)
-    /// It is for another key or passphrase.
+    /// The backup is sealed to another key or passphrase.
     case otherKey
     /// Deriving the passphrase's key takes more memory than there is.
     case memory(kib: UInt32)
-    /// It does not begin as a backup does.
+    /// The file does not begin as a backup does.
     case foreign
-    /// A newer version made it.
+    /// A newer version made the backup.
     case newer(UInt32)
-    /// Some of it is not what was written.
+    /// Some bytes differ from those that were written.
     case damaged
-    /// It ends before its end.
+    /// The file ends too early.
     case cut
-    /// It opens, and what it holds is no whole store.
+    /// The backup opens, but does not hold a complete store.
     case content(StoreError)
 }
 
 extension Failure {
-    /// `subject` is what was read, as the person called it.
+    /// `subject` names the input as the person called it.
     package init(_ error: BackupError, _ subject: String) {
         switch error {
         case .key(let why): self.init(.invalid, "\(subject) is not a backup key", why: why)

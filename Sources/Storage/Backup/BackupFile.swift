@@ -4,7 +4,7 @@ import Primitives
 import Segments
 import Wire
 
-/// The clear beginning of a backup: for whom it is sealed. `proto/README.md`, "Backup".
+/// The unencrypted header of a backup, which names its recipient. `proto/README.md`, "Backup".
 package struct BackupHeader: Equatable, Sendable {
     package var recipient: BackupRecipient
     let ephemeral: PublicKey
@@ -15,7 +15,7 @@ package struct BackupHeader: Equatable, Sendable {
     static let newestVersion: UInt32 = 2
     /// Where the checksum is, from version 2 on.
     private static let sumPlace = 20..<24
-    /// What the commitment follows, and the key is bound to.
+    /// The bytes that precede the commitment, and to which the key is bound.
     private static let boundBytes = 104
 
     /// - Throws: `BackupError`: `cut` for fewer bytes than a header has.
@@ -24,7 +24,7 @@ package struct BackupHeader: Equatable, Sendable {
         guard isSummed || bytes.prefix(8).elementsEqual(Self.magic.prefix(bytes.count)) else { throw .foreign }
         guard bytes.count >= Self.byteCount else { throw .cut }
         version = bytes.word(at: 8)
-        // Without the sum a changed bit would send its reader looking for another key, or another program.
+        // Without the checksum a flipped bit would send the user looking for another key, or another program.
         guard isSummed || version == 1 else { throw .damaged }
         guard version <= Self.newestVersion else { throw .newer(version) }
         var recipient = BackupRecipient()
@@ -35,7 +35,7 @@ package struct BackupHeader: Equatable, Sendable {
         self.recipient = recipient
         guard recipient.isValid, let ephemeral = PublicKey(bytes.slice(72..<104)) else { throw .damaged }
         self.ephemeral = ephemeral
-        // Whatever a reader would overlook is refused.
+        // Bytes that parsing ignores must have their expected values too.
         guard bound == bytes.slice(0..<Self.boundBytes) else { throw .damaged }
     }
 
@@ -54,7 +54,7 @@ package struct BackupHeader: Equatable, Sendable {
         return Bytes(bytes)
     }
 
-    /// Of what is between magic and commitment, but for the sum itself.
+    /// The checksum of the bytes between magic and commitment, excluding the checksum itself.
     private static func sum(_ header: Bytes) -> [UInt8] {
         let covered =
             header.slice(magic.count..<sumPlace.lowerBound).array + header.slice(sumPlace.upperBound..<boundBytes).array
@@ -80,13 +80,13 @@ final class BackupSeal {
         case end = 4
     }
 
-    /// The clear part of a chunk.
+    /// The unencrypted part of a chunk.
     struct Frame {
         static let byteCount = 16
         var length: Int
         var covers: Int
         var kind: Kind
-        /// Of the whole chunk.
+        /// The size of the whole chunk.
         var byteCount: Int { Self.byteCount + length + XChaCha.tagBytes }
 
         init(_ kind: Kind, length: Int, covers: Int) {
@@ -95,7 +95,7 @@ final class BackupSeal {
             self.kind = kind
         }
 
-        /// `nil`: it is none.
+        /// `nil`: the bytes are not a valid frame.
         init?(_ bytes: Bytes) {
             guard let kind = Kind(rawValue: bytes[8]), bytes.slice(9..<16).allSatisfy({ $0 == 0 }) else { return nil }
             self.init(kind, length: Int(bytes.word(at: 0)), covers: Int(bytes.word(at: 4)))

@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Primitives
 
-/// The texts of a backup's keys: `CNCLB-1-p-…` may be known to all, `CNCLB-1-s-…` opens. `proto/README.md`, "Backup".
+/// The text form of backup keys: `CNCLB-1-p-…` is public, `CNCLB-1-s-…` opens backups. `proto/README.md`, "Backup".
 package enum BackupKey {
     private static let headBytes = 10
     package static let textBytes = 68
@@ -35,7 +35,7 @@ package enum BackupKey {
     /// Whether `text` begins as a private key does.
     package static func isSecret(_ text: String) -> Bool { text.uppercased().hasPrefix("CNCLB-1-S-") }
 
-    /// The private key that `text` spells, white space around it aside.
+    /// The private key that `text` spells, ignoring surrounding white space.
     ///
     /// - Throws: `BackupError.key`.
     package static func readSecret(_ text: borrowing SecretBytes) throws(BackupError) -> AgreementKey {
@@ -99,15 +99,15 @@ package enum BackupKey {
 }
 
 extension BackupRecipient {
-    /// Whoever has the private half of `key`.
+    /// The recipient that holds the private half of `key`.
     package init(_ key: PublicKey) {
         self.init()
         self.key = key.bytes
     }
 
-    /// Whoever knows a passphrase; its key is in the second part.
+    /// A recipient that is protected by a passphrase, and its private key.
     ///
-    /// A third of a second and 256 MiB a try, unless told otherwise; so never on a loop.
+    /// By default each attempt takes a third of a second and 256 MiB, so never call this on an event loop.
     ///
     /// - Throws: `BackupError.memory`.
     package static func make(

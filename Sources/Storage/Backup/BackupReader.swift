@@ -7,16 +7,16 @@ import Segments
 import Store
 import Wire
 
-/// What a backup holds.
+/// The contents of a backup.
 package struct Backup: Sendable {
     package var head: BackupHead
     package var keys: ClusterKeyring
     package var store: ReplicatedStore
 }
 
-/// Reads a backup from its bytes, in portions of any size, and believes nothing of it.
+/// Reads a backup from its bytes, in portions of any size, and trusts none of them.
 ///
-/// One thread at a time; never on a loop.
+/// One thread at a time; never on an event loop.
 package final class BackupReader: @unchecked Sendable {
     private let key: AgreementKey
     private var seal: BackupSeal?
@@ -31,7 +31,7 @@ package final class BackupReader: @unchecked Sendable {
 
     /// Takes the next bytes.
     ///
-    /// - Throws: `BackupError`; the reader is of no use afterwards.
+    /// - Throws: `BackupError`; the reader is unusable afterwards.
     package func take(_ portion: Bytes) throws(BackupError) {
         guard !isEnded || portion.isEmpty else { throw .damaged }
         pending.append(contentsOf: portion)
@@ -53,7 +53,7 @@ package final class BackupReader: @unchecked Sendable {
         guard !isEnded || pending.isEmpty else { throw .damaged }
     }
 
-    /// All that it holds, once the whole file was taken.
+    /// The backup's contents, once the whole file has been read.
     ///
     /// - Throws: `BackupError`.
     package func finish() throws(BackupError) -> Backup {
@@ -122,7 +122,7 @@ package final class BackupReader: @unchecked Sendable {
         return isOpen ? Bytes(text) : nil
     }
 
-    /// The keys are never in ordinary memory.
+    /// Opens the keyring's chunk; the keys are never in ordinary memory.
     private func secret(_ frame: BackupSeal.Frame, _ chunk: Bytes) -> ClusterKeyring? {
         guard frame.length > 0 else { return nil }
         let text = try? unsafe SecretBytes(count: frame.length) {

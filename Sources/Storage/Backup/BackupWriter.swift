@@ -7,23 +7,23 @@ import Segments
 import Store
 import Wire
 
-/// Makes a backup, portion by portion, from a store that goes on meanwhile.
+/// Makes a backup, portion by portion, while the store keeps changing.
 ///
-/// One thread at a time; each portion is some milliseconds of work, so never on a loop. What is held is one portion
-/// and what the store has changed since.
+/// One thread at a time; each portion takes some milliseconds, so never on an event loop. The memory held is one
+/// portion, plus the old state of anything that the store has changed since.
 package final class BackupWriter: @unchecked Sendable {
-    /// `nil` once it was read to its end: then the store's old state is let go, on the thread that read it.
+    /// `nil` once it was read to its end: the store's old state is then released, on the thread that read it.
     private var saved: SavedStore?
     private let seal: BackupSeal
     private let deflater = Deflater()
-    /// What waits to be put as it is: ciphertext, and records too small to be worth deflating.
+    /// Bytes that wait to be written uncompressed: ciphertext, and records too small to be worth deflating.
     private var gathered: [UInt8] = []
     private var output: [UInt8]
 
     /// Smaller runs of records are not deflated: resetting the compressor would cost more than it saves.
     private static let leastDeflated = 4096
 
-    /// - Throws: `key` for a recipient whose key is no key.
+    /// - Throws: `key` for a recipient whose key is invalid.
     package init(
         _ saved: SavedStore, head: BackupHead, keys: ClusterKeyring, for recipient: BackupRecipient,
         random generator: inout some RandomNumberGenerator
@@ -41,9 +41,9 @@ package final class BackupWriter: @unchecked Sendable {
         unsafe keys.encodedSecret().borrow { unsafe seal.seal(.keys, $0, covers: 0, to: &output) }
     }
 
-    /// The next bytes of the file, at most about 128 KiB less some; `nil`: that was all.
+    /// The next bytes of the file, at most 64 KiB; `nil`: the file is complete.
     ///
-    /// - Throws: as `SavedStore.next`; the backup is to be given up then.
+    /// - Throws: as `SavedStore.next`; the backup must then be abandoned.
     package func next() throws(Failure) -> Bytes? {
         while output.count < LogLimits.chunkBytes / 2, let piece = try saved?.next() {
             take(piece)
@@ -60,7 +60,7 @@ package final class BackupWriter: @unchecked Sendable {
         return portion
     }
 
-    /// Lets go of the store's old state: for a backup that nobody wants any more.
+    /// Releases the store's old state, for a backup that is no longer wanted.
     package func giveUp() { saved = nil }
 
     private func take(_ piece: SavedPiece) {

@@ -5,7 +5,7 @@ import Sealing
 import Segments
 import Wire
 
-/// What a manager's log and snapshots come to, read without changing them: for tools. Sizes and places, never content.
+/// A read-only summary of a manager's log and snapshots, for tools. Sizes and offsets, never content.
 package struct LogSummary: Sendable {
     package struct Place: Equatable, Sendable {
         package var file: String
@@ -16,7 +16,7 @@ package struct LogSummary: Sendable {
     package struct Kind: Equatable, Sendable {
         package var name: String
         package var count = 0
-        /// As they rest.
+        /// Their stored size.
         package var bytes = 0
     }
 
@@ -31,30 +31,30 @@ package struct LogSummary: Sendable {
     package private(set) var segmentBytes = 0
     package private(set) var records = 0
     package private(set) var recordBytes = 0
-    /// Kept to be written over, and kept until a doubt has ended.
+    /// Bytes of spare segments, kept to be overwritten, and of void ones, kept until a doubt has ended.
     package private(set) var spareBytes = 0
     package private(set) var voidBytes = 0
-    /// In the order of the log; an unfinished write at its end is none.
+    /// The damaged places, in the order of the log; an unfinished write at its end is not damage.
     package private(set) var damage: [Place] = []
     package private(set) var torn: Place?
-    /// Those that open to their end; ascending.
+    /// The snapshots that open to their end, ascending.
     package private(set) var snapshots: [Snapshot] = []
 
-    /// The entry up to which there must be a snapshot.
+    /// The index up to which a snapshot must exist.
     private var covered = Index.zero
 
-    /// Whether keys were there for what follows.
+    /// Whether keys were given; the properties below need them.
     package private(set) var isOpen = false
     package private(set) var kinds: [Kind] = []
-    /// The last one that was written in the log.
+    /// The last hard state written to the log.
     package private(set) var hardState = HardState()
-    /// Of the entries that the log holds, also those that a snapshot covers.
+    /// The first and last index of the entries in the log, including those that a snapshot covers.
     package private(set) var first = Index.zero
     package private(set) var last = Index.zero
 
     /// Reads all of `log` and, where there are any, `snapshots`.
     ///
-    /// - Throws: for files that can't be read at all, and for keys that are not theirs.
+    /// - Throws: if a file can't be read at all, or the keys do not belong to the files.
     package init(log: any SegmentFiles, snapshots: (any SegmentFiles)?, keys: LogKeys?) throws(LogError) {
         isOpen = keys != nil
         let box = Box(self)
@@ -103,7 +103,7 @@ package struct LogSummary: Sendable {
         }
     }
 
-    /// `command`, `opening` or `configuration`; of a newer version its number.
+    /// `command`, `opening` or `configuration`; for a kind from a newer version, its number.
     package static func name(of kind: EntryKind) -> String {
         EntryKind.names.first { $0.0 == kind.rawValue }.map { $0.1.dropFirst("ENTRY_KIND_".count).lowercased() }
             ?? "kind \(kind.rawValue)"

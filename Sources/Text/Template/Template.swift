@@ -1,11 +1,11 @@
-/// A text with places to fill in from a JSON value: the part of Go's templates that `--format` is used for.
+/// A text with placeholders to fill from a JSON value: the subset of Go's templates that `--format` needs.
 ///
 ///     {{.Name}}  {{.Spec.Labels}}  {{$.ID}}      fields of the value; `.` is the value itself, `$` the outermost
 ///     {{range .Members}}…{{else}}…{{end}}        once for each element
 ///     {{if .Leader}}…{{else if .Voter}}…{{end}}  `with` also makes the condition the value
 ///     {{json .}}  {{.Name | upper}}              functions; `-` inside a brace trims the white space beside it
 ///
-/// A field that is not there is an error that names those that are, but is empty in a condition.
+/// A missing field is an error that lists the existing fields; in a condition it counts as empty.
 package struct Template: Sendable {
     /// Size of the text, and how deep blocks and parentheses may nest; bounds the reader's own recursion.
     package enum Limits {
@@ -15,7 +15,7 @@ package struct Template: Sendable {
 
     let nodes: [Node]
 
-    /// What a template is made of.
+    /// A part of a template.
     indirect enum Node: Sendable {
         case text(String)
         case output(Pipeline)
@@ -24,7 +24,7 @@ package struct Template: Sendable {
         case range(Pipeline, each: [Node], otherwise: [Node])
     }
 
-    /// Calls, of which each gets the result of the one before it as its last argument.
+    /// A chain of calls; each gets the previous result as its last argument.
     struct Pipeline: Sendable {
         var calls: [Call]
     }
@@ -36,7 +36,7 @@ package struct Template: Sendable {
     }
 
     indirect enum Operand: Sendable {
-        /// Names to follow from the value, or from the outermost one.
+        /// A path of field names from the current value, or from the outermost one.
         case field(root: Bool, [String])
         case literal(JSON)
         case pipeline(Pipeline, [String])
@@ -51,7 +51,7 @@ package struct Template: Sendable {
         nodes = try reader.document()
     }
 
-    /// Whether it has no blocks, so that nothing in it is done more than once.
+    /// Whether the template has no blocks, so that no part of it runs more than once.
     package var isPlain: Bool {
         nodes.allSatisfy { node in
             switch node {
@@ -64,7 +64,7 @@ package struct Template: Sendable {
     /// The text for `value`, to be printed: control characters of the value are escaped, those of the template are not.
     /// So no value moves a cursor, or forges a line or a column. `json` gives a value exactly.
     ///
-    /// - Throws: `TextError.template` when it asks for what is not there.
+    /// - Throws: `TextError.template` when the template refers to something missing.
     package func fill(_ value: JSON) throws(TextError) -> String {
         var output = ""
         var evaluation = Evaluation(root: value, left: .max, isPrinted: true)
@@ -72,11 +72,11 @@ package struct Template: Sendable {
         return output
     }
 
-    /// The text for `value`, unescaped, for templates that nobody trusts: each function may make much more of what the one before it
-    /// made.
+    /// The text for `value`, unescaped, for untrusted templates, in which each function may multiply the size of the
+    /// previous result.
     ///
-    /// - Parameter left: bytes that may still be made, about; what is made here is taken off.
-    /// - Throws: `TextError.template` when it asks for what is not there, or for more than is left.
+    /// - Parameter left: roughly how many bytes may still be produced; this call deducts its share.
+    /// - Throws: `TextError.template` when the template refers to something missing, or exceeds `left`.
     package func fill(_ value: JSON, within left: inout Int) throws(TextError) -> String {
         var output = ""
         var evaluation = Evaluation(root: value, left: left)
@@ -85,7 +85,7 @@ package struct Template: Sendable {
         return output
     }
 
-    /// The first names of all fields that are put out, such as `Name` of `{{upper .Name}}`, in order.
+    /// The last path component of every field that is output, such as `Name` of `{{upper .Name}}`, in order.
     package var fields: [String] {
         var names: [String] = []
         func collect(_ pipeline: Pipeline) {
@@ -109,7 +109,7 @@ package struct Template: Sendable {
 /// One run of a template over a value.
 private struct Evaluation {
     let root: JSON
-    /// Bytes that may still be made.
+    /// The bytes that may still be produced.
     var left: Int
     /// Whether fields are escaped on their way to the output.
     var isPrinted = false
@@ -155,12 +155,12 @@ private struct Evaluation {
         }
     }
 
-    /// `lenient`: what is not there is null instead of an error. `escaping`: fields are made printable.
+    /// `lenient`: a missing field is null instead of an error. `escaping`: fields are made printable.
     private mutating func evaluate(
         _ pipeline: Template.Pipeline, _ value: JSON, lenient: Bool = false, escaping: Bool = false
     ) throws(TextError) -> JSON {
         var result: JSON?
-        // `json` escapes all that reaches it in its own way.
+        // `json` does its own escaping of everything that reaches it.
         let lastJSON = pipeline.calls.lastIndex { $0.function == "json" } ?? -1
         for (place, call) in pipeline.calls.enumerated() {
             let escaping = escaping && place > lastJSON
@@ -168,7 +168,7 @@ private struct Evaluation {
             for operand in call.operands { arguments.append(try evaluate(operand, value, lenient, escaping)) }
             if let result { arguments.append(result) }
             if let function = call.function {
-                // Before it is made: a few dozen in a row could fill any memory.
+                // Charged before the call: a few dozen chained calls could exhaust any memory.
                 try spend(TemplateFunctions.mostBytes(function, arguments))
                 result = try TemplateFunctions.call(function, arguments)
             } else {
@@ -194,7 +194,7 @@ private struct Evaluation {
     private mutating func follow(_ path: [String], from start: JSON, _ lenient: Bool) throws(TextError) -> JSON {
         var value = start
         for name in path {
-            // Its names are looked through.
+            // The lookup scans the object's keys.
             if case .object(let object) = value { try spend(object.count) }
             if let next = value[name] {
                 value = next

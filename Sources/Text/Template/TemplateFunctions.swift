@@ -40,13 +40,13 @@ enum TemplateFunctions {
         }
     }
 
-    /// The most bytes that a function makes of its arguments, or looks at.
+    /// The most bytes that a function produces from its arguments, or reads.
     static func mostBytes(_ name: String, _ arguments: [JSON]) -> Int {
-        // It goes through names alone.
+        // `index` scans only keys.
         if name == "index" { return arguments.reduce(0) { $0 + ($1.object?.count ?? 1) } }
         let bytes = arguments.reduce(0) { $0 + self.bytes($1) }
         switch name {
-        // Of each byte of a text six may come, of a letter three others.
+        // `json` can turn one byte into six; a change of case can turn one letter into three.
         case "json": return 6 * bytes
         case "upper", "lower": return 3 * bytes
         case "join":
@@ -57,7 +57,7 @@ enum TemplateFunctions {
         }
     }
 
-    /// Of the texts in a value, and what stands around them.
+    /// The size of the strings in a value, with their punctuation.
     private static func bytes(_ value: JSON) -> Int {
         switch value {
         case .null, .bool, .integer, .number: 24
@@ -104,7 +104,7 @@ enum TemplateFunctions {
         return text
     }
 
-    /// A list and what goes between, as for lists of objects; or what goes between and texts, as in a service's spec.
+    /// Joins a list and a separator, as for lists of objects; or a separator and strings, as in a service's spec.
     private static func join(_ arguments: [JSON]) throws(TextError) -> String {
         if let list = arguments[0].array {
             guard arguments.count == 2 else { throw .template("join was given \(arguments.count) arguments") }
@@ -133,7 +133,7 @@ enum TemplateFunctions {
                     throw .template("index \(place) is out of range; there are \(values.count)")
                 }
                 value = values[place]
-            // A label that an object does not have is the empty text, as in Go.
+            // A missing label is the empty string, as in Go.
             case (.object(let object), .string(let name)): value = object[name] ?? ""
             default: throw .template("index can't take \(show(key)) of \(show(value).truncated(to: 40))")
             }

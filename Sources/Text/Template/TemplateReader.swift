@@ -12,7 +12,7 @@ struct TemplateReader {
         /// Closes a parenthesis; names may follow it, as in `(index .List 0).Name`.
         case close([String])
     }
-    /// What ended a list of nodes.
+    /// The token that ended a list of nodes.
     private enum End {
         case text, end
         case otherwise(String)
@@ -63,7 +63,7 @@ struct TemplateReader {
         }
     }
 
-    /// Where the `}}` of an action is, outside quotes.
+    /// The position of the action's `}}`, outside quotes.
     private static func end(of text: Substring) -> String.Index? {
         var quote: Character?
         var place = text.startIndex
@@ -287,7 +287,7 @@ extension String {
 }
 
 extension Substring {
-    /// The first place where `text` stands.
+    /// The range of the first occurrence of `text`.
     fileprivate func range(of text: String) -> Range<String.Index>? {
         var place = startIndex
         while place < endIndex {

@@ -7,10 +7,10 @@ import Wire
 // MARK: - Backups
 
 extension Client {
-    /// Has the cluster's state sealed to `recipient`, and hands on the file's bytes as they come.
+    /// Has the daemon seal the cluster's state to `recipient`, and passes the file's bytes to `body` as they arrive.
     ///
-    /// - Returns: the reply, with the index of the last entry in it; only then it is whole.
-    /// - Throws: `Failure` of the daemon, of the connection, or of `body`.
+    /// - Returns: the reply, with the index of the backup's last entry; only then is the backup complete.
+    /// - Throws: `Failure` from the daemon, the connection or `body`.
     func backup(
         for recipient: BackupRecipient, stale: Bool, _ body: (Bytes) throws(Failure) -> Void
     ) throws(Failure) -> Reply {
@@ -30,7 +30,7 @@ extension Client {
         }
     }
 
-    /// Begins a cluster from the file that `next` reads, portion by portion.
+    /// Restores a cluster from the backup that `next` reads, chunk by chunk.
     func restore(_ wish: RestoreCluster, _ next: () throws(Failure) -> Bytes?) throws(Failure) -> Reply {
         let stream = begin(.restoreCluster(wish), stale: false, flags: [])
         while let portion = try next(), !isAnswered(stream) {

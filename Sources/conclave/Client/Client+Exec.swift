@@ -11,7 +11,7 @@ import Wire
 extension Client {
     /// Runs a program inside a task until it ends, or is detached, and returns its exit code.
     ///
-    /// - Throws: `Failure` when it could not be run; its code is 125, 126 or 127 for the shell.
+    /// - Throws: `Failure` when the program could not be run; the shell sees exit code 125, 126 or 127.
     func exec(_ start: ExecStart) throws(Failure) -> Int32 {
         let stream = multiplexer.openStream()
         var mode = try Self.rawMode(for: start)
@@ -29,7 +29,7 @@ extension Client {
             let message = try next(stream, until: nil)
             switch message.type {
             case .execOutput:
-                // As of a program that writes into a pipe which nobody reads.
+                // The exit code of a program that writes to a closed pipe.
                 if try !pass(message) { return 128 + SIGPIPE }
             case .execExit:
                 if let failure = input?.failure {
@@ -46,7 +46,7 @@ extension Client {
         }
     }
 
-    /// Of this terminal, if the program has one and reads what is typed.
+    /// Puts this terminal into raw mode, if the program has a terminal and reads input.
     private static func rawMode(for start: ExecStart) throws(Failure) -> TerminalMode? {
         guard start.terminal, start.input, TerminalMode.isTerminal(STDIN_FILENO) else { return nil }
         do throws(SystemError) {
@@ -56,11 +56,11 @@ extension Client {
         }
     }
 
-    /// Writes what the program wrote; `false`: nobody reads it any more.
+    /// Writes the program's output; `false`: the reader is gone.
     ///
-    /// - Throws: `Failure` when it can't be written, such as on a full disk: what was cut must not look whole.
+    /// - Throws: `Failure` when the write fails, as on a full disk: truncated output must not look complete.
     private func pass(_ message: Multiplexer.Incoming) throws(Failure) -> Bool {
-        // A program may print a secret: what it printed is here no longer than it takes to pass it on.
+        // A program may print a secret, so its output is wiped as soon as it has been passed on.
         defer { message.body.wipe() }
         guard let output = try? ExecOutput.decode(message.body) else { return true }
         do throws(SystemError) {
@@ -112,7 +112,7 @@ private final class InputPump: ConnectionEvents {
     private let pass: (Bytes, Bool) -> Bool
     private let kill: () -> Void
     private var isPaused = false
-    /// Why not all of it could be read.
+    /// The error that cut the input short, if any.
     private(set) var failure: SystemError?
 
     init(kill: @escaping () -> Void, _ pass: @escaping (Bytes, Bool) -> Bool) {
@@ -121,7 +121,7 @@ private final class InputPump: ConnectionEvents {
     }
 
     func received(_ bytes: Bytes) {
-        // Each frame is a copy, and the channel's.
+        // Each frame holds a copy, which the channel owns.
         defer { bytes.wipe() }
         var offset = 0
         while offset < bytes.count {
@@ -134,7 +134,7 @@ private final class InputPump: ConnectionEvents {
         }
     }
 
-    /// Goes on once what was held has gone.
+    /// Resumes reading once the held bytes have been sent.
     func watch(_ loop: Loop, isHeld: @escaping () -> Bool) {
         loop.after(.milliseconds(10)) { [weak self] in
             guard let self else { return }
@@ -149,9 +149,9 @@ private final class InputPump: ConnectionEvents {
     func receivedEnd() {}
     func drained() {}
     func closed(_ reason: CloseReason) {
-        // What is not open for reading, as behind `nohup`, has nothing that could be cut.
+        // Input that is not open for reading, as under `nohup`, is empty rather than truncated.
         guard case .failed(let error) = reason, error.code != EBADF else { return _ = pass(Bytes(), true) }
-        // A program that takes this for the end would go on with a part.
+        // A program that took this error for the end of input would continue with partial data.
         failure = error
         kill()
     }

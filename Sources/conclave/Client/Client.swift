@@ -14,13 +14,13 @@ final class Client: ConnectionEvents {
     var multiplexer: Multiplexer
     private(set) var messages: [Multiplexer.Incoming] = []
     private(set) var isGone = false
-    /// For how long this end has listened and heard nothing. Time in which it was stopped or blocked does not count.
+    /// How long this end has waited without hearing from the daemon, not counting time spent stopped or blocked.
     private var silence = Duration.zero
 
     /// Connects.
     ///
     /// - Parameter host: `unix:///path`, or a path.
-    /// - Throws: `Failure` of code `unavailable` when nobody listens, `denied` when this user may not.
+    /// - Throws: `Failure` with code `unavailable` when no daemon listens, `denied` when this user lacks permission.
     init(host: String, timeout: Duration) throws(Failure) {
         self.timeout = timeout
         multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: loop.now)
@@ -67,7 +67,7 @@ final class Client: ConnectionEvents {
 
     func send(_ type: FrameType, stream: UInt32, flags: FrameFlags = [], _ body: Bytes) {
         guard body.count <= Limits.messageBytes else {
-            // Answered here as a daemon would, if it could be sent so much.
+            // The request is too large to send, so it is refused here as the daemon would refuse it.
             let failure = Failure(
                 .invalid, "the request has \(body.count) bytes; at most \(Limits.messageBytes) are allowed",
                 try: "put large data into a config")
@@ -90,7 +90,7 @@ final class Client: ConnectionEvents {
         }
     }
 
-    /// The next message of a stream; waits for it. Without a deadline it waits for as long as the daemon answers pings.
+    /// Waits for the next message of a stream; without a deadline, for as long as the daemon answers pings.
     func next(_ stream: UInt32, until deadline: Moment?) throws(Failure) -> Multiplexer.Incoming {
         while true {
             if let place = messages.firstIndex(where: { $0.stream == stream }) { return messages.remove(at: place) }
@@ -128,16 +128,16 @@ final class Client: ConnectionEvents {
 // MARK: - Requests
 
 extension Client {
-    /// Asks and waits; the pages of a list are joined.
+    /// Sends a request and waits for the reply; the pages of a list are joined.
     ///
-    /// - Throws: the failure in the reply, or that of the connection.
+    /// - Throws: the failure in the reply, or the connection's.
     func ask(_ operation: Operation, stale: Bool = false) throws(Failure) -> Reply {
         var pages: [Reply] = []
         try replies(to: operation, stale: stale, until: answerIsDue) { reply throws(Failure) in pages.append(reply) }
         return Reply(pages: pages, of: operation)
     }
 
-    /// The daemon gives up by itself; this end waits a little longer for it to say so.
+    /// The daemon times out by itself; this end waits a little longer, to receive that failure.
     private var patience: Duration { timeout + .seconds(5) }
     var answerIsDue: Moment { loop.now + patience }
 
@@ -151,10 +151,10 @@ extension Client {
         return request
     }
 
-    /// Asks and hands on each reply, until the last.
+    /// Sends a request and passes each of its replies to `body`.
     ///
-    /// - Parameter deadline: for the next reply; evaluated anew for each.
-    /// - Throws: the failure in a reply, that of the connection, or of `body`.
+    /// - Parameter deadline: for the next reply; evaluated again for each.
+    /// - Throws: the failure from a reply, the connection or `body`.
     func replies(
         to operation: Operation, stale: Bool = false, until deadline: @autoclosure () -> Moment? = nil,
         _ body: (Reply) throws(Failure) -> Void
@@ -176,24 +176,24 @@ extension Client {
     }
 }
 
-// MARK: - What tasks wrote
+// MARK: - Task logs
 
 extension Client {
-    /// What comes in a stream of logs.
+    /// A message in a stream of logs.
     enum LogMessage {
         case source(LogsSource)
         case chunk(LogsChunk)
-        /// Of one task.
+        /// The end of one task's log.
         case end(LogsEnd)
-        /// It broke off, and the rest is asked for again.
+        /// The stream broke off, and the rest is requested again.
         case interrupted(Failure)
     }
 
-    /// Reads the output of tasks; the next part comes when `body` has returned.
+    /// Reads the output of tasks; the next chunk comes once `body` has returned.
     ///
-    /// Who follows asks for the rest when the leader is lost, or can't keep what waits to be read.
+    /// When following, requests the rest again if the leader is lost or can't buffer the unread output.
     ///
-    /// - Throws: `Failure` when nothing of it could be read, or of `body`.
+    /// - Throws: `Failure` when no output could be read, or from `body`.
     func logs(_ start: LogsStart, _ body: (LogMessage) throws(Failure) -> Void) throws(Failure) {
         var start = start
         var places: [TaskID: LogsPosition] = [:]
@@ -208,7 +208,7 @@ extension Client {
             } catch {
                 guard start.follow, isBegun, error.code == .unavailable || error.code == .notLeader else { throw error }
                 try body(.interrupted(error))
-                // The newest that fit: of older tasks nothing more comes.
+                // Only the newest positions that fit: older tasks write nothing more.
                 start.known = places.values.sorted { $0.time > $1.time }.prefix(4096).sorted { $0.taskID < $1.taskID }
             }
         }
@@ -247,15 +247,15 @@ extension LogsChunk {
     }
 }
 
-// MARK: - What tasks use
+// MARK: - Resource usage
 
 extension Client {
-    /// Asked for at once: a quarter of what one client may have under way.
+    /// Usage requests in flight at once: a quarter of one client's limit.
     private static let mostUsages = 64
 
-    /// What each of `tasks` uses now, in their order; of one that can't tell, why.
+    /// The current resource usage of each of `tasks`, in order, or the reason why it is unknown.
     ///
-    /// - Throws: `Failure` of the connection.
+    /// - Throws: `Failure` from the connection.
     func usage(of tasks: [TaskID]) throws(Failure) -> [TaskUsage] {
         var usages: [TaskUsage] = []
         while usages.count < tasks.count {

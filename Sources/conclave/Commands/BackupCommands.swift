@@ -27,7 +27,7 @@ enum BackupCommands {
         "key", nil, "path", "File with the private key from \"conclave backup keygen\""
     ).offering([.files])
 
-    // MARK: - Making
+    // MARK: - Creating
 
     private static let create: Verb = Verb(
         "create", "Store the cluster's state in a file",
@@ -82,7 +82,7 @@ enum BackupCommands {
         return 0
     }
 
-    // MARK: - Trying out
+    // MARK: - Testing
 
     private static let verify: Verb = Verb(
         "verify", "Decrypt a whole backup and summarize its contents",
@@ -125,7 +125,7 @@ enum BackupCommands {
         return 0
     }
 
-    /// The running cluster's state, sealed on its way to a key that dies with this process.
+    /// A new backup of the running cluster, sealed in transit to a key that exists only in this process.
     private static func fresh(_ session: Session) throws(Failure) -> Backup {
         var generator = SecureGenerator()
         let key = AgreementKey(random: &generator)
@@ -137,7 +137,7 @@ enum BackupCommands {
         return try reading("the backup") { () throws(BackupError) in try reader.finish() }
     }
 
-    // MARK: - Going back
+    // MARK: - Restoring
 
     private static let restore: Verb = Verb(
         "restore", "Restore the cluster from a backup, with this node as its first manager",
@@ -223,7 +223,7 @@ enum BackupCommands {
         return 0
     }
 
-    /// `NAME@3`, or `NAME` for the last version.
+    /// Parses `NAME@3`, or `NAME` for the newest version.
     static func split(_ reference: String) throws(Failure) -> (name: String, version: UInt64) {
         guard let at = reference.lastIndex(of: "@") else { return (reference, 0) }
         guard let version = UInt64(reference[reference.index(after: at)...]), version > 0 else {
@@ -238,7 +238,7 @@ enum BackupCommands {
 // MARK: - Keys
 
 extension BackupCommands {
-    /// For whom a new backup is.
+    /// The public key or passphrase to which a new backup is sealed.
     private static func recipient(_ session: Session) throws(Failure) -> BackupRecipient {
         if let text = session.parsed.text("to") {
             guard session.parsed.text("passphrase-file") == nil else {
@@ -290,12 +290,12 @@ extension BackupCommands {
         return try reading(input.name) { () throws(BackupError) in try reader.finish() }
     }
 
-    /// Runs `body`, which reads `subject`, with its failure in words for a person.
+    /// Runs `body`, which reads `subject`, and turns its error into a message for people.
     private static func reading<R>(_ subject: String, _ body: () throws(BackupError) -> R) throws(Failure) -> R {
         do throws(BackupError) { return try body() } catch { throw Failure(error, subject) }
     }
 
-    /// Tells the cluster, for everybody's `status`. A backup is no worse when that fails.
+    /// Records the backup in the cluster, for `status`. The backup is still good if this fails.
     private static func note(_ news: NoteBackup, _ session: Session, of cluster: ClusterID? = nil) {
         do throws(Failure) {
             if let cluster {

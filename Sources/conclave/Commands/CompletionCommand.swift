@@ -36,13 +36,13 @@ enum CompletionCommand {
     /// Seconds that a shell waits for a daemon that does not answer.
     private static let patience: UInt32 = 2
 
-    /// Answers a script. A daemon that fails offers no names, and no error disturbs the line that is being typed.
+    /// Answers a completion script. If the daemon fails, no names are offered, and no error disturbs the typed line.
     static func complete(_ words: [String], environment: (String) -> String?) {
         signal(SIGALRM) { _ in _exit(0) }
         alarm(patience)
         let completion = Tree.program.complete(words) { kind, options in
             let host = options["host"]?.last.map { ["--host", $0] } ?? []
-            // Stale, since names are of use without a leader too.
+            // A stale read, since names are useful even without a leader.
             guard
                 case .run(let parsed)? = try? Tree.program.parse(
                     host + ["--stale", "version"], environment: environment)
@@ -53,7 +53,7 @@ enum CompletionCommand {
     }
 }
 
-/// What has a name in a cluster.
+/// The kinds of named objects in a cluster.
 enum ObjectKind: String {
     case service, task, secret, config, node, stack
 
@@ -66,7 +66,7 @@ enum ObjectKind: String {
             return list.services.compactMap(\.service?.spec?.name)
         case .task:
             let tasks = try TaskListing.current(TaskCommands.list(ListTasks(), session)).compactMap(\.task)
-            // One name may have two tasks.
+            // Two tasks may have the same name.
             return Set(tasks.map(TaskListing.name)).sorted()
         case .secret:
             guard case .secrets(let list)? = try session.ask(.listSecrets(all)).result else { throw .unexpected }

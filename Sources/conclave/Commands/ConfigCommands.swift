@@ -61,7 +61,7 @@ enum ConfigCommands {
         "inspect", "Show configs in detail, with their data",
         flags: [Flags.inspectFormat, Flags.pretty], arguments: [Argument("CONFIG", .several, offering: [.configs])]
     ) { session throws(Failure) in
-        // Data that is text is shown as it is to people; the rest by its size.
+        // `--pretty` shows text data as it is, and other data by its size.
         var texts: [String: String] = [:]
         return try session.inspect(
             session.parsed.arguments, pretty: { pretty($0, texts[$0["ID"]?.string ?? ""]) }

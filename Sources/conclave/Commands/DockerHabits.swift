@@ -3,9 +3,9 @@ import Model
 import Text
 import Wire
 
-/// What the hands of Docker's users type: the commands that work here too, and for the others what to type instead.
+/// Commands that Docker users type by habit: some work here too, and the others say what to type instead.
 ///
-/// No advice here leads from a harmless word to one that removes.
+/// No advice here leads from a harmless word to a command that removes something.
 enum DockerHabits {
     static let commands = [ps, LogsCommand.command, inspect, StatsCommand.command]
 
@@ -62,7 +62,7 @@ enum DockerHabits {
         }
     }
 
-    // MARK: - What to type instead
+    // MARK: - Advice for unsupported commands
 
     static let program = table([
         (["network"], "each node creates the networks that its tasks name: conclave service create --network NAME"),

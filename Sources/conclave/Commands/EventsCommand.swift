@@ -42,7 +42,7 @@ enum EventsCommand {
     }
 }
 
-/// Which events are shown: values of one key are alternatives, keys must all match.
+/// Selects the events to show: values of one key are alternatives, and all keys must match.
 private struct EventFilter {
     private var wanted: [String: [String]] = [:]
     static let kinds = ["cluster", "config", "node", "secret", "service", "task"]
@@ -76,7 +76,7 @@ private struct EventFilter {
     }
 }
 
-/// How an event is shown: a line as Docker's, JSON, or a template.
+/// The format of an event: a line like Docker's, JSON, or a template.
 private struct EventFormat {
     private enum Kind {
         case line, json
@@ -133,7 +133,7 @@ private struct EventFormat {
         Moments.timestamp(Int64(clamping: event.time.rawValue))
     }
 
-    /// `uid 0@m1` for a process of a manager's host.
+    /// `uid:0@m1` for a process on a manager's host.
     private static func actor(_ event: ClusterEvent) -> String {
         guard let actor = event.actor else { return "cluster" }
         switch actor.kind {
@@ -145,6 +145,6 @@ private struct EventFormat {
 }
 
 extension ClusterEvent {
-    /// Empty: the cluster itself.
+    /// The object's ID; empty for the cluster itself.
     fileprivate var shownID: String { id.count == 16 ? SecretID(bytes: id).description : "" }
 }

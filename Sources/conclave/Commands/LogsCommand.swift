@@ -56,9 +56,9 @@ enum LogsCommand {
     }
 }
 
-/// Lines of several tasks, each with its name before it.
+/// The log lines of several tasks, each prefixed with its task's name.
 struct LogOutput {
-    /// 1 when not all could be read.
+    /// The exit code: 1 when some output could not be read.
     private(set) var code: Int32 = 0
     private let isRaw: Bool
     private let showsTime: Bool
@@ -68,7 +68,7 @@ struct LogOutput {
     private var names: [TaskID: String] = [:]
     /// Tasks that could not be read to their end.
     private var lost: Set<TaskID> = []
-    /// The longest name so far: the lines stand below each other.
+    /// The length of the longest name so far, to align the lines.
     private var width = 0
 
     init(_ parsed: Parsed<Handler>) {
@@ -110,7 +110,7 @@ struct LogOutput {
         }
     }
 
-    /// The lines as they are shown: those that the task wrote to its output, and to its errors.
+    /// The lines as they are shown, split into the task's standard output and standard error.
     func written(_ chunk: LogsChunk) -> (out: [UInt8], errors: [UInt8]) {
         let name = name(of: chunk)
         let padded = name + String(repeating: " ", count: max(0, width - name.count))
@@ -120,7 +120,7 @@ struct LogOutput {
             var start: [UInt8] = []
             if showsTime { start += Array((Moments.timestamp(Int64(clamping: line.time.rawValue)) + " ").utf8) }
             if !isRaw { start += Array((padded + "    | ").utf8) }
-            // A node that puts several lines into one gives none of them another's name.
+            // Each part gets the prefix, so a node can't forge another task's line by embedding a newline.
             for part in line.data.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
                 let whole = start + part + [UInt8(ascii: "\n")]
                 if line.error { errors += whole } else { out += whole }
@@ -131,7 +131,7 @@ struct LogOutput {
 
     private func name(of chunk: LogsChunk) -> String { names[chunk.taskID] ?? chunk.taskID.short }
 
-    /// `svc.1.7ybqr48siwfh@vm`, as Docker has it.
+    /// `svc.1.7ybqr48siwfh@vm`, as in Docker.
     private func name(_ source: LogsSource) -> String {
         func shown<Kind>(_ id: ID<Kind>) -> String { isFull ? id.description : id.short }
         var name = "\(showsNames ? source.service : shown(source.serviceID)).\(source.slot)"

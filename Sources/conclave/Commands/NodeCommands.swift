@@ -131,9 +131,9 @@ enum NodeCommands {
         return 0
     }
 
-    // MARK: - Parts
+    // MARK: - Helpers
 
-    /// - Throws: Docker's error for another word.
+    /// - Throws: Docker's error for an unknown word.
     static func availability(_ text: String?) throws(Failure) -> Availability {
         switch text?.lowercased() {
         case nil: .unspecified

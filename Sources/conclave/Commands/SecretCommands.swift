@@ -80,7 +80,7 @@ enum SecretCommands {
         if arguments.count > 1 {
             replace.value = try ValueInput.secret(arguments[1], isNew: true)
         } else if replace.labelsAdded.isEmpty, replace.labelsRemoved.isEmpty {
-            // Nobody should type a value twice and then hear that the name was wrong.
+            // The name is checked first, so that the user does not type a value twice in vain.
             if Output.isTerminal(STDIN_FILENO) { _ = try find(arguments[0], session) }
             replace.value = try ValueInput.secret("-", isNew: true)
         }

@@ -4,7 +4,7 @@ import Model
 import Wire
 
 extension Failure {
-    /// The daemon answered something else than was asked.
+    /// The daemon's reply does not match the request.
     static var unexpected: Failure {
         Failure(
             .integrity, "the daemon sent an unexpected answer",
@@ -28,14 +28,14 @@ extension DeleteObject {
 }
 
 extension ID {
-    /// The ID in a reply; none when it has none.
+    /// The ID in a reply; `.none` when the reply has no ID.
     init(bytes: Bytes) {
         self = bytes.count == 16 ? unsafe bytes.withUnsafeBytes { unsafe ID(bytes: $0) } : .none
     }
 }
 
 extension Session {
-    /// A line with an ID.
+    /// Prints an ID on a line of its own.
     func print<Kind>(_ id: ID<Kind>) { print(id.description) }
 
     /// The cell for an ID in a table: 12 digits, unless `--no-trunc`.

@@ -2,12 +2,12 @@ import Glibc
 import Model
 
 extension Session {
-    /// Until when a command waits for tasks of removed services: for `--timeout` from now.
+    /// The deadline for waiting for the tasks of removed services: `--timeout` from now.
     func removalLimit() throws(Failure) -> ContinuousClock.Instant {
         ContinuousClock.now + (try duration("timeout") ?? .seconds(30))
     }
 
-    /// Asks for a removal. While only tasks of removed services keep a secret or config, waits for their end.
+    /// Requests a removal. If only tasks of removed services still use the secret or config, waits for them to end.
     ///
     /// - Throws: the daemon's refusal: at once when a service that exists uses the object, else at `limit`.
     func remove(_ operation: Operation, until limit: ContinuousClock.Instant) throws(Failure) {
@@ -16,7 +16,7 @@ extension Session {
         } catch {
             guard error.code == .conflict else { throw error }
             var isTold = false
-            // By reading: each refused removal would be an entry of the log.
+            // Polls with reads: each refused removal would add an entry to the log.
             while ContinuousClock.now < limit, case let users = try users(operation), !users.isEmpty {
                 if users.contains(where: { (try? ServiceCommands.find($0, self)) != nil }) { throw error }
                 if !isTold { note("Waiting for the tasks of \(users.joined(separator: ", ")) to end") }
@@ -27,7 +27,7 @@ extension Session {
         }
     }
 
-    /// The names of the services that use what `operation` removes.
+    /// The names of the services that use the object that `operation` removes.
     private func users(_ operation: Operation) throws(Failure) -> [String] {
         switch operation {
         case .deleteSecret(let delete): return try SecretCommands.find(delete.reference, self).services

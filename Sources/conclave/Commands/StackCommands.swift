@@ -135,9 +135,9 @@ enum StackCommands {
         return code
     }
 
-    /// What can't be removed stays, and keeps nothing else.
+    /// Removes a stack's objects. An object that can't be removed does not stop the removal of the others.
     ///
-    /// - Returns: the exit code. What happened has been reported then.
+    /// - Returns: the exit code; failures have already been reported.
     private static func remove(_ stack: String, _ session: Session) throws(Failure) -> Int32 {
         var list = ListObjects()
         list.filters = [namespace(stack)]
@@ -162,13 +162,13 @@ enum StackCommands {
         return session.each(objects) { (object) throws(Failure) in try object.remove(until: limit, session) }
     }
 
-    /// A part of a stack that is to go.
+    /// An object of a stack that is being removed.
     private struct Removable {
         let kind: String
         let name: String
         let operation: Operation
 
-        /// Waits until the last task that uses the object has ended, or the time is over.
+        /// Removes the object, waiting until its last task has ended, or until `limit`.
         func remove(until limit: ContinuousClock.Instant, _ session: Session) throws(Failure) {
             session.note("Removing \(kind) \(name)")
             do throws(Failure) {
@@ -180,9 +180,9 @@ enum StackCommands {
         }
     }
 
-    // MARK: - Parts
+    // MARK: - Helpers
 
-    /// An empty one, such as of a variable that is not set, would be the filter for all stacks.
+    /// Refuses an empty stack name, as from an unset variable: its filter would match all stacks.
     private static func check(_ stack: String) throws(Failure) {
         guard stack.contains(where: { !$0.isWhitespace }) else {
             throw Failure(.invalid, "invalid stack name: \"\(stack.printable)\"", try: "conclave stack ls")

@@ -6,7 +6,7 @@ import Model
 import Text
 import Wire
 
-/// One deployment of a stack: its values are read, its pieces put, and all of them published at once.
+/// One deployment of a stack: reads its values, stages its pieces, and publishes them all at once.
 struct StackDeployment {
     private let stack: String
     private let definition: StackDefinition
@@ -47,7 +47,7 @@ struct StackDeployment {
         tell(before, after)
     }
 
-    /// What is there already is of no more use: a deployment that lacks a part is forgotten.
+    /// Discards the staged pieces by claiming too many: the cluster forgets a deployment that lacks a piece.
     private func giveUp(after failure: Failure) {
         guard pieces > 0, failure.code != .unavailable, failure.code != .timedOut else { return }
         var end = DeployStack()
@@ -55,7 +55,7 @@ struct StackDeployment {
         _ = try? session.ask(.deployStack(end))
     }
 
-    /// Hands over all parts, which nobody sees yet.
+    /// Sends all pieces, which stay invisible until they are published.
     private mutating func stage() throws(Failure) {
         for item in definition.secrets where item.source != .external {
             var put = PutSecret()
@@ -88,7 +88,7 @@ struct StackDeployment {
         }
     }
 
-    /// The last request decides; when its answer is lost, so is what it did.
+    /// The failure of the final request. That request decides, so if its reply is lost, the outcome is unknown.
     private func failure(_ error: Failure) -> Failure {
         switch error.code {
         case .unavailable, .timedOut, .unknownOutcome:
@@ -112,8 +112,8 @@ struct StackDeployment {
 
     // MARK: Logins
 
-    /// The services, each with the login to its image's registry: this user's, kept as a secret of the stack, or the one
-    /// that it has.
+    /// The services, each with the login to its image's registry: this user's, stored as a secret of the stack, or the
+    /// one that the service already has.
     private mutating func withLogins() throws(Failure) -> [ServiceSpec] {
         let held = try StackCommands.stackServices(stack, session)
         var logins: [String: SecretReference] = [:]
@@ -148,7 +148,7 @@ struct StackDeployment {
 
     // MARK: Values
 
-    /// Fails before anything is sent: what is sent and not published takes the room of others for a while.
+    /// Fails before anything is sent: staged pieces that are never published take up shared space for a while.
     private func checkSources() throws(Failure) {
         for item in definition.secrets + definition.configs {
             switch item.source {
@@ -159,7 +159,7 @@ struct StackDeployment {
         }
     }
 
-    /// A secret's value, in locked memory as far as it comes from a file.
+    /// A secret's value; a file is read straight into locked memory.
     private func value(_ item: StackDefinition.Item) throws(Failure) -> SecretBox {
         let text: String
         switch item.source {
@@ -194,9 +194,9 @@ struct StackDeployment {
         return value
     }
 
-    // MARK: What was done
+    // MARK: Reporting changes
 
-    /// The stack's objects: how each is called, and what tells whether it changed.
+    /// The stack's objects by name, with the versions and revisions that show whether they changed.
     private struct Names: Equatable {
         struct OneService: Equatable {
             var name: String
@@ -205,7 +205,7 @@ struct StackDeployment {
         }
 
         var services: [OneService] = []
-        /// The version of each.
+        /// The current version of each secret.
         var secrets: [String: UInt64] = [:]
         var configs: [String: Index] = [:]
     }
@@ -229,7 +229,7 @@ struct StackDeployment {
         return names
     }
 
-    /// In Docker's words; what did not change is not mentioned.
+    /// Reports the changes in Docker's words; unchanged objects are not mentioned.
     private func tell(_ before: Names, _ after: Names) {
         if before == after { return session.note("Nothing has changed in stack \(stack.printable)") }
         for name in after.secrets.keys.sorted(by: { $0.precedesNaturally($1) }) {

@@ -4,12 +4,12 @@ import Glibc
 import Model
 import Text
 
-/// Reads the compose files that a line names.
+/// Reads the compose files that the command line names.
 struct StackFiles {
     private let files: [StackReader.File]
     private(set) var reader: StackReader
 
-    /// - Parameter ignoresUnsupported: whether what nothing here can follow is noted, and no failure.
+    /// - Parameter ignoresUnsupported: whether an unsupported key is a warning instead of a failure.
     init(_ stack: String, ignoresUnsupported: Bool, _ session: Session) throws(Failure) {
         let paths = session.parsed.list("compose-file")
         guard let first = paths.first else {
@@ -32,9 +32,9 @@ struct StackFiles {
         try addVariables(below: folder, session)
     }
 
-    /// The stack that the files describe; what may surprise is noted.
+    /// The stack that the files describe; warnings are printed.
     ///
-    /// - Throws: all that is wrong, each with its place.
+    /// - Throws: all problems, each with its location.
     mutating func definition(_ message: String, _ session: Session) throws(Failure) -> StackDefinition {
         do throws(StackProblems) {
             let definition = try reader.read(files)
@@ -45,7 +45,7 @@ struct StackFiles {
         }
     }
 
-    /// The files as one.
+    /// The files merged into one.
     mutating func whole(_ session: Session) throws(Failure) -> YAMLNode {
         let message = "the files can't be read"
         do throws(StackProblems) {
@@ -61,7 +61,7 @@ struct StackFiles {
         }
     }
 
-    /// Takes the variables of the `.env` beside the first file, as `docker compose` does, and says so.
+    /// Reads the variables of the `.env` beside the first file, as `docker compose` does, and says so.
     private mutating func addVariables(below folder: String, _ session: Session) throws(Failure) {
         let path = "\(folder)/.env"
         switch Self.text(path) {
@@ -77,7 +77,7 @@ struct StackFiles {
         }
     }
 
-    /// The folder of a file, from the root; that of standard input is the one where the command runs.
+    /// The absolute path of a file's folder; for standard input, the current directory.
     private static func folder(of path: String) throws(Failure) -> String {
         let parts = path == "-" ? [] : path.split(separator: "/", omittingEmptySubsequences: false).dropLast()
         let folder = parts.joined(separator: "/")
@@ -110,7 +110,7 @@ struct StackFiles {
         return variables
     }
 
-    /// All problems in one failure, one a line.
+    /// All problems in one failure, one per line.
     private static func failure(_ problems: StackProblems, _ message: String) -> Failure {
         let lines = problems.problems.map { "\($0.mark): \($0.message)" }
         return Failure(

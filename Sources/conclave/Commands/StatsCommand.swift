@@ -42,7 +42,7 @@ enum StatsCommand {
         return code
     }
 
-    /// Those that run, each once; also one that does not, if it is named itself.
+    /// The selected running tasks, each once; a task that is named directly is included even if it does not run.
     private static func find(_ session: Session) throws(Failure) -> [ShownTask] {
         let references = session.parsed.arguments
         guard !references.isEmpty else { return try TaskCommands.list(ListTasks(), session).filter(isRunning) }
@@ -73,11 +73,11 @@ enum StatsCommand {
 
     // MARK: - The table
 
-    /// What a task used between two readings.
+    /// A task's resource usage between two readings.
     struct Row {
         let task: StoredTask
         let node: String
-        /// Of one processor; `nil`: it can't be told.
+        /// Percent of one CPU core; `nil`: unknown.
         let percent: Double?
         let memory: UInt64?
         let processes: UInt64?
@@ -123,7 +123,7 @@ enum StatsCommand {
         return listing
     }
 
-    /// `12.34%`, as Docker has it.
+    /// `12.34%`, as in Docker.
     private static func percent(_ value: Double?) -> String {
         guard let hundredths = value.flatMap({ Int64(exactly: ($0 * 100).rounded()) }) else { return "-" }
         let fraction = hundredths % 100

@@ -66,11 +66,11 @@ enum StatusCommands {
 
     // MARK: - Asking
 
-    /// The cluster's status from the leader, or this daemon's own if there is none, and then why.
+    /// The cluster's status from the leader; failing that, this daemon's own status and the reason.
     private static func ask(_ session: Session) throws(Failure) -> (ClusterStatus, Failure?) {
         let own = try local(session)
         guard own.role == .manager, !session.parsed.has("local") else { return (own, nil) }
-        // Asking for a leader that is not there would only wait.
+        // Without a leader the request would only time out.
         if own.leader == .none {
             return (
                 own,
@@ -99,10 +99,10 @@ enum StatusCommands {
 
     // MARK: - Showing
 
-    /// How many voters may be lost before nothing can be changed any more; negative: it is so already.
+    /// How many voters may fail before the cluster stops accepting changes; negative: it has stopped already.
     static func survivable(_ status: ClusterStatus) -> Int {
         let voters = status.members.filter(\.voter)
-        // One that recovers, or has no room, stores nothing that the others could count on.
+        // A voter that is recovering or has a full disk stores nothing that the others could count on.
         let sound = voters.filter { ($0.reachable || $0.leader) && !$0.recovering && !$0.full }
         return sound.count - (voters.count / 2 + 1)
     }
@@ -195,7 +195,7 @@ enum StatusCommands {
             ),
         ]
         head += storage(status)
-        // The leader alone counts them: without it a manager may not even have applied what it has.
+        // Only the leader has these counts: without a leader, a manager may not even have applied its own log.
         guard !status.members.isEmpty else { return Showing.block(head) }
         head += [
             ("Nodes", "\(status.nodesReady) of \(status.nodes) ready"),
@@ -220,7 +220,7 @@ enum StatusCommands {
         return words.joined(separator: ", ")
     }
 
-    /// What is wrong with this manager's disk.
+    /// The lines that describe problems with this manager's disk.
     private static func storage(_ status: ClusterStatus) -> [(String, String)] {
         var lines: [(String, String)] = []
         if status.recoveringThrough != .zero {

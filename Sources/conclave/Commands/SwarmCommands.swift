@@ -21,7 +21,7 @@ enum SwarmCommands {
     ).offering([.availabilities])
     private static let name = Flag.text("name", nil, "string", "Name of the node (default the host name)")
 
-    /// What a node says of itself when it comes into a cluster.
+    /// The options that describe a node when it enters a cluster.
     static let placeFlags = [advertise, availability, name]
 
     private static let initialise: Verb = Verb(
@@ -128,7 +128,7 @@ enum SwarmCommands {
         return 0
     }
 
-    /// The node that a reply tells of; the daemon's doubts about its address are shown.
+    /// The joined node in a reply; prints the daemon's warning about its address, if any.
     static func entered(_ reply: Reply, _ session: Session) throws(Failure) -> Joined {
         guard case .joined(let joined)? = reply.result else { throw .unexpected }
         session.warn(reply.warning)
@@ -141,7 +141,7 @@ enum SwarmCommands {
             return SecretBox(unsafe SecretBytes(count: bytes.count) { unsafe $0.copyBytes(from: bytes) })
         }
         let read = try ValueInput.secret("-", asking: "Token: ")
-        // The line end of `echo` is no part of a token.
+        // The newline that `echo` adds is not part of the token.
         let count = unsafe read.borrow { bytes in
             unsafe bytes.count
                 - (bytes.reversed().prefix { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }.count)
@@ -153,7 +153,7 @@ enum SwarmCommands {
 }
 
 extension Session {
-    /// Puts out a token, which exists to be shown, without a copy of it.
+    /// Prints a token, which is meant to be shown, without copying it in memory.
     func put(_ token: ShownToken) {
         unsafe token.token?.borrow { bytes in
             var offset = 0
@@ -166,7 +166,7 @@ extension Session {
         }
     }
 
-    /// The indented line that joins with a token; with a warning if it can't work on another host.
+    /// Prints the indented join command for a token, with a warning if it can't work on another host.
     func putJoin(_ token: ShownToken) {
         put("    conclave swarm join --token ")
         put(token)

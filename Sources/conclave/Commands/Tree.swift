@@ -39,7 +39,7 @@ enum Flags {
 
     /// `--filter`, whose help lists its keys.
     ///
-    /// - Parameter keys: with what a shell offers for each one's value.
+    /// - Parameter keys: each key, with the completions for its value.
     static func filter(_ keys: [String: [Offer]]) -> Flag {
         let help = "Show only matches of KEY=VALUE; keys: \(keys.keys.sorted().joined(separator: ", "))"
         return Flag.list("filter", "f", "filter", help).offering([.fields(keys)])

@@ -7,7 +7,7 @@ import Seams
 import Storage
 import Text
 
-/// A backup's file, or standard input, portion by portion; and what opens it.
+/// Reads a backup chunk by chunk from a file or standard input, and reads the key or passphrase that opens it.
 final class BackupInput {
     let name: String
     private let descriptor: Int32
@@ -21,7 +21,7 @@ final class BackupInput {
 
     deinit { if descriptor > STDERR_FILENO { _ = close(descriptor) } }
 
-    /// The next bytes, never few but at the end; `nil`: that was all.
+    /// The next chunk, which is short only at the end; `nil`: end of input.
     func next() throws(Failure) -> Bytes? {
         var count = 0
         while count < buffer.count {
@@ -42,7 +42,7 @@ final class BackupInput {
 
     // MARK: - Keys and passphrases
 
-    /// The content of a file that is a secret.
+    /// The content of a file that holds a key or passphrase.
     static func secret(_ path: String) throws(Failure) -> SecretBox {
         guard !BackupKey.isSecret(path) else {
             throw Failure(
@@ -59,7 +59,7 @@ final class BackupInput {
         throw Failure(.invalid, "\(path.printable) is empty")
     }
 
-    /// A passphrase from its file, without the line end, or asked for; a new one twice.
+    /// A passphrase from its file, without the newline, or from a prompt; a new passphrase is prompted for twice.
     static func passphrase(_ path: String?, isNew: Bool) throws(Failure) -> SecretBox {
         if let path {
             let read = try secret(path)
@@ -68,7 +68,7 @@ final class BackupInput {
                     - bytes.reversed().prefix { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }.count
             }
             guard count > 0 else { throw Failure(.invalid, "\(path.printable) is empty") }
-            // Whoever has to type it one day could not.
+            // A passphrase of several lines could never be typed at the prompt.
             guard unsafe !read.borrow({ unsafe $0[..<count].contains(UInt8(ascii: "\n")) }) else {
                 throw Failure(
                     .invalid, "a passphrase must be a single line", why: "\(path.printable) has several lines")
@@ -112,18 +112,18 @@ final class BackupInput {
     }
 }
 
-/// Where a new backup goes: a file that appears once it is whole and stored, a device or pipe, or standard output.
+/// The destination of a new backup: a file that appears once complete and durable, a device, a pipe or standard output.
 final class BackupOutput {
     private let path: String
     private let replaces: Bool
     private let files = LinuxFiles()
-    /// `nil`: it goes out as it comes.
+    /// The temporary file; `nil`: the backup is streamed.
     private var file: (any OpenFile)?
     private var temporary = ""
-    /// Of a device or pipe, or standard output.
+    /// The descriptor of the device, pipe or standard output.
     private var stream = STDOUT_FILENO
     private(set) var count: UInt64 = 0
-    /// Whether it is a file: what becomes of the rest, only its reader knows.
+    /// Whether the backup goes to a regular file; otherwise only its reader knows whether it is kept.
     private(set) var isFile = true
 
     init(_ path: String, replaces: Bool) throws(Failure) {
@@ -152,10 +152,10 @@ final class BackupOutput {
 
     deinit { if file != nil { _ = try? files.remove(temporary) } }
 
-    /// Where a link leads, or the folder of the link would get the file.
+    /// Resolves symbolic links; otherwise the backup would land in the link's folder.
     private static func target(_ path: String) throws(Failure) -> String {
         var status = stat()
-        // The kernel follows no link that another user left in a folder open to all.
+        // The kernel refuses to follow a link that another user left in a world-writable folder.
         guard unsafe stat(path, &status) == 0 || errno != EACCES else {
             throw BackupInput.failure("write to", path.printable, EACCES)
         }
@@ -164,7 +164,7 @@ final class BackupOutput {
         return unsafe String(cString: target)
     }
 
-    /// Whether something is there that takes bytes and keeps none.
+    /// Whether `path` is a character device or a pipe.
     private static func isStream(_ path: String) -> Bool {
         var status = stat()
         return unsafe stat(path, &status) == 0 && [S_IFCHR, S_IFIFO].contains(status.st_mode & S_IFMT)
@@ -192,14 +192,14 @@ final class BackupOutput {
         count += UInt64(portion.count)
     }
 
-    /// Makes it durable under its name.
+    /// Makes the backup durable under its final name.
     func finish() throws(Failure) {
         guard let file else {
             guard !isFile || fsync(stream) == 0 else { throw BackupInput.failure("write to", path.printable, errno) }
             return
         }
         do throws(SystemError) { try file.sync() } catch { throw failure(error) }
-        // Another one that took the name meanwhile stays. Not every file system has links.
+        // `link` never replaces a file that took the name meanwhile, but not every file system has hard links.
         let isNamed = unsafe !replaces && link(temporary, path) == 0
         guard replaces || isNamed || errno != EEXIST else { throw isThere }
         if !isNamed { try checkPlace() }
@@ -218,9 +218,9 @@ final class BackupOutput {
     }
 }
 
-/// The file that a signal which ends the command takes along.
+/// The temporary file to remove when a signal ends the command.
 private enum Unfinished {
-    /// Set once, before the handler is; never freed.
+    /// Set once, before the handler is installed; never freed.
     nonisolated(unsafe) private static var path: UnsafeMutablePointer<CChar>?
 
     static func begin(_ name: String) {

@@ -2,7 +2,7 @@ import Model
 import Text
 import Wire
 
-/// Understands `--mount`: `type=bind,source=/data,target=/data,readonly`, as Docker does.
+/// Parses `--mount`: `type=bind,source=/data,target=/data,readonly`, as Docker does.
 enum MountInput {
     static func read(_ text: String) throws(Failure) -> Mount {
         var mount = Mount()

@@ -1,13 +1,13 @@
 import Model
 import Text
 
-/// `key=value` fields with commas between them, as Docker's long options have: a field in double quotes may hold
-/// commas, and `""` in it is one quote.
+/// Comma-separated `key=value` fields, as in Docker's long options: a field in double quotes may hold commas, and `""`
+/// in it is one quote.
 struct PairFields {
     /// In order; a field without `=` has no value.
     private(set) var pairs: [(key: String, value: String?)] = []
 
-    /// - Throws: `invalid` for a quote that is not closed, or nothing at all.
+    /// - Throws: `invalid` for an unclosed quote or empty text.
     init(_ text: String, of flag: String) throws(Failure) {
         var field = ""
         var isQuoted = false

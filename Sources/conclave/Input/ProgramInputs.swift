@@ -2,9 +2,9 @@ import Glibc
 import Model
 import Text
 
-/// The small texts from which parts of a program are made.
+/// Parsers for the option values that make up a program's spec.
 enum ProgramInputs {
-    /// `nofile=1024:2048`, or one number for both; -1: none.
+    /// Parses `nofile=1024:2048`, or one number for both limits; -1: unlimited.
     static func ulimit(_ text: String) throws(Failure) -> Ulimit {
         let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 2 else { throw Failure(.invalid, "invalid ulimit argument: \(text.printable)") }
@@ -42,7 +42,7 @@ enum ProgramInputs {
         return attachment
     }
 
-    /// `spread=node.labels.zone`: the label.
+    /// The label of `spread=node.labels.zone`.
     static func preference(_ text: String) throws(Failure) -> String {
         guard text.lowercased().hasPrefix("spread=") else {
             throw Failure(
@@ -62,7 +62,7 @@ enum ProgramInputs {
 
     // MARK: - Variables
 
-    /// Variables of words `NAME=value`, or `NAME` for the one of this process; what is not set is left out.
+    /// Variables from `NAME=value` words. `NAME` alone copies this process's variable, and is skipped if that is unset.
     static func variables(_ words: [String]) -> [String] {
         words.compactMap { word in
             if word.contains("=") { return word }
@@ -70,7 +70,7 @@ enum ProgramInputs {
         }
     }
 
-    /// Variables of files, then of words, which win.
+    /// Variables from files, then from words, which take precedence.
     static func environment(files: [String], words: [String]) throws(Failure) -> [String] {
         var lines: [String] = []
         for file in files {
@@ -88,7 +88,7 @@ enum ProgramInputs {
         return merged([], variables(lines + words))
     }
 
-    /// `NAME=value` variables in the order in which they were first named; a later one of a name wins.
+    /// `NAME=value` variables in the order in which they were first named; a name's last value wins.
     static func merged(_ variables: [String], _ added: [String], without removed: [String] = []) -> [String] {
         var result = variables.filter { !removed.contains(name($0)) }
         for variable in added {

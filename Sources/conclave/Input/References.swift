@@ -1,12 +1,12 @@
 import Model
 import Text
 
-/// Understands `--secret` and `--config`: a name, or `source=,target=,uid=,gid=,mode=`.
+/// Parses `--secret` and `--config`: a name, or `source=,target=,uid=,gid=,mode=`.
 struct FileReference {
     /// `secret` or `config`.
     let kind: String
     var source = ""
-    /// The part of a secret's source after `@`; 0 follows.
+    /// The part of a secret's source after `@`; 0: follow the current version.
     var version: UInt64 = 0
     var target = FileTarget()
 
@@ -59,7 +59,7 @@ struct FileReference {
         }
     }
 
-    /// Several references of one kind, of which no two may have one target.
+    /// Parses several references of one kind; no two may have the same target.
     static func all(_ texts: [String], kind: String) throws(Failure) -> [FileReference] {
         var references: [FileReference] = []
         for text in texts {

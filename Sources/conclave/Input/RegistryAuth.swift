@@ -4,16 +4,16 @@ import Model
 import Text
 import Wire
 
-/// `--with-registry-auth`: the user's login to the registry of an image becomes a secret, which only nodes that fetch
-/// the image are sent.
+/// `--with-registry-auth`: the user's login to an image's registry becomes a secret, which is sent only to nodes that
+/// fetch the image.
 enum RegistryAuth {
     static let flag = Flag.truth(
         "with-registry-auth", nil, "Send your registry login to the nodes; the login is stored as a secret")
 
-    /// Of a secret that holds a login: to which registry.
+    /// The label that names the registry on a secret that holds a login.
     private static let label = "conclave.registry"
 
-    /// Keeps the login that a task of an image needs, and names it in its spec.
+    /// Stores the login for a task's image as a secret, and refers to it in the task's spec.
     static func give(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
         guard session.parsed.has("with-registry-auth") else { return }
         guard let container = task.container else {
@@ -59,7 +59,7 @@ enum RegistryAuth {
         }
     }
 
-    /// A note says that there are none.
+    /// The user's login to `registry`; prints a note if there is none.
     static func credentials(for registry: String, _ session: Session) throws(Failure) -> SecretBox? {
         let logins = try RegistryLogins.ofUser()
         let login = try logins.credentials(for: registry)
@@ -70,7 +70,7 @@ enum RegistryAuth {
         return login
     }
 
-    /// Of the secret that holds the login; a port is not told from a host's part by a colon there.
+    /// The name of the secret that holds the login; the colon before a port becomes a dash.
     static func secretName(_ registry: String) -> String { "registry-" + registry.map { $0 == ":" ? "-" : $0 } }
 
     static func spec(_ registry: String, _ name: String) -> SecretSpec {
@@ -86,7 +86,7 @@ enum RegistryAuth {
         return reference
     }
 
-    /// A login stays with the service as long as the image is of the same registry: no other is ever sent it.
+    /// Keeps a service's login while its image stays at the same registry: no other registry is ever sent that login.
     static func keep(_ held: ContainerSpec?, in container: inout ContainerSpec) {
         let isSame = held.map { ImageName($0.image).registry } == ImageName(container.image).registry
         container.registry = isSame ? held?.registry : nil

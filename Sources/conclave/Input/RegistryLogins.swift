@@ -5,13 +5,13 @@ import Text
 
 /// The logins to image registries that this user's Docker client keeps: `auths` in its `config.json`.
 ///
-/// That file has them unsealed, so what of it lies in this command's memory for a moment adds nothing. What is handed on
-/// is a secret like any other.
+/// That file holds the logins in plain text, so having them briefly in this command's memory adds no risk. The login
+/// that is passed on is a secret like any other.
 struct RegistryLogins {
     let path: String
     private let config: JSON
 
-    /// Of the file: far more than a client writes.
+    /// The size limit of the file: far more than a client writes.
     private static let mostBytes = 1 << 20
 
     init(_ text: [UInt8], path: String) throws(Failure) {
@@ -23,7 +23,7 @@ struct RegistryLogins {
         }
     }
 
-    /// Those of this user; none when there is no such file.
+    /// This user's logins; empty when there is no such file.
     static func ofUser() throws(Failure) -> RegistryLogins {
         func variable(_ name: String) -> String? {
             unsafe getenv(name).map { unsafe String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
@@ -34,7 +34,7 @@ struct RegistryLogins {
         return try RegistryLogins(try ValueInput.text(path, limit: mostBytes), path: path)
     }
 
-    /// What an engine is sent as `X-Registry-Auth`; `nil`: nobody is logged in there.
+    /// The value that an engine is sent as `X-Registry-Auth`; `nil`: there is no login for `registry`.
     func credentials(for registry: String) throws(Failure) -> SecretBox? {
         let logins = config["auths"]?.object ?? JSONObject()
         guard let key = logins.keys.first(where: { Self.host($0) == registry }) else {
@@ -52,7 +52,7 @@ struct RegistryLogins {
         return unsafe bytes.withUnsafeBytes { unsafe SecretBox(SecretBytes(copying: $0)) }
     }
 
-    /// Another program keeps them, which only its own user can ask.
+    /// Throws if a credential helper keeps the login: conclave can't query such helpers.
     private func refuseHelper(_ registry: String) throws(Failure) {
         let helpers = config["credHelpers"]?.object ?? JSONObject()
         let key = helpers.keys.first { Self.host($0) == registry }
@@ -81,7 +81,7 @@ struct RegistryLogins {
         return fields
     }
 
-    /// `https://index.docker.io/v1/` is how Docker's own registry is written.
+    /// The host in a key of `auths`; Docker's own registry is written `https://index.docker.io/v1/`.
     private static func host(_ key: String) -> String {
         var rest = key[...]
         for scheme in ["https://", "http://"] where rest.hasPrefix(scheme) { rest.removeFirst(scheme.count) }

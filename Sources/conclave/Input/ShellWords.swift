@@ -13,7 +13,7 @@ enum ShellWords {
             switch (character, quote) {
             case ("\\", nil), ("\\", "\""):
                 guard let next = rest.popFirst() else { throw unfinished(text, flag) }
-                // Within double quotes only these need one.
+                // Within double quotes a backslash escapes only these characters.
                 let isMeant = quote == nil || next == "\"" || next == "\\"
                 word = (word ?? "") + (isMeant ? String(next) : "\\\(next)")
             case (_, let open?) where character == open: quote = nil

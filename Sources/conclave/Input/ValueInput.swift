@@ -5,15 +5,15 @@ import Model
 import Seams
 import Text
 
-/// Reads what a secret or a config is to hold: from standard input, a file, or a prompt that shows nothing.
+/// Reads a secret's value or a config's data from standard input, a file, or a prompt without echo.
 enum ValueInput {
-    /// Bounds of a secret's value and of a config's data; both are refused from here on.
+    /// Exclusive upper bounds on the size of a secret's value and of a config's data.
     static let secretBytes = 512_000
     static let configBytes = 1_024_000
 
-    /// A secret's value, straight into locked memory; asked for on a terminal.
+    /// Reads a secret's value straight into locked memory; prompts for it on a terminal.
     ///
-    /// - Parameter isNew: whether nobody knows the value yet: what is typed unseen is asked for twice.
+    /// - Parameter isNew: whether the value is new, so that the prompt asks for it twice.
     static func secret(
         _ path: String, asking question: String = "Value: ", isNew: Bool = false
     ) throws(Failure) -> SecretBox {
@@ -52,7 +52,7 @@ enum ValueInput {
         throw empty(path)
     }
 
-    /// Whether something waits in a pipe that nobody reads.
+    /// Whether standard input is a pipe with unread data.
     static var isPiped: Bool {
         var status = stat()
         var waiting = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
@@ -73,7 +73,7 @@ enum ValueInput {
         }
     }
 
-    /// Fails as reading the file would where it is not there, or not for this user.
+    /// Throws the error that reading would throw if the file is missing or this user may not read it.
     static func check(_ path: String) throws(Failure) {
         guard unsafe access(path, R_OK) == 0 else { throw failure(path, errno) }
     }
@@ -90,8 +90,8 @@ enum ValueInput {
         }
     }
 
-    /// The lines of a small text file, such as one of `--env-file`, without marks of its encoding: in concatenated
-    /// files any line may begin with one.
+    /// The lines of a small text file, such as an `--env-file`, without byte order marks: in concatenated files any
+    /// line may begin with one.
     static func lines(_ path: String) throws(Failure) -> [String] {
         try withDescriptor(path) { (descriptor) throws(Failure) in
             var buffer = [UInt8](repeating: 0, count: configBytes)
@@ -104,7 +104,7 @@ enum ValueInput {
                     .invalid, "\(path.printable) is not text in UTF-8",
                     try: "convert it, for example with iconv -f UTF-16 -t UTF-8")
             }
-            // With the ends of Windows' lines, which are one character.
+            // Also splits at Windows line ends, which are a single `Character`.
             return text.split { $0 == "\n" || $0 == "\r\n" }.map { String($0.drop { $0 == "\u{feff}" }) }
         }
     }

@@ -4,29 +4,29 @@ import Model
 import Text
 import Wire
 
-/// Follows a service until its tasks run as its spec says, or will not. For whatever changes services.
+/// Follows a service until its tasks run as its spec says, or never will. Used by all commands that change services.
 struct Convergence {
-    /// An update was rolled back: this exit code says so.
+    /// The exit code when an update was rolled back.
     static let rolledBack: Int32 = 11
 
     private static let pollMicroseconds: UInt32 = 200_000
 
-    /// How it ended.
+    /// The outcome of the wait.
     private enum Verdict {
         case converged
         case failed(Failure, exitCode: Int32)
     }
 
     private let reference: String
-    /// Whether a rollback is what the user wants, and no failure.
+    /// Whether the user asked for a rollback, which is then not a failure.
     private let isRollback: Bool
     private var name: String
     private var progress: ServiceProgress?
     private var note = ""
     private var verdict: Verdict?
-    /// Since when all tasks run, of a clock that never goes back.
+    /// The monotonic time since which all tasks have been running.
     private var wholeSince: UInt64?
-    /// Why the update is rolled back, as it said when it began to be.
+    /// The reason for the rollback, as the update gave it when the rollback began.
     private var reason = ""
 
     private init(_ reference: String, isRollback: Bool) {
@@ -35,12 +35,12 @@ struct Convergence {
         name = reference
     }
 
-    /// Follows the services, all at once, and shows how they get on, unless `--quiet`; at most for `--timeout`, if the
-    /// line says one.
+    /// Follows the services, all at once, and shows their progress unless `--quiet`; at most for `--timeout`, if it was
+    /// given.
     ///
-    /// - Parameter isRollback: whether a rollback is what the user wants, and no failure.
-    /// - Returns: the exit code: 0 when all converged; else that of the first that did not, such as 11 when an update
-    ///   was rolled back. What happened has been reported then.
+    /// - Parameter isRollback: whether the user asked for a rollback, which is then not a failure.
+    /// - Returns: the exit code: 0 when all services converged; else the first failure's, such as 11 when an update
+    ///   was rolled back. Failures have already been reported.
     static func wait(
         for references: [String], isRollback: Bool = false, _ session: Session
     ) throws(Failure) -> Int32 {
@@ -102,7 +102,7 @@ struct Convergence {
         }
     }
 
-    /// All tasks run: whether they go on is seen for `verify` milliseconds.
+    /// Declares the service converged once all its tasks have kept running for `verify` milliseconds.
     private mutating func watch(_ verify: UInt64) {
         let since = wholeSince ?? Self.now()
         wholeSince = since
@@ -140,7 +140,7 @@ struct Convergence {
         return try TaskCommands.list(request, session)
     }
 
-    /// Milliseconds of a clock that never goes back.
+    /// The monotonic time in milliseconds.
     private static func now() -> UInt64 {
         var time = timespec()
         unsafe clock_gettime(CLOCK_MONOTONIC, &time)

@@ -3,17 +3,17 @@ import Glibc
 import Model
 import Text
 
-/// Shows how services get on: on a terminal a block that is drawn over, else a line for whatever is new. On standard
-/// error, in Docker's words; where there are several services each line begins with the name of its own.
+/// Shows the progress of services on standard error, in Docker's words: on a terminal as a block that is redrawn,
+/// otherwise as one line per change. With several services, each line begins with its service's name.
 struct ProgressDisplay {
-    /// What is shown of one service.
+    /// The display of one service.
     struct Section {
-        /// Empty: it is the only one.
+        /// The service's name; empty when only one service is shown.
         var name = ""
         var progress: ServiceProgress
         /// The last line, such as what is being verified; empty: none.
         var note: String
-        /// Whether nothing more will come.
+        /// Whether the wait for this service is over.
         var isOver = false
 
         fileprivate var prefix: String { name.isEmpty ? "" : "\(name): " }
@@ -21,28 +21,28 @@ struct ProgressDisplay {
 
     private let terminal: () -> Terminal?
     private let write: (String) -> Void
-    /// Lines of the block that stands on the terminal.
+    /// The lines of the block that is now on the terminal.
     private var shown: [String] = []
     private var told: Set<String> = []
-    /// How far each service is, by its prefix.
+    /// The last overall progress line of each service, by its prefix.
     private var overall: [String: String] = [:]
     private var verifying: Set<String> = []
 
-    /// More tasks than these are not shown one by one, nor more services of many.
+    /// The most tasks, or services, that are listed one by one.
     static let mostLines = 20
     /// Columns of the longest state, and of a bar.
     private static let stateWidth = 10
     private static let barWidth = 50
 
     /// - Parameters:
-    ///   - terminal: its size, asked for each time, since people pull at windows; `nil`: it is none.
+    ///   - terminal: the size, read each time, since windows get resized; `nil`: not a terminal.
     ///   - write: where the text goes.
     init(terminal: @escaping () -> Terminal?, write: @escaping (String) -> Void) {
         self.terminal = terminal
         self.write = write
     }
 
-    /// The display of this run; none when `--quiet` says so.
+    /// The display for this command; silent with `--quiet`.
     static func standard(_ session: Session) -> ProgressDisplay {
         let isQuiet = session.parsed.has("quiet")
         return ProgressDisplay(terminal: { Output.canDraw ? Output.terminal(STDERR_FILENO) : nil }) { text in
@@ -68,16 +68,16 @@ struct ProgressDisplay {
         shown = lines
     }
 
-    /// Moves to the first line of the block; on a terminal that became narrower than it, which may have broken lines in
-    /// its own way, a new one begins below.
+    /// Moves the cursor to the block's first line. If the terminal became narrower than the block, it may have
+    /// rewrapped the lines, so a new block begins below.
     private static func upTo(_ block: [String], on terminal: Terminal) -> String {
         guard !block.isEmpty, block.allSatisfy({ $0.displayWidth <= terminal.columns }) else { return "" }
         return "\u{1B}[\(block.count)A"
     }
 
-    /// No higher than the terminal: what is too much is counted only, and what is over goes first.
+    /// The block, no taller than the terminal: excess tasks are only counted, and finished services are dropped first.
     private static func block(_ sections: [Section], on terminal: Terminal) -> [String] {
-        // Below it there are the cursor's row and one to spare.
+        // Leaves room below the block for the cursor's row and one to spare.
         let rows = max(1, terminal.rows - 2)
         let tasks = sections.reduce(0) { $0 + $1.progress.lines.count }
         if tasks <= mostLines {
@@ -103,7 +103,7 @@ struct ProgressDisplay {
         }
         if !section.note.isEmpty { lines.append("verify: \(section.note)") }
         guard showsTasks else { return (lines + troubles(progress).prefix(1).map(text)).map { section.prefix + $0 } }
-        // A reason is what the user waits for: it is wrapped, not cut.
+        // The user needs the whole reason, so lines are wrapped, not truncated.
         return (lines + (section.isOver ? [] : hints(progress))).map { section.prefix + $0 }.flatMap { line in
             line.displayWidth <= columns ? [line] : Wrap.lines(line, width: columns)
         }
@@ -135,7 +135,7 @@ struct ProgressDisplay {
         return "\(head): \(padded)[\(bar)\(String(repeating: " ", count: barWidth - bar.count))]"
     }
 
-    /// A task's way to running has nine steps, as Docker counts them.
+    /// The step that a task has reached on its way to running; Docker counts nine.
     private static func step(_ state: TaskState) -> Int {
         switch state {
         case .unspecified: 1
@@ -151,13 +151,13 @@ struct ProgressDisplay {
 
     // MARK: - Lines
 
-    /// Each line and each reason once: a script's log shows what it waits for.
+    /// Writes each line and each reason once, so that a script's log shows what it is waiting for.
     private mutating func tell(_ section: Section) {
         let (prefix, progress) = (section.prefix, section.progress)
         if !progress.rollback.isEmpty { tell("\(prefix)rollback: \(progress.rollback)") }
         let line = Self.overall(progress)
         if overall.updateValue(line, forKey: prefix) != line { write("\(prefix)\(line)\n") }
-        // Of many tasks only those in trouble; a countdown is told once.
+        // With many tasks, only those in trouble are listed; a countdown is written once.
         for line in progress.lines.count <= Self.mostLines ? progress.lines : Self.troubles(progress) {
             tell(prefix + Self.text(line), once: "\(line.task) \(line.state) \(line.reason)")
         }
@@ -166,7 +166,7 @@ struct ProgressDisplay {
             verifying.remove(prefix)
             return
         }
-        // Not each second of the same wait.
+        // One line per wait, not one per second.
         let isNew = verifying.insert(prefix).inserted
         if section.isOver {
             tell("\(prefix)verify: \(section.note)")
@@ -175,7 +175,7 @@ struct ProgressDisplay {
         }
     }
 
-    /// - Parameter key: what makes the line news; `nil`: its text.
+    /// - Parameter key: identifies the line, so that it is written once; `nil`: its text does.
     private mutating func tell(_ line: String, once key: String? = nil) {
         if told.insert(key ?? line).inserted { write(line.printable + "\n") }
     }

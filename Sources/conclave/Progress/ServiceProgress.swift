@@ -1,20 +1,20 @@
 import Model
 import Store
 
-/// How far a service has come on its way to what its spec asks for.
+/// A service's progress towards the state that its spec asks for.
 struct ServiceProgress {
     /// One position: a slot, or a node of a global service.
     struct Line: Equatable {
         /// `1/3`, or the node's name.
         var head: String
-        /// Of the position's task; while that one waits to be another try, how the task before it ended.
+        /// The state of the position's task; while that task awaits a retry, the state in which its predecessor ended.
         var state: TaskState
-        /// Why it waits or ended; empty: it does neither.
+        /// The reason why the task waits or ended; empty if there is none.
         var reason: String
-        /// `next try in 20s`; empty: the task does not wait for its time.
+        /// `next try in 20s`; empty: the task is not waiting for a restart delay.
         var nextTry = ""
         var task = TaskID.none
-        /// Where it failed; empty: it did not, or on no node.
+        /// The node on which the task failed; empty: it did not fail, or had no node.
         var node = ""
         /// Whether a program ran and failed, so that its output may say more.
         var hasFailedProgram = false
@@ -29,11 +29,11 @@ struct ServiceProgress {
 
     enum Outcome: Equatable {
         case underWay
-        /// All tasks run; whether they stay is to be seen for so long.
+        /// All tasks run, and must keep running for this long to count as stable.
         case running(verifyMilliseconds: UInt64)
-        /// It will not get there.
+        /// The service will not converge.
         case failed(String, why: String)
-        /// It is what it was before, for this reason.
+        /// The service was rolled back, for this reason.
         case rolledBack(String)
     }
 
@@ -41,9 +41,9 @@ struct ServiceProgress {
     private(set) var total = 0
     private(set) var lines: [Line] = []
     private(set) var outcome = Outcome.underWay
-    /// What an update says of itself while it is being rolled back.
+    /// The update's status message while it is being rolled back.
     private(set) var rollback = ""
-    /// What would end the waiting; empty: time will.
+    /// Advice on how to end the wait; empty: waiting is enough.
     private(set) var hint = ""
 
     /// - Parameters:
@@ -83,7 +83,7 @@ struct ServiceProgress {
         case .paused: return .failed("service update paused: \(status.message)", why: cause)
         case .rollbackPaused: return .failed("service rollback paused: \(status.message)", why: cause)
         case .rollbackCompleted where !wasAsked && isWhole: return .rolledBack(cause.isEmpty ? status.message : cause)
-        // The leader watches the tasks of an update; what it calls completed is.
+        // The leader has already monitored the tasks of a completed update.
         case .completed, .rollbackCompleted: return isWhole ? .running(verifyMilliseconds: 0) : .underWay
         case .updating, .rollbackStarted: return .underWay
         default:
@@ -93,7 +93,7 @@ struct ServiceProgress {
 
     // MARK: - Tasks
 
-    /// The task that counts of each position that is not on its way out.
+    /// The task that counts at each position that is not being removed.
     private static func decisive(_ tasks: [ShownTask], _ service: Service, total: Int) -> [ShownTask] {
         let positions = Dictionary(grouping: tasks.compactMap(\.task).reversed(), by: \.name)
         let decisive = positions.compactMapValues { $0.decisiveTask { isCurrent($0, service) } }
@@ -154,7 +154,7 @@ struct ServiceProgress {
             + (failed.hasFailedProgram ? "; \"conclave logs \(name)\" shows its output" : "")
     }
 
-    /// Why the task failed that the message of an update names; empty: it names none.
+    /// The error of the task that an update's message names; empty: the message names no task.
     private static func cause(_ message: String, _ tasks: [ShownTask]) -> String {
         tasks.compactMap(\.task).first { message.contains($0.id.description) }?.status?.error ?? ""
     }

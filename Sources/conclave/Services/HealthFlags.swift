@@ -1,7 +1,7 @@
 import CommandLine
 import Model
 
-/// `--health-…`: how it is found out whether a task is well.
+/// `--health-…`: the options of a task's health check.
 enum HealthFlags {
     static let all: [Flag] = [
         .text("health-cmd", nil, "string", "Command that checks whether a task is healthy"),
@@ -14,9 +14,9 @@ enum HealthFlags {
         .truth("no-healthcheck", nil, "Turn off health checks, including the image's"),
     ]
 
-    /// Puts what the line says into a program; the rest stays.
+    /// Applies the given options to a program's spec; the rest is unchanged.
     ///
-    /// - Throws: Docker's error when checks are asked for and refused at once.
+    /// - Throws: Docker's error when `--no-healthcheck` is combined with a `--health-…` option.
     static func apply(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
         let parsed = session.parsed
         let isSaid = all.contains { $0.name != "no-healthcheck" && parsed.isSaid($0.name) }

@@ -1,18 +1,18 @@
-/// Options of Swarm's commands that nothing here can follow, with the reason. A stack file hears the same of its keys.
+/// Swarm's options that Conclave does not support, with the reason. A stack file's keys get the same reasons.
 enum RefusedFlags {
     static let create: [String: String] = all.reduce(into: ["volume": volume, "v": volume]) { flags, flag in
         flags[flag.name] = flag.reason
         if flag.name == "publish" { flags["p"] = flag.reason }
     }
 
-    /// Lists are changed by `-add` and `-rm` there.
+    /// The options refused by `service update`, where lists have the suffixes `-add` and `-rm`.
     static let update: [String: String] = all.reduce(
         into: ["mode": "a service keeps its mode", "name": "a service keeps its name"]
     ) { flags, flag in
         for suffix in flag.isList ? ["-add", "-rm"] : [""] { flags[flag.name + suffix] = flag.reason }
     }
 
-    /// Of `secret create` and `config create`.
+    /// The options refused by `secret create` and `config create`.
     static let value: [String: String] = [
         "driver": provider, "d": provider,
         "template-driver":

@@ -31,7 +31,7 @@ enum ServiceCommands {
         return 0
     }
 
-    /// The table of services; also of those of a stack.
+    /// Shows a table of services, also for `stack services`.
     static func show(_ request: ListObjects, _ session: Session) throws(Failure) {
         guard case .services(let answer)? = try session.ask(.listServices(request)).result else { throw .unexpected }
         var listing = Listing([
@@ -99,7 +99,7 @@ enum ServiceCommands {
         }
     }
 
-    // MARK: - Parts
+    // MARK: - Helpers
 
     static func find(_ reference: String, _ session: Session) throws(Failure) -> Service {
         try shown(reference, session).service ?? Service()
@@ -114,7 +114,7 @@ enum ServiceCommands {
 
     /// The image, or in its place the program, shortened to its name unless `full`.
     ///
-    /// - Parameter digest: of the image, `sha256:…`; `nil` or empty: it is not known.
+    /// - Parameter digest: the image's, `sha256:…`; `nil` or empty: unknown.
     static func program(_ task: TaskSpec?, digest: String?, full: Bool) -> String {
         if let container = task?.container {
             return image(ImageName.pinned(container.image, digest ?? ""), full: full)
@@ -123,10 +123,10 @@ enum ServiceCommands {
         return full ? path : path.split(separator: "/").last.map(String.init) ?? path
     }
 
-    /// With the tag that it has if it has none, and without its digest unless `full`, as Docker shows it.
+    /// An image as Docker shows it: with `:latest` if it has no tag or digest, and without its digest unless `full`.
     private static func image(_ name: String, full: Bool) -> String {
         let tagged = name.prefix { $0 != "@" }
-        // A colon before the last slash is that of a port.
+        // A colon before the last slash belongs to a port.
         let hasTag = tagged.split(separator: "/").last?.contains(":") ?? true
         if hasTag || tagged.count < name.count { return full ? name : String(tagged) }
         return "\(name):latest"

@@ -70,7 +70,7 @@ enum ServiceCreate {
         return try Convergence.wait(for: [id.description], session)
     }
 
-    /// Options behind the program are the program's own, which people forget unless they wrote `--` before it.
+    /// Warns that options after the program are passed to the program; not if the user wrote `--` before it.
     private static func warnOfLateOptions(_ session: Session) {
         let arguments = session.parsed.arguments
         guard session.parsed.beforeDashes > 0,

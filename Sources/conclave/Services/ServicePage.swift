@@ -1,7 +1,7 @@
 import Model
 import Text
 
-/// A service as `service inspect --pretty` shows it: Docker's page, to the tab.
+/// A service as `service inspect --pretty` shows it: Docker's layout, down to the tabs.
 struct ServicePage {
     private var text = "\n"
     /// Nanoseconds since 1970, for ages.
@@ -41,7 +41,7 @@ struct ServicePage {
         }
     }
 
-    /// Only when there is something to say.
+    /// Adds a line only if the value is not empty.
     private mutating func option(_ head: String, _ value: JSON?) {
         guard let string = value?.string, !string.isEmpty else { return }
         line(head + string)
@@ -99,7 +99,7 @@ struct ServicePage {
         if let most = placement["MaxReplicas"]?.integer, most > 0 { line(" Max Replicas Per Node:   \(most)") }
     }
 
-    /// Only what differs from what everybody has, since Docker's page has none of it.
+    /// Adds the restart policy only where it differs from the default, since Docker's page omits it.
     private mutating func restart(_ policy: JSON) {
         let usual = ServiceShowing.restart(RestartPolicy())
         guard policy != usual else { return }
@@ -110,7 +110,7 @@ struct ServicePage {
         if policy["Window"] != usual["Window"] { line(" Window:\t\(Self.duration(policy["Window"]))") }
     }
 
-    /// The same of a program.
+    /// Adds the program's settings that differ from their defaults.
     private mutating func surroundings(_ program: JSON) {
         let usual = ServiceShowing.program(ProgramSpec())
         option(" Hostname:\t", program["Hostname"])

@@ -2,7 +2,7 @@ import Model
 import Text
 import Wire
 
-/// A service in detail, by Docker's names of fields where Docker has them.
+/// A service in detail, with Docker's field names where they exist.
 enum ServiceShowing {
     static func json(_ service: Service) -> JSON {
         var object = Showing.head(service.id.description, service.meta)

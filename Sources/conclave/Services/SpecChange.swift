@@ -54,7 +54,7 @@ enum SpecChange {
         task.program = program
     }
 
-    /// Removes what `--FLAG-rm` names, and adds what `--FLAG-add` says in the place of what has its name.
+    /// Removes the items that `--FLAG-rm` names, and adds those of `--FLAG-add`, replacing items of the same name.
     private static func change<Item>(
         _ items: inout [Item], by name: KeyPath<Item, String>, _ flag: String, _ session: Session,
         _ read: (String) throws(Failure) -> Item
@@ -80,7 +80,7 @@ enum SpecChange {
     {
         let parsed = session.parsed
         try remove(from: &program.secrets, "secret", id: \.secretID.description, name: \.secretName, session)
-        // What has the same target is replaced, so that one update can move a service from a secret to another.
+        // A reference with the same target is replaced, so that one update can switch a service to another secret.
         for added in try FileReference.all(parsed.list("secret-add"), kind: "secret") {
             program.secrets.removeAll { $0.target?.name == added.target.name }
             program.secrets.append(added.secret)
@@ -116,13 +116,13 @@ enum SpecChange {
             try: "conclave service inspect --pretty SERVICE lists the ones that it uses")
     }
 
-    // MARK: - Image, networks and places
+    // MARK: - Image, networks and placement
 
     private static func changeContainer(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
         let parsed = session.parsed
         if var container = task.container {
             if let image = parsed.text("image") {
-                // The same tag again asks what it is by now.
+                // Giving the same tag again requests a new lookup of its digest.
                 let isSame = ImageName(image) == ImageName(container.image)
                 container.lookup = isSame && ImageName(image).digest == nil ? container.lookup &+ 1 : 0
                 container.image = image

@@ -39,7 +39,7 @@ enum SpecFlags {
                 "Whether secrets must be kept in memory that can't be swapped"),
         ] + HealthFlags.all + UpdateFlags.all
 
-    /// Puts what the line says into a task's spec; the rest stays.
+    /// Applies the given options to a task's spec; the rest is unchanged.
     static func apply(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
         let parsed = session.parsed
         var program = task.program ?? ProgramSpec()
@@ -75,7 +75,7 @@ enum SpecFlags {
         if parsed.isSaid("read-only") { program.readOnly = parsed.has("read-only") }
         let added = parsed.list("cap-add").map(ProgramInputs.capability)
         let dropped = parsed.list("cap-drop").map(ProgramInputs.capability)
-        // What was dropped is given again, and the other way round.
+        // Adding a capability cancels an earlier drop, and vice versa.
         program.capabilitiesAdded = program.capabilitiesAdded.filter { !dropped.contains($0) }.joined(with: added)
         program.capabilitiesDropped = program.capabilitiesDropped.filter { !added.contains($0) }.joined(with: dropped)
         if let signal = parsed.text("stop-signal") { program.stopSignal = signal }
@@ -130,7 +130,7 @@ enum SpecFlags {
 }
 
 extension [String] {
-    /// Followed by what of `others` it does not have.
+    /// This array, followed by the elements of `others` that it lacks.
     func joined(with others: [String]) -> [String] {
         others.reduce(into: self) { if !$0.contains($1) { $0.append($1) } }
     }

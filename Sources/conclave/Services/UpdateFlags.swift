@@ -23,7 +23,7 @@ enum UpdateFlags {
         ]
     }
 
-    /// Puts what the line says into a spec; the rest stays.
+    /// Applies the given options to a service's spec; the rest is unchanged.
     static func apply(_ spec: inout ServiceSpec, _ session: Session) throws(Failure) {
         spec.update = try changed(spec.update, "update", session)
         spec.rollback = try changed(spec.rollback, "rollback", session)

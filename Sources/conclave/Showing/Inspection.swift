@@ -5,7 +5,7 @@ import Text
 extension Session {
     /// Shows each named object: an array of JSON, a template for each, or text for people.
     ///
-    /// What is found is shown even if something else is not.
+    /// The objects that are found are shown even if others are not.
     func inspect(
         _ references: [String], pretty: ((JSON) -> String)? = nil, _ find: (String) throws(Failure) -> JSON
     ) throws(Failure) -> Int32 {
@@ -41,13 +41,13 @@ extension Session {
     }
 }
 
-/// The parts of objects as JSON, by Docker's names of fields.
+/// The parts of objects as JSON, with Docker's field names.
 enum Showing {
     static func time(_ moment: Timestamp) -> JSON {
         .string(moment == .zero ? "" : Moments.timestamp(Int64(clamping: moment.rawValue)))
     }
 
-    /// ID, version, and when it was made and changed.
+    /// An object's ID, revision, and times of creation and update.
     static func head(_ id: String, _ meta: Meta?) -> JSONObject {
         [
             "ID": .string(id), "Version": ["Index": JSON(meta?.specRevision.rawValue ?? 0)],
@@ -68,14 +68,14 @@ enum Showing {
         return .object(object)
     }
 
-    /// Lines of ` - key=value` under `Labels:`; nothing for none.
+    /// Lines of ` - key=value` under `Labels:`; empty without labels.
     static func pretty(labels: JSON?) -> String {
         guard let labels = labels?.object, !labels.isEmpty else { return "" }
         return "Labels:\n"
             + zip(labels.keys, labels.values).map { " - \("\($0)=\($1.string ?? "")".printable)\n" }.joined()
     }
 
-    /// Heads and texts, one below the other; texts begin in the same column.
+    /// One line per heading and text; the texts begin in the same column.
     static func block(_ pairs: [(String, String)]) -> String {
         let widest = (pairs.map(\.0.count).max() ?? 0) + 2
         return pairs.map { head, text in

@@ -10,7 +10,7 @@ struct Listing {
     struct Column {
         let field: String
         let heading: String
-        /// How it gives way on a narrow terminal.
+        /// How the column shrinks on a narrow terminal.
         let fit: Table.Fit
 
         init(_ field: String, _ heading: String, _ fit: Table.Fit = .cut(8)) {
@@ -19,20 +19,20 @@ struct Listing {
             self.fit = fit
         }
 
-        /// Names are cut last, and in the middle: people type them again.
+        /// Names are truncated last, and in the middle, because people type them into other commands.
         static func name(_ field: String = "Name", _ heading: String = "NAME") -> Column {
             Column(field, heading, .keepingEnd(16))
         }
 
-        /// Short IDs are never cut, or nobody could type them again.
+        /// Short IDs are never truncated, so that they can be typed into other commands.
         static let id = Column("ID", "ID", .cut(14))
     }
 
-    /// What the table shows.
+    /// The table's columns.
     let columns: [Column]
-    /// All that a template may name, by row; the columns' fields among it.
+    /// Each row's fields that a template may name, including those of the columns.
     var rows: [JSONObject] = []
-    /// Of each row, for `--quiet`.
+    /// The ID of each row, for `--quiet`.
     var ids: [String] = []
     /// Cells that differ from the fields of a row, by the field's name.
     var cells: [[String: String]] = []
@@ -111,7 +111,7 @@ struct Listing {
 }
 
 extension String {
-    /// With `\t` and `\n` made what they stand for, since a shell hands them on as two characters.
+    /// The text with `\t` and `\n` replaced by tab and newline, since a shell passes them on as two characters.
     var unescaped: String {
         var output = ""
         var rest = self[...]
@@ -131,7 +131,7 @@ extension String {
 }
 
 extension Session {
-    /// The filters of `--filter key=value`: of the values of one key any may match, but all of its labels must.
+    /// The filters of `--filter key=value`: any value of one key may match, but all labels must match.
     func filters() throws(Failure) -> [Filter] {
         var filters: [Filter] = []
         for text in parsed.list("filter") {
@@ -174,7 +174,7 @@ extension Session {
         moment == .zero ? "" : Moments.ago(Int64(clamping: moment.rawValue), now: now)
     }
 
-    /// Labels of `key` and `key=value` words.
+    /// Labels from `key` and `key=value` words.
     func labels(_ words: [String]) -> StringMap {
         var labels = StringMap()
         for word in words {

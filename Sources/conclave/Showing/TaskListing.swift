@@ -4,19 +4,19 @@ import Store
 import Text
 import Wire
 
-/// Tasks as `service ps` and `node ps` show them: by service and slot, what ran before below what runs now.
+/// Tasks as `service ps` and `node ps` show them: by service and slot, with earlier tasks below the current one.
 enum TaskListing {
     static let filter = Flags.filter([
         "desired-state": [.words(["running", "shutdown", "accepted"])], "id": [], "name": [.tasks], "node": [.nodes],
     ])
 
-    /// - Parameter isAll: `false`: only those of `current`.
+    /// - Parameter isAll: `false` shows only the tasks that `current` selects.
     static func show(_ request: ListTasks, isAll: Bool = true, _ session: Session) throws(Failure) {
         let tasks = try TaskCommands.list(request, session)
         try show(isAll ? tasks : current(tasks), session)
     }
 
-    /// The tasks that are meant to run; below one that waits to be another try, the task whose end says why.
+    /// The tasks that are meant to run; a task that awaits a retry is followed by its predecessor, which shows why.
     static func current(_ tasks: [ShownTask]) -> [ShownTask] {
         var waiting: String?
         return activeFirst(tasks).filter { shown in
@@ -26,7 +26,7 @@ enum TaskListing {
         }
     }
 
-    /// The tasks of each service or node that is named; what is not found is reported, and the rest shown.
+    /// Shows the tasks of each named service or node; names that are not found are reported, and the rest is shown.
     ///
     /// - Returns: the exit code.
     static func show(
@@ -92,7 +92,7 @@ enum TaskListing {
         try listing.show(session)
     }
 
-    /// Moves the active tasks of each position before its others: a failed start-first update leaves newer ones that ended.
+    /// Lists the active tasks of each position first: a failed start-first update leaves newer tasks that have ended.
     static func activeFirst(_ tasks: [ShownTask]) -> [ShownTask] {
         var ordered: [ShownTask] = []
         var rest = tasks[...]
@@ -104,7 +104,7 @@ enum TaskListing {
         return ordered
     }
 
-    /// `web.1`; of a global service `web.` and the node's ID.
+    /// `web.1`; for a global service, `web.` and the node's ID.
     static func name(_ task: StoredTask) -> String { "\(task.serviceName).\(position(task))" }
 
     private static func position(_ task: StoredTask) -> String {
@@ -118,15 +118,15 @@ enum TaskListing {
         return "a new value has not arrived: \(failed.error)"
     }
 
-    /// Why a task waits or failed; of one that follows a failed one, when it will be tried.
+    /// The reason why a task waits or failed; for a retry, when it will start.
     static func reason(_ task: StoredTask, now: Int64) -> String {
         let status = task.status ?? TaskStatus()
-        // What was given up with its node had no chance to say a word.
+        // A task that was orphaned with its node had no chance to report an error.
         guard status.state != .orphaned else { return status.error.isEmpty ? status.message : status.error }
         return status.error.isEmpty ? nextTry(of: task, now: now) : status.error
     }
 
-    /// `next try in 20s`; empty: the task does not wait for its time.
+    /// `next try in 20s`; empty: the task is not waiting for a restart delay.
     static func nextTry(of task: StoredTask, now: Int64) -> String {
         let second: Int64 = 1_000_000_000
         let wait = Int64(clamping: task.startAfter.rawValue) - now
@@ -140,7 +140,7 @@ enum TaskListing {
         return word(task.state) + (ago.isEmpty ? "" : " " + ago.prefix(1).lowercased() + ago.dropFirst())
     }
 
-    /// When a task came into its state.
+    /// The time at which a task entered its state.
     private static func since(_ task: StoredTask) -> Timestamp {
         task.status.flatMap { $0.since == .zero ? nil : $0.since } ?? task.meta?.created ?? .zero
     }
@@ -167,6 +167,6 @@ enum TaskListing {
 }
 
 extension StoredTask {
-    /// Whether it follows a task that ended by itself, and has not been started yet.
+    /// Whether this task replaces one that ended by itself, and has not been started yet.
     var awaitsRetry: Bool { failures > 0 && state == .pending }
 }

@@ -2,7 +2,7 @@ import Model
 import Text
 import Wire
 
-/// A task in detail, by Docker's names of fields where Docker has them.
+/// A task in detail, with Docker's field names where they exist.
 enum TaskShowing {
     static func json(_ shown: ShownTask) -> JSON {
         let task = shown.task ?? StoredTask()

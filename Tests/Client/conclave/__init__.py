@@ -1,1 +1,1 @@
-"""A client of Conclave for tests, written from the folder proto/ alone. Section numbers are those of proto/README.md."""
+"""A Conclave client for tests, written from the folder proto/ alone. Section numbers refer to proto/README.md."""

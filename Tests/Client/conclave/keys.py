@@ -15,7 +15,7 @@ from . import schema
 
 
 class Refused(Exception):
-    """Something that the other end said is not what section 8 demands."""
+    """The other end sent something that section 8 does not allow."""
 
 
 def demand(condition, what):
@@ -24,7 +24,7 @@ def demand(condition, what):
 
 
 def digest(data, personal=b""):
-    """H."""
+    """The hash function H of the specification."""
     return hashlib.blake2b(data, digest_size=32, person=personal.ljust(16, b"\0")).digest()
 
 
@@ -38,19 +38,19 @@ def identifier(text):
 
 
 def context(domain, *parts):
-    """A domain and a zero byte, then IDs as they are."""
+    """A domain and a zero byte, then the raw IDs."""
     return domain.encode() + b"\0" + b"".join(parts)
 
 
 def open_committed(key, commitment, associated, personal, sealed):
-    """Opens XSeal under a committed key: the commitment first."""
+    """Opens XSeal under a committed key, checking the commitment first."""
     both = derive(64, key, associated, personal)
     demand(hmac.compare_digest(both[32:], commitment), "the commitment is of another key")
     return bindings.crypto_aead_xchacha20poly1305_ietf_decrypt(sealed[24:], associated, sealed[:24], both[:32])
 
 
 def padded_size(count):
-    """What a value of that many bytes is padded to."""
+    """The padded size of a value of `count` bytes."""
     length = count + 1
     if length <= 256:
         return 256
@@ -147,7 +147,7 @@ def key_id(signer):
 
 
 def certify(signer, **fields):
-    """A certificate as section 8.5 makes them; the client has no right to, and a test shows that it is refused."""
+    """A certificate as in section 8.5. The client has no right to issue one; a test shows that it is refused."""
     now = int(time.time())
     body = schema.CertificateBody(
         format=1, serial=os.urandom(16), epoch=1, not_before_s=now, not_after_s=now + 86400, **fields

@@ -14,11 +14,11 @@ from . import schema
 END, MORE, RESPONSE, ERROR = 1, 2, 4, 8
 NODE, JOIN = 1, 2
 RECORD = 16384
-FRAME = 32768  # What a worker puts into one frame.
+FRAME = 32768  # The most bytes that a worker puts into one frame.
 
 
 class Closed(Exception):
-    """The other end closed the connection; `goodbye` is what it said before, if it did."""
+    """The other end closed the connection; `goodbye` is its Goodbye message, if it sent one."""
 
     def __init__(self, goodbye=None):
         super().__init__(f"closed: {goodbye}" if goodbye else "closed without a word")
@@ -66,7 +66,7 @@ def connect(address):
 
 
 class Wire:
-    """A connection, byte by byte, with what went over it when a test wants to keep that."""
+    """A raw connection that records its traffic, for tests that want a capture."""
 
     def __init__(self, connection):
         self.connection = connection
@@ -101,11 +101,11 @@ class Wire:
         return data
 
     def take_piece(self):
-        """A big-endian u16 and so many bytes."""
+        """A big-endian u16 length and that many bytes."""
         while len(self.buffer) < 2:
             self.more()
         count = int.from_bytes(self.buffer[:2], "big")
-        # Nothing is taken before all of it is here: a wait that ends early may go on later.
+        # Nothing is consumed until the whole piece is here, so a wait that times out can be resumed.
         while len(self.buffer) < 2 + count:
             self.more()
         return self.take(2 + count)[2:]
@@ -193,7 +193,7 @@ class Link(Frames):
         self.received_records = 0
 
     def read_responder(self):
-        """What the acceptor says of itself, and the key that Noise authenticated."""
+        """The acceptor's payload; also stores the key that Noise authenticated."""
         self.second = self.wire.take_piece()
         state = self.noise.noise_protocol.handshake_state
         payload = schema.ResponderPayload.FromString(unpadded(self.noise.read_message(self.second)))
@@ -207,7 +207,7 @@ class Link(Frames):
         self.keys = (bytes(protocol.cipher_state_encrypt.k), bytes(protocol.cipher_state_decrypt.k))
 
     def key_line(self):
-        """What `Tools/wire dump --keys` needs to read a capture of this link."""
+        """The line that `Tools/wire dump --keys` needs to read a capture of this link."""
         parts = [self.first[:32], self.second[:32], *self.keys]
         return "LINK " + " ".join(part.hex() for part in parts)
 

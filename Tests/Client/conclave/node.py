@@ -14,7 +14,7 @@ VERSION = 1
 
 @dataclass
 class Identity:
-    """What a node keeps between its starts."""
+    """The state that a node keeps across restarts."""
 
     cluster: bytes
     node: bytes
@@ -56,7 +56,7 @@ def description(name):
 
 
 def join(address, token, name, sign=None):
-    """Joins over any manager; follows a follower to the leader. `sign` signs in place of the token."""
+    """Joins through any manager, following a redirect to the leader. `sign` signs in place of the token."""
     key, incarnation = new_key(), os.urandom(16)
     answer, root_key, link = enrol(address, token, name, key, incarnation, sign)
     if answer.failure.code == schema.FailureCode.Value("FAILURE_CODE_NOT_LEADER") and answer.leader:
@@ -91,7 +91,7 @@ def enrol(address, token, name, key, incarnation, sign):
 
 
 def check_manager(responder, link, cluster, root_key):
-    """Section 2.2: the one who was dialled is a manager of the cluster."""
+    """Section 2.2: checks that the dialled peer is a manager of the cluster."""
     body = keys.check_chain(responder.certificate, responder.issuer, cluster, root_key)
     demand(body.key == link.remote_key, "the certificate is of another key than the handshake's")
     demand(body.role == keys.MANAGER, "it is not a manager")
@@ -99,7 +99,7 @@ def check_manager(responder, link, cluster, root_key):
 
 
 def dial(address, identity, **changed):
-    """A link to a manager. `changed`: what a test says in place of the truth."""
+    """A link to a manager. `changed`: false values that a test sends in place of the real ones."""
     link = Link(
         address, NODE, changed.get("ticket_epoch", identity.ticket_epoch), changed.get("ticket", identity.ticket),
         changed.get("ticket_key", identity.ticket_key), identity.key,
@@ -118,7 +118,7 @@ def dial(address, identity, **changed):
 
 
 class Worker:
-    """A session: one link to the leader, what it assigned, and what is reported of it."""
+    """A session: one link to the leader, the assignment received, and the reports sent."""
 
     def __init__(self, address, identity, name):
         self.identity = identity
@@ -146,11 +146,11 @@ class Worker:
             if answer.HasField("leader"):
                 address = answer.leader.address
             else:
-                time.sleep(0.1)  # An election is under way; the answer decides, not the time.
+                time.sleep(0.1)  # An election is under way; the next answer decides, not this pause.
         raise TimeoutError("no manager leads")
 
     def wait(self, condition, timeout=60):
-        """Takes what comes, with heartbeats between, until the condition holds."""
+        """Handles incoming messages and sends heartbeats until the condition holds."""
         end = time.monotonic() + timeout
         while not condition():
             demand(time.monotonic() < end, "what was awaited did not come")

@@ -1,4 +1,4 @@
-"""Wrong moves, each with what section 10 says of it."""
+"""Wrong moves, each with the response that section 10 prescribes."""
 
 import dataclasses
 import os
@@ -18,7 +18,7 @@ UNKNOWN = 999
 
 
 def expect_silence(action):
-    """The connection is closed, and nothing was said."""
+    """Expects the connection to be closed without any message."""
     try:
         answer = action()
     except Closed as closed:
@@ -28,7 +28,7 @@ def expect_silence(action):
 
 
 def expect_goodbye(link, code):
-    """The link is closed with a goodbye that says why."""
+    """Expects the link to be closed with a goodbye that gives the reason."""
     try:
         while True:
             link.receive()
@@ -105,7 +105,7 @@ class Moves:
         expect_silence(lambda: self.dial(ticket_key=os.urandom(32)))
 
     def another_nodes_ticket(self):
-        # Any handle has a key, which only managers can derive; without it this is as a wrong key.
+        # Every handle has a key, which only managers can derive; without it this acts like a wrong key.
         expect_silence(lambda: self.dial(ticket=os.urandom(16)))
 
     def foreign_certificate(self):
@@ -216,6 +216,6 @@ class Moves:
 
     def another_nodes_task(self):
         worker = self._worker()
-        # Answered, and left out: the test looks at the task.
+        # The report is answered but ignored: the test checks the task.
         worker.report(self.others_task, "FAILED", "a lie")
         worker.link.close()

@@ -9,10 +9,10 @@ import Wire
 @testable import Store
 
 extension FuzzTarget {
-    /// A backup: the first byte says whether the input changes a whole one's file, or is the chunks of one that somebody
-    /// made who knows the public key.
+    /// A backup: the first byte says whether the input modifies an intact file, or is the chunks of a backup forged
+    /// with the public key.
     ///
-    /// A changed file is refused. What opens is a store like any that was loaded: a cluster can begin from it.
+    /// A modified file is refused. A backup that opens holds a store like any loaded store: it can start a new cluster.
     static let backup = FuzzTarget(
         name: "backup",
         seeds: {
@@ -32,7 +32,7 @@ extension FuzzTarget {
                     if place < file.count { file[place] ^= value }
                 }
                 let isRead = SomeBackup.read(file, portion: file.count) != nil
-                try Broken.unless(isRead == (file == SomeBackup.file), "a changed backup was taken")
+                try Broken.unless(isRead == (file == SomeBackup.file), "a changed backup was accepted")
             } else {
                 guard let backup = SomeBackup.read(SomeBackup.seal(&input), portion: max(1, Int(kind >> 1))) else {
                     return
@@ -54,7 +54,7 @@ private enum SomeBackup {
         return file
     }()
 
-    /// What is in the file's chunks.
+    /// The contents of the file's chunks.
     static let chunks: [(kind: BackupSeal.Kind, text: Bytes)] = {
         var random = Generator(seed: 4)
         let keys = ClusterKeyring(random: &random)
@@ -72,7 +72,7 @@ private enum SomeBackup {
         head.clusterID = bootstrap.cluster?.id ?? .none
         head.index = store.index
         guard let stream = try? store.stream() else { preconditionFailure("the seed can't be saved") }
-        // The keys of a test, which open nothing.
+        // These are test keys, which protect nothing.
         let secret = keys.encodedSecret()
         return [
             (.head, head.encoded()), (.keys, unsafe secret.borrow { unsafe Bytes($0) }), (.plain, stream),
@@ -80,7 +80,7 @@ private enum SomeBackup {
         ]
     }()
 
-    /// The chunks of an input, sealed as whoever knows the public key can.
+    /// Seals the chunks of an input, as any holder of the public key could.
     static func seal(_ input: inout Input) -> [UInt8] {
         let (seal, header) = begin()
         var file = header

@@ -8,7 +8,7 @@ import Wire
 extension FuzzTarget {
     /// A cluster's life: commands over a few objects, and restarts from a snapshot in between.
     ///
-    /// The store keeps its invariants after each command, and the manager that restarts stays equal to one that never did.
+    /// The store keeps its invariants after each command, and a manager that restarts stays equal to one that does not.
     static let commands = FuzzTarget(
         name: "commands",
         seeds: { randomSeeds(32, bytes: 1024) },
@@ -18,7 +18,7 @@ extension FuzzTarget {
         })
 }
 
-/// Two managers' stores, and the input that says what happens to them. IDs and names are few, so that commands meet.
+/// Two managers' stores, and the input that drives them. IDs and names are few, so that commands collide.
 private struct StoreLife {
     private var input: Input
     private var store = ReplicatedStore()
@@ -38,14 +38,14 @@ private struct StoreLife {
     }
 
     private mutating func apply(_ command: Command) throws(Broken) {
-        // Now and then a staged stack expires, or a request is asked again.
+        // Now and then a staged stack expires, or a request is repeated.
         let twist = below(32)
         seconds += twist == 1 ? 601 : 1
         var proposal = Proposal()
         proposal.time = Timestamp(seconds: seconds)
         if twist == 2 { proposal.request = drawID() }
         proposal.command = command
-        // So small that some services are refused.
+        // The bound is so small that some services are refused.
         proposal.footprintBytes = 24_000
         let entry = Entry(
             term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: twist < 28 ? [1, 2, 3] : [])
@@ -174,6 +174,6 @@ private struct StoreLife {
     private mutating func flip() -> Bool { below(2) == 1 }
     private mutating func pick<T>(_ choices: [T]) -> T { choices[Int(below(choices.count))] }
     private mutating func drawID<Kind>() -> ID<Kind> { ID(high: 1, low: below(3)) }
-    /// The last is the Kelvin sign, which Swift takes for a `K`.
+    /// The last name is the Kelvin sign, which Swift compares equal to `K`.
     private mutating func drawName() -> String { pick(["a", "b", "k", "K", "\u{212a}"]) }
 }

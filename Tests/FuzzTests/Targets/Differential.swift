@@ -1,7 +1,7 @@
 import Bytes
 import Wire
 
-/// libprotobuf, where `Tools/fuzz` has linked it in; `Oracle.cpp`.
+/// libprotobuf, if `Tools/fuzz` has linked it in; see `Oracle.cpp`.
 @safe
 struct Oracle {
     typealias Describe = @convention(c) (UnsafePointer<CChar>, Bool, CInt, Int) -> Void
@@ -10,7 +10,7 @@ struct Oracle {
             UnsafePointer<CChar>, UnsafeRawPointer?, Int, Bool, UnsafeRawPointer?, Int
         ) -> UnsafePointer<CChar>?
 
-    /// What `Oracle.cpp` gave before anything else ran; `nil`: it is not in this program.
+    /// The functions that `Oracle.cpp` registered at startup; `nil`: it is not linked into this program.
     nonisolated(unsafe) static var entries: (describe: Describe, compare: Compare)?
     static let shared = unsafe entries.map { unsafe Oracle($0.describe, $0.compare) }
 
@@ -26,7 +26,7 @@ struct Oracle {
         }
     }
 
-    /// What differs between the two opinions on `input`; `nil`: nothing. `encoded`: what Conclave makes of it.
+    /// The difference between libprotobuf's result for `input` and Conclave's (`encoded`); `nil`: they agree.
     func difference(_ kind: MessageKind, _ input: UnsafeRawBufferPointer, _ encoded: Bytes?) -> String? {
         let answer = unsafe (encoded ?? Bytes()).withUnsafeBytes { ours in
             unsafe compare(kind.name, input.baseAddress, input.count, encoded != nil, ours.baseAddress, ours.count)
@@ -36,10 +36,10 @@ struct Oracle {
 }
 
 extension FuzzTarget {
-    /// A message of any kind, read here and by libprotobuf: the first byte says which kind.
+    /// A message of any kind, decoded by Conclave and by libprotobuf: the first byte selects the kind.
     ///
-    /// Same verdict, same value, same canonical bytes; where they may differ is said in `Oracle.cpp`. What a message's
-    /// own `check` or a limit refuses, libprotobuf has no word for.
+    /// Both give the same verdict, value and canonical bytes; `Oracle.cpp` lists the exceptions. An input that a
+    /// message's own `check` or a limit refuses is skipped, since libprotobuf knows neither.
     static let differential = FuzzTarget(
         name: "differential",
         variants: 3,

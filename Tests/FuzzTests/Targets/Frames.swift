@@ -5,9 +5,9 @@ import Wire
 @testable import Link
 
 extension FuzzTarget {
-    /// A stream of bytes cut at will: the first byte says how, the others are the stream.
+    /// A byte stream split into pieces: the first byte is the size of a piece, and the rest is the stream.
     ///
-    /// The frames are the same in any cutting, and together they are what was read of the stream.
+    /// The frames are the same however the stream is split, and together they equal the consumed part of the stream.
     static let frames = FuzzTarget(
         name: "frames",
         variants: 7,
@@ -18,14 +18,14 @@ extension FuzzTarget {
             let stream = input.remainder()
             let whole = frames(of: stream, cut: stream.count)
             let pieces = frames(of: stream, cut: cut)
-            try Broken.unless(whole.frames == pieces.frames && whole.error == pieces.error, "the cutting shows")
+            try Broken.unless(whole.frames == pieces.frames && whole.error == pieces.error, "the split matters")
             var written: [UInt8] = []
             for frame in whole.frames {
                 frame.header.append(to: &written)
                 written += frame.body
                 try Broken.unless(frame.body.count <= Limits.workerFrameBytes, "a frame beyond its limit")
             }
-            try Broken.unless(stream.starts(with: written), "other frames than came")
+            try Broken.unless(stream.starts(with: written), "the frames differ from the input")
         })
 
     private static func frames(of stream: Bytes, cut: Int) -> (frames: [Frame], error: FrameError?) {
@@ -55,9 +55,9 @@ extension FuzzTarget {
         return stream
     }
 
-    /// One end of a channel between a peer that sends anything and a driver that does anything it may.
+    /// One end of a channel, between a peer that sends anything and a driver that makes any permitted call.
     ///
-    /// A byte says what comes next: a frame of the peer's (type, flags, stream, length, body), raw bytes, or a call.
+    /// One byte selects each step: a frame from the peer (type, flags, stream, length, body), raw bytes, or a call.
     static let multiplexer = FuzzTarget(
         name: "multiplexer",
         variants: 7,
@@ -81,7 +81,7 @@ extension FuzzTarget {
         })
 }
 
-/// The end that is tried.
+/// The end of the channel under test.
 private struct Channel {
     var end: Multiplexer
     private var now = Moment.zero
@@ -111,7 +111,7 @@ private struct Channel {
     }
 
     private mutating func receive(_ bytes: Bytes) throws(LinkError) {
-        // A body may be wiped where it lies: never the input's own bytes.
+        // The multiplexer may wipe a body in place, so it gets a copy of the input.
         for message in try end.receive(Bytes([UInt8](bytes)), at: now) where message.type.isStreamed {
             end.consumed(message.body.count, of: message.stream)
         }
@@ -133,12 +133,12 @@ private struct Channel {
         let flags = FrameFlags(rawValue: input.byte()).intersection([.end, .response, .error])
         let stream = UInt32(input.byte())
         let count = Int(input.byte())
-        // What a driver must not do is a bug, not input: another connection's type, or data beyond one frame.
+        // Skips calls that would be a driver's bug, not input: another connection's type, or data beyond one frame.
         guard end.carries(type), !type.isStreamed || count <= end.sentFrameBytes else { return }
         end.send(type, stream: stream, flags: flags, Bytes([UInt8](repeating: 7, count: count)))
     }
 
-    /// The bounds of what a peer can make this end keep.
+    /// Checks the bounds on the state that a peer can make this end keep.
     func check() throws(Broken) {
         try Broken.unless(end.partial.count <= Multiplexer.mostPartial, "\(end.partial.count) messages in parts")
         let parts = end.partial.values.reduce(0) { $0 + $1.count }

@@ -13,7 +13,7 @@ import Worker
 extension FuzzTarget {
     /// A greedy user's requests and a hostile worker's messages, through gateway, store, planner, dispatcher and agent.
     ///
-    /// Every message and entry that the cores make of them fits, and the store is saved and loaded again.
+    /// Every resulting message and entry fits its limit, and the store can be saved and loaded again.
     static let greed = FuzzTarget(
         name: "greed",
         seeds: { randomSeeds(4, bytes: 512) },
@@ -82,7 +82,7 @@ private struct JoinedCores {
         if let event { toDispatcher.append(event) }
     }
 
-    /// A request that is too large for an entry is refused; a command of the cluster's own would be tried for ever.
+    /// A request that is too large for an entry is refused; the cluster's own command would be retried forever.
     private mutating func commit(_ command: Command, sealed: Bytes = Bytes(), request: RequestID = .none) throws(Broken)
     {
         let proposal: Proposal = make {

@@ -7,7 +7,7 @@ import Wire
 @testable import Link
 
 extension FuzzTarget {
-    /// The acceptor's end of a link against what any dialler may say.
+    /// The acceptor's end of a link, against any input from a dialler.
     static let acceptor = {
         var payload = InitiatorPayload()
         payload.parameters = LinkParameters()
@@ -16,7 +16,7 @@ extension FuzzTarget {
             stranger: Opening.accept, member: Opening.dialAsMember)
     }()
 
-    /// The dialler's end against what any acceptor may say.
+    /// The dialler's end of a link, against any input from an acceptor.
     static let dialler = {
         var payload = ResponderPayload()
         payload.parameters = LinkParameters()
@@ -25,10 +25,11 @@ extension FuzzTarget {
             stranger: Opening.dial, member: Opening.acceptAsMember)
     }()
 
-    /// One end of a link, to which the input is told by a `stranger` or as the payload of a `member`, who has the keys.
+    /// One end of a link, which gets the input as raw bytes from a `stranger`, or as the payload of a `member` that has
+    /// the keys.
     ///
-    /// The first byte says which, and how a stranger's bytes are cut. No stranger opens a link but with the bytes of
-    /// the `honest` pair, played again.
+    /// The first byte selects the sender, and how a stranger's bytes are split. A stranger can open a link only by
+    /// replaying the bytes of the `honest` pair.
     private static func handshake(
         _ name: String, honest: [UInt8], payload: Bytes, stranger: @escaping @Sendable (Bytes, _ cut: Int) -> Bool,
         member: @escaping @Sendable (Bytes) -> Void
@@ -62,7 +63,7 @@ private enum Opening {
     static let acceptorsKey = agreementKey(3)
     static let hello = LinkHello(purpose: .node, epoch: 1, handle: Handle(high: 1, low: 2))
 
-    /// What an honest pair says.
+    /// The bytes that an honest pair exchanges.
     static let transcript: (toAcceptor: [UInt8], toDialler: [UInt8]) = {
         var dialler = newDialler()
         var acceptor = LinkHandshake(accept: acceptorsKey)
@@ -100,7 +101,7 @@ private enum Opening {
             let piece = bytes.slice(start..<min(bytes.count, start + cut))
             guard let question = try? end.receive(piece) else { return false }
             guard var link = answer(&end, question) else { continue }
-            // The rest is records, as if the peer went on.
+            // The remaining bytes are read as records, as if the peer kept sending.
             let rest = bytes.slice(min(bytes.count, start + cut)..<bytes.count)
             _ = try? link.records.open(Bytes(link.rest.array + rest.array))
             return true
@@ -108,7 +109,7 @@ private enum Opening {
         return false
     }
 
-    /// Answers as a driver does that lets everybody in.
+    /// Answers like a driver that admits every peer.
     private static func answer(
         _ end: inout LinkHandshake, _ question: LinkHandshake.Question??
     ) -> LinkHandshake.Established? {

@@ -6,10 +6,10 @@ import Wire
 @testable import Identity
 
 extension FuzzTarget {
-    /// A chain of certificates: the first byte says whether the input is the two of them, or a body that the issuing
-    /// key or the root has signed.
+    /// A chain of certificates: the first byte says whether the input is both certificates, or a body that the issuing
+    /// key or the root then signs.
     ///
-    /// Nobody who has no key adds to what is believed; and whoever has one is held to its form.
+    /// A forged chain is refused, and a correctly signed certificate must still have the right form and usage.
     static let certificate = FuzzTarget(
         name: "certificate",
         seeds: {
@@ -27,29 +27,29 @@ extension FuzzTarget {
                 let node = input.piece()
                 let issuer = input.remainder()
                 guard fixture.check(node, issuer) != nil else { return }
-                try Broken.unless(node == fixture.node && issuer == fixture.issuer, "a forged chain is believed")
+                try Broken.unless(node == fixture.node && issuer == fixture.issuer, "a forged chain is accepted")
             case 1:
                 let body = input.remainder()
                 guard let node = fixture.check(fixture.sign(body, fixture.issuing), fixture.issuer) else { return }
                 let said = try? CertificateBody.decode(body)
-                try Broken.unless(said?.encoded() == body, "a body that is not canonical is believed")
+                try Broken.unless(said?.encoded() == body, "a body that is not canonical is accepted")
                 try Broken.unless(
                     said?.clusterID == fixture.cluster && said?.usage == CertificateBody.linkUsage
                         && node.nodeID != .none && said?.key == node.key.bytes,
-                    "a certificate for another use is believed")
+                    "a certificate for another use is accepted")
             default:
                 let body = input.remainder()
                 guard fixture.check(fixture.node, fixture.sign(body, fixture.root)) != nil else { return }
                 let said = try? CertificateBody.decode(body)
                 try Broken.unless(
                     said?.usage == CertificateBody.issuingUsage && said?.signingKey == fixture.issuing.publicKey.bytes,
-                    "an issuing certificate for another use is believed")
+                    "an issuing certificate for another use is accepted")
             }
         })
 
-    /// A join token: the first byte says whether the input is its text or what is in it.
+    /// A join token: the first byte says whether the input is the token's text or its content.
     ///
-    /// What is read as a token is the text of that token, but for the case, O for 0, I and L for 1 and white space.
+    /// An accepted text equals the parsed token's text, apart from case, O for 0, I and L for 1, and white space.
     static let token = FuzzTarget(
         name: "token",
         variants: 7,
@@ -72,7 +72,7 @@ extension FuzzTarget {
             guard let token = try? unsafe text.withUnsafeBytes({ try unsafe JoinSecret(parsing: $0) }) else { return }
             let written = token.text()
             let canonical = unsafe written.borrow { unsafe [UInt8]($0) }
-            try Broken.unless(normal(text) == canonical, "a text that is no token's is read as \(token)")
+            try Broken.unless(normal(text) == canonical, "an invalid text is parsed as \(token)")
             try Broken.unless(same(token, try? JoinSecret(parsing: written)), "a token is not read again")
         })
 
@@ -92,7 +92,7 @@ extension FuzzTarget {
             && left.secret == right?.secret
     }
 
-    /// The text as `JoinSecret.text` would write it, if it is a token's at all: the head has a small letter.
+    /// The text as `JoinSecret.text` would write it, if it is a token: only the role letter is in lower case.
     private static func normal(_ text: Bytes) -> [UInt8] {
         let trimmed = text.drop { $0 <= 0x20 }.reversed().drop { $0 <= 0x20 }.reversed()
         return trimmed.enumerated().map { place, unit in

@@ -1,7 +1,7 @@
 import Bytes
 import Wire
 
-/// An input as a list of small decisions and pieces: what is missing at its end is zero or empty.
+/// An input read as a list of small decisions and pieces; reads past its end return zero or no bytes.
 struct Input {
     private var rest: ArraySlice<UInt8>
 
@@ -11,7 +11,7 @@ struct Input {
 
     mutating func byte() -> UInt8 { rest.popFirst() ?? 0 }
 
-    /// Of two bytes, the higher one first.
+    /// The next two bytes, as a big-endian number.
     mutating func word() -> Int { Int(byte()) << 8 | Int(byte()) }
 
     /// The next `count` bytes, or as many as there are.
@@ -20,16 +20,16 @@ struct Input {
         return Bytes(rest.prefix(count))
     }
 
-    /// A length of two bytes, and as many bytes.
+    /// The next piece: a two-byte length, then that many bytes.
     mutating func piece() -> Bytes { bytes(word()) }
 
     mutating func remainder() -> Bytes { bytes(rest.count) }
 
-    /// What `piece` reads.
+    /// Encodes `bytes` in the form that `piece()` reads.
     static func piece(_ bytes: Bytes) -> [UInt8] { [UInt8(bytes.count >> 8), UInt8(bytes.count & 0xff)] + bytes.array }
 }
 
-/// Keys and numbers that are the same in every run: an input that broke something breaks it again.
+/// Makes keys and numbers the same in every run, so that a failing input fails again.
 extension Generator: RandomNumberGenerator {
     public mutating func next() -> UInt64 { bits() }
 }

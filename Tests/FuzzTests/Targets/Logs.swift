@@ -7,9 +7,9 @@ import Wire
 @testable import Segments
 
 extension FuzzTarget {
-    /// The plaintexts of a log's records, one after the other: whoever has the log's key wrote them.
+    /// The plaintexts of a log's records, in sequence, as any holder of the log's key could write them.
     ///
-    /// What is replayed has no gap and no falling term.
+    /// The replayed entries have no gap and no decreasing term.
     static let record = FuzzTarget(
         name: "record",
         variants: 7,
@@ -30,10 +30,10 @@ extension FuzzTarget {
             }
         })
 
-    /// A log's folder that was changed behind its member's back, in bytes or by a record of its own key.
+    /// A log's folder that was tampered with, by changing bytes and optionally repairing the checksums.
     ///
-    /// Recovery finds what was written, or less of its end, or says that it can't; never anything else. It knows of
-    /// a loss unless both witnesses were changed: the tail, and the records or the header's word on how to tell them.
+    /// Recovery finds the written entries or a prefix of them, or refuses; never anything else. It detects a loss
+    /// unless both witnesses were changed: the tail, and the records or the header fields that identify them.
     static let segment = FuzzTarget(
         name: "segment",
         seeds: {
@@ -54,7 +54,7 @@ extension FuzzTarget {
                 if name == TailFile.name { hasTail = false }
                 if name.hasPrefix("seg-"), kind & 3 != 0 || place + 8 > LogLimits.pageBytes { hasRecords = false }
                 if kind & 4 == 4 {
-                    // A whole number, at its ends for one.
+                    // Overwrites a whole 64-bit number, for example with its minimum or maximum.
                     content.replaceSubrange(place..<place + 8, with: repeatElement(value, count: 8))
                 } else {
                     content[place] ^= value
@@ -66,15 +66,15 @@ extension FuzzTarget {
             if kind & 2 == 2 { Member.rename(disk) }
             try Member.survey(disk)
             guard let log = try? Member.open(disk, Member.newSnapshots()).log else { return }
-            try Broken.unless(Member.entries.starts(with: log.entries), "entries that nobody wrote")
+            try Broken.unless(Member.entries.starts(with: log.entries), "recovery found unwritten entries")
             guard hasTail || hasRecords else { return }
             try Broken.unless(
-                log.entries == Member.entries || log.hardState.doubt != nil, "a loss that the member does not know of")
+                log.entries == Member.entries || log.hardState.doubt != nil, "the member did not detect a loss")
         })
 
-    /// The tail of a whole log: pages that were changed, or by the first byte one of the log's own key with any numbers.
+    /// The tail of an intact log. The first byte selects modified pages, or a correctly keyed page with any numbers.
     ///
-    /// The log is whole, or the member doubts; the tail alone never takes an entry away.
+    /// The log stays intact, though the member may get a doubt; the tail alone never removes an entry.
     static let tail = FuzzTarget(
         name: "tail",
         seeds: {
@@ -98,16 +98,16 @@ extension FuzzTarget {
                 func position() -> LogPosition { LogPosition(term: Term(number()), index: Index(number())) }
                 var tail = Tail(ordinal: number(), position: position())
                 while !input.isEmpty, tail.known.count < 100 { tail.known[MemberID(number())] = position() }
-                guard Member.write(tail, to: disk) else { throw Broken("a tail that can't be written") }
+                guard Member.write(tail, to: disk) else { throw Broken("the tail can't be written") }
             }
             try Member.survey(disk)
             guard let log = try? Member.open(disk, Member.newSnapshots()).log else {
-                throw Broken("a whole log that does not open")
+                throw Broken("an intact log does not open")
             }
             try Broken.unless(log.entries == Member.entries, "entries are gone")
         })
 
-    /// A snapshot: the first byte says whether the input changes a whole one's file, or is the stream of a leader.
+    /// A snapshot: the first byte says whether the input modifies an intact file, or is a leader's stream.
     static let snapshot = FuzzTarget(
         name: "snapshot",
         seeds: {
@@ -130,13 +130,13 @@ extension FuzzTarget {
                 let read = Member.read(folder)
                 try Broken.unless(
                     Member.stream.starts(with: read.bytes) && (!read.isWhole || read.bytes == Member.stream),
-                    "a snapshot that nobody wrote")
+                    "the snapshot differs from the written one")
             } else {
                 let folder = SimulatedDisk()
                 let stream = input.remainder()
                 guard Member.write(stream, cut: max(1, Int(kind >> 1)), to: folder) else { return }
                 let read = Member.read(folder)
-                try Broken.unless(read.isWhole && read.bytes == stream.array, "another stream came back")
+                try Broken.unless(read.isWhole && read.bytes == stream.array, "the stream read back differs")
             }
         })
 }
@@ -191,17 +191,17 @@ private enum Member {
         }
         return disk
     }()
-    /// What tools find in the folder, with the keys and without, is what was written.
+    /// Checks that the tools find only written entries in the folder, with and without the keys.
     static func survey(_ disk: SimulatedDisk) throws(Broken) {
         var found: [Index] = []
         try? LogSurvey.walk(disk, keys: nil) { _ in }
         try? LogSurvey.walk(disk, keys: keys) { item in
             if case .record(let record) = item { found += record.content?.entries.map(\.index) ?? [] }
         }
-        try Broken.unless(found.allSatisfy { entries.map(\.index).contains($0) }, "entries that nobody wrote")
+        try Broken.unless(found.allSatisfy { entries.map(\.index).contains($0) }, "the survey found unwritten entries")
     }
 
-    /// Writes `tail` as the newest, under the log's own key.
+    /// Writes `tail` as the newest page, under the log's own key.
     static func write(_ tail: Tail, to disk: SimulatedDisk) -> Bool {
         do throws(LogError) {
             var random = Generator(seed: 7)
@@ -213,17 +213,17 @@ private enum Member {
         }
     }
 
-    /// Those that are read.
+    /// The names of the files that recovery reads.
     static let names = (try? unsafe disk.list().filter { !$0.hasPrefix("spare-") }) ?? []
 
-    /// Makes the sum of a file's first page right again, as whoever changes it can.
+    /// Repairs the checksum of a file's first page, as any attacker could.
     static func mendSum(_ content: inout [UInt8]) {
         var page = Array(content[..<LogLimits.pageBytes])
         page.putSum()
         content.replaceSubrange(..<LogLimits.pageBytes, with: page)
     }
 
-    /// Makes the sums of a segment's records right again, as far as their lengths lead.
+    /// Repairs the checksums of a segment's records, as far as their lengths can be followed.
     static func mendRecords(_ content: inout [UInt8]) {
         var place = LogLimits.pageBytes
         while place + RecordHead.overheadBytes <= content.count {

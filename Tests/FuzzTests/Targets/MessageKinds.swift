@@ -8,7 +8,7 @@ import Wire
 @testable import Store
 
 extension MessageKind {
-    /// Every message of `proto/`. One call each, so that each gets a decoder of its own, as where it is received.
+    /// Every message of `proto/`. Each has its own call, so that it gets a specialised decoder, as in the product.
     static let all: [MessageKind] = [
         .of(Bootstrap.self), .of(CreateSecret.self), .of(UpdateSecret.self), .of(RemoveSecret.self),
         .of(CreateConfig.self), .of(RemoveConfig.self), .of(CreateService.self), .of(UpdateService.self),

@@ -1,9 +1,9 @@
 import Bytes
 import Wire
 
-/// What a message's walk declares and the schema can't say.
+/// The properties that a message's `fields` declares and the schema can't express.
 struct MessageTraits: Sendable {
-    /// A field of a fixed number of bytes, or none.
+    /// A field that is either empty or has a fixed number of bytes.
     struct Fixed {
         var number: UInt32
         var byteCount: Int

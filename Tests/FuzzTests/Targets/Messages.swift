@@ -2,15 +2,15 @@ import Bytes
 import Conformance
 import Wire
 
-/// The properties of one message of `proto/`, without its type.
+/// The type-erased properties of one message of `proto/`.
 @safe
 struct MessageKind: Sendable {
-    /// As in `proto/`.
+    /// The message's name in `proto/`.
     let name: String
     let traits: MessageTraits
-    /// Decodes the input; what is taken must be settled by its canonical encoding.
+    /// Decodes the input; an accepted message must survive a round trip through its canonical encoding.
     let settle: @Sendable (UnsafeRawBufferPointer) throws(Broken) -> Void
-    /// Draws a message, which must come back from its encoding; the encoding.
+    /// Generates a message, checks that it survives a round trip, and returns its encoding.
     let draw: @Sendable (inout Generator) throws(Broken) -> Bytes
     /// The canonical encoding of the input.
     let canonical: @Sendable (UnsafeRawBufferPointer) throws(WireError) -> Bytes
@@ -25,14 +25,14 @@ struct MessageKind: Sendable {
             },
             draw: { (generator) throws(Broken) in
                 let message = generator.message(M.self)
-                // One that its own check refuses is refused everywhere.
+                // A message that fails its own check can't be decoded, so it has no round trip.
                 let isRefused = generator.hasRefusedPart || (try? message.check()) == nil
                 return isRefused ? message.encoded() : try Self.encode(message)
             },
             canonical: { (input) throws(WireError) in try unsafe M.decode(input).encoded() })
     }
 
-    /// Encodes `message`, a valid one: it has the size that was said, comes back equal, and is encoded the same.
+    /// Encodes a valid `message`, checking that it has the predicted size, decodes equal, and re-encodes identically.
     private static func encode<M: Message>(_ message: M) throws(Broken) -> Bytes {
         let encoded = message.encoded()
         try Broken.unless(encoded.count == message.encodedSize, "\(encoded.count) bytes, not \(message.encodedSize)")
@@ -42,8 +42,8 @@ struct MessageKind: Sendable {
         } catch {
             throw Broken("\(Hex.text(encoded)) was written and is refused: \(error)")
         }
-        // What is not a number is not equal to itself. An array that holds one is, since it looks at where it lies
-        // first: two arrays of the same bytes tell.
+        // NaN is not equal to itself, but an array that holds NaN is, since arrays compare their storage first.
+        // Comparing two separate decodings of the same bytes detects NaN.
         let isNumeric = try? M.decode(encoded) == again
         try Broken.unless(
             again == message || isNumeric == false, "another message came back from \(Hex.text(encoded))")
@@ -71,7 +71,7 @@ extension FuzzTarget {
     /// The message of protobuf's public conformance suite, which has fields of every kind.
     static let conformance = MessageKind.of(TestAllTypesProto3.self).target("TestAllTypesProto3")
 
-    /// Messages of all kinds, made from the input: the first byte says which, the others what is in it.
+    /// Messages of all kinds, generated from the input: the first byte selects the kind, and the rest the content.
     static let generator = FuzzTarget(
         name: "generator",
         variants: 7,

@@ -3,8 +3,8 @@ import Compose
 import Model
 
 extension FuzzTarget {
-    /// Two stack files and a file of variables, with a byte between them that no text has. What they mean is written as
-    /// one file that means the same.
+    /// Two stack files and a file of variables, separated by a byte that no text contains. The merged stack can be
+    /// written as one file with the same meaning.
     static let compose = FuzzTarget(
         name: "compose",
         variants: 3,
@@ -74,27 +74,27 @@ private struct StackInput {
         do throws(StackProblems) {
             again = try other.read([StackReader.File(name: "c", text: Array(text.utf8))])
         } catch {
-            throw Broken("what was written is not taken: \(error.problems)\n\(text)")
+            throw Broken("the written stack is refused: \(error.problems)\n\(text)")
         }
         try Broken.unless(again.services == definition.services, "other services:\n\(text)")
         try Broken.unless(items(again) == items(definition), "other secrets or configs:\n\(text)")
     }
 
-    /// A tree that is written is read as one that says the same.
+    /// Checks that a written tree parses back to an equivalent tree.
     private func written(_ tree: YAMLNode) throws(Broken) {
         let text = tree.yaml
         let again: YAMLNode?
         do throws(ComposeError) {
             again = try YAMLNode.read(Array(text.utf8), file: "written")
         } catch {
-            // Aliases, which the limits count once where they stand, are written out.
+            // Writing expands aliases, which the limits count only once, so the text may exceed the limit.
             guard text.utf8.count <= YAMLLimits.bytes else { return }
-            throw Broken("what was written is not read: \(error)\n\(text)")
+            throw Broken("the written YAML does not parse: \(error)\n\(text)")
         }
         try Broken.unless(again.map { Self.isSame($0, tree) } ?? false, "another tree:\n\(text)")
     }
 
-    /// Whether two trees say the same to whoever asks: of a scalar without quotes only that it is nothing, or a truth.
+    /// Whether two trees are equivalent; a scalar's quoting matters only where it changes a null or a Boolean.
     private static func isSame(_ left: YAMLNode, _ right: YAMLNode) -> Bool {
         switch (left.content, right.content) {
         case (.scalar(let left), .scalar(let right)):

@@ -7,11 +7,11 @@ import Wire
 @testable import Store
 
 extension FuzzTarget {
-    /// A saved store: the first byte says whether the input is its stream, or its records (kind, length, body), which
-    /// get the right count and hash at their end.
+    /// A saved store: the first byte says whether the input is its stream, or its records (kind, length, body), to
+    /// which an end record with the correct count and hash is appended.
     ///
-    /// A store that is loaded is saved and loaded again as the same, and a cluster can begin from it. Its objects may
-    /// contradict each other (`StoreLoader.finish`): that no command makes them do so is for `commands` to show.
+    /// A loaded store is unchanged by saving and loading, and can start a new cluster. Its objects may contradict each
+    /// other (`StoreLoader.finish`); the target `commands` shows that no command causes such a contradiction.
     static let store = FuzzTarget(
         name: "store",
         seeds: {
@@ -31,7 +31,7 @@ extension FuzzTarget {
             try store.checkLoaded()
         })
 
-    /// A compressed block: the first byte says by which, two say how long the original is said to be.
+    /// A compressed block: the first byte selects the algorithm, and the next two declare the original length.
     static let compression = FuzzTarget(
         name: "compression",
         variants: 15,
@@ -57,11 +57,11 @@ extension FuzzTarget {
 }
 
 extension ReplicatedStore {
-    /// The store that a start finds after a snapshot of this one, which must be the same.
+    /// Saves this store and loads it again, as a restart would; the result must be equal.
     func reloaded() throws(Broken) -> ReplicatedStore {
         let once = try stream()
-        guard let again = SavedStream.load(once, cut: once.count) else { throw Broken("saved, and not loaded again") }
-        try Broken.unless(try again.stream() == once, "saved again as another")
+        guard let again = SavedStream.load(once, cut: once.count) else { throw Broken("a saved store won't load") }
+        try Broken.unless(try again.stream() == once, "the reloaded store is saved differently")
         try Broken.unless(again.weight == weight, "weighs \(again.weight) when loaded, not \(weight)")
         try Broken.unless(
             again.footprint == footprint, "S11: a footprint of \(again.footprint) when loaded, not \(footprint)")
@@ -77,7 +77,7 @@ extension ReplicatedStore {
         return Bytes(stream)
     }
 
-    /// What holds for every store that was loaded, whoever wrote its stream.
+    /// Checks the properties of every loaded store, even one from an untrusted stream.
     func checkLoaded() throws(Broken) {
         let found = fault()
         if let found, found.hasPrefix("S2") { throw Broken(found) }
@@ -88,7 +88,7 @@ extension ReplicatedStore {
         var generator = SplitMix(seed: 1)
         manager.member = drawFounder(from: &generator)
         store.beginAnew(with: manager, issuingKey: Bytes(), at: time)
-        if found == nil, let fault = store.fault() { throw Broken("anew: \(fault)") }
+        if found == nil, let fault = store.fault() { throw Broken("in the new cluster: \(fault)") }
         _ = try store.reloaded()
     }
 }
@@ -107,7 +107,7 @@ private enum SavedStream {
         }
     }
 
-    /// The records of an input, with an end that fits them.
+    /// The records of an input, followed by a matching end record.
     static func framed(_ input: inout Input) -> Bytes {
         var stream: [UInt8] = []
         var end = StoreEnd()

@@ -3,7 +3,7 @@ import Model
 import Text
 
 extension FuzzTarget {
-    /// A JSON text. What is read is written as a text that is read and written the same.
+    /// A JSON text. A parsed value is written as text that parses again and is then written identically.
     static let json = FuzzTarget(
         name: "json",
         variants: 15,
@@ -17,7 +17,7 @@ extension FuzzTarget {
         run: { (input) throws(Broken) in
             guard let value = try? unsafe JSON.read([UInt8](input)) else { return }
             for text in [value.text, value.indentedText] {
-                guard let again = try? JSON.read(text) else { throw Broken("what was written is not read: \(text)") }
+                guard let again = try? JSON.read(text) else { throw Broken("the output does not parse: \(text)") }
                 try Broken.unless(again.text == value.text, "\(text) is written again as \(again.text)")
             }
         })

@@ -1,7 +1,7 @@
 import Foundation
 import TestSupport
 
-/// What a program that was run said and how it ended.
+/// The output and exit code of a program that has ended.
 struct Finished: Sendable {
     var code: Int32
     var output: String
@@ -12,10 +12,10 @@ struct Finished: Sendable {
     var all: String { "exit \(code)\n\(output)\(errors)" }
 }
 
-/// A program that is running, with its output in files, so that no full pipe can hold it up.
+/// A running program, with its output in files, so that no full pipe can block it.
 ///
-/// Foundation's `Process` would hand on the signal mask of the thread that happens to run the test, which blocks
-/// nearly all of them: such a daemon can't be stopped.
+/// Foundation's `Process` would pass on the signal mask of the test's thread, which blocks nearly all signals, so a
+/// daemon could not be stopped.
 final class Running: @unchecked Sendable {
     let pid: Int32
     private let folder: URL
@@ -67,7 +67,7 @@ final class Running: @unchecked Sendable {
         (try? String(decoding: Data(contentsOf: folder.appending(path: name)), as: UTF8.self)) ?? ""
     }
 
-    /// Whether it has not ended.
+    /// Whether the program is still running.
     var isRunning: Bool {
         collect(WNOHANG)
         return status == nil
@@ -88,7 +88,7 @@ final class Running: @unchecked Sendable {
         var now: Int32 = 0
         let result = unsafe waitpid(pid, &now, options)
         if result == pid { status = now }
-        precondition(result >= 0 || errno == EINTR, "program \(pid) is nobody's child: error \(errno)")
+        precondition(result >= 0 || errno == EINTR, "program \(pid) is not our child: error \(errno)")
     }
 }
 
@@ -100,9 +100,9 @@ func run(
     try Running(program, arguments, environment: environment, input: input).wait()
 }
 
-/// Asks until `condition` holds; `false` when it still does not after `seconds`.
+/// Polls until `condition` holds; `false` when it still does not after `seconds`.
 ///
-/// Between two questions lies three times what one costs: whoever waits leaves the machine to what is waited for.
+/// The pause between two polls is three times the cost of one, to leave the CPU to the work being waited for.
 func eventually(within seconds: Double = 20, _ condition: () throws -> Bool) rethrows -> Bool {
     let clock = ContinuousClock()
     let end = clock.now + .seconds(seconds)
@@ -115,7 +115,7 @@ func eventually(within seconds: Double = 20, _ condition: () throws -> Bool) ret
     return try condition()
 }
 
-/// Where the executables under test are: beside the test bundle.
+/// The folder of the executables under test, beside the test bundle.
 let productsFolder = Repository.program("conclaved").deletingLastPathComponent()
 
 let isRoot = getuid() == 0

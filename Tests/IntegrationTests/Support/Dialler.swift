@@ -10,11 +10,11 @@ import Wire
 
 @testable import Drivers
 
-/// A socket that waits, from an address of this machine that a test chooses.
+/// A blocking socket, from a local address that the test chooses.
 final class WaitingSocket {
     private let descriptor: Int32
 
-    /// - Parameter source: the last two bytes of a loopback address: each is a stranger of its own.
+    /// - Parameter source: the last two bytes of a loopback address; each address counts as a separate peer.
     init(tcp port: Int, from source: UInt16 = 1) throws {
         descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
         var here = Self.address(0x7f00_0000 | UInt32(source), 0)
@@ -65,7 +65,7 @@ final class WaitingSocket {
         unsafe Glibc.send(descriptor, bytes, bytes.count, Int32(MSG_NOSIGNAL)) == bytes.count
     }
 
-    /// What came; empty: nothing more will.
+    /// The next bytes received; empty: no more will come.
     func receive() -> [UInt8] {
         var buffer = [UInt8](repeating: 0, count: 65_536)
         let count = unsafe recv(descriptor, &buffer, buffer.count, 0)
@@ -73,14 +73,14 @@ final class WaitingSocket {
     }
 }
 
-/// A node of a cluster by its keys, taken from its state directory, that knocks at a real manager as a test has it.
+/// Impersonates a node with the keys from its state directory, and dials a real manager as a test directs.
 struct Dialler {
     var identity: NodeIdentity
     let keyring: Keyring
     var port: Int
     var source: UInt16 = 2
 
-    /// - Parameter folder: of a daemon that does not run, or whose node it may replace.
+    /// - Parameter folder: the state directory of a stopped daemon, or of a node that the test may replace.
     init(state folder: String, port: Int) throws {
         let loaded = try StateDirectory(LinuxEnvironment(), folder).load()
         guard let (identity, keyring) = loaded else { throw Trouble("no node lives in \(folder)") }
@@ -89,10 +89,10 @@ struct Dialler {
         self.port = port
     }
 
-    /// Opens a channel and asks for a sign of life.
+    /// Opens a channel and sends a ping.
     ///
-    /// - Parameter cut: the connection ends after so many bytes of this end.
-    /// - Returns: whether the manager let it in and answered, and how many bytes this end had to say.
+    /// - Parameter cut: the connection ends after this end has sent that many bytes.
+    /// - Returns: whether the manager admitted the node and answered, and how many bytes this end sent.
     func knock(cut: Int = .max) throws -> (isIn: Bool, bytes: Int) {
         guard let key = keyring.ticketKey, let nodeKey = keyring.nodeKey else { throw Trouble("no keys") }
         let socket = try WaitingSocket(tcp: port, from: source)

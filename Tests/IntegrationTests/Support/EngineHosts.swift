@@ -31,7 +31,7 @@ final class EngineHosts {
         }
     }
 
-    /// The IDs of the containers of each host, whatever became of them.
+    /// The IDs of each host's containers, in any state.
     func containers() throws -> [String: [String]] { try each { try $0.containers() } }
 
     /// The networks of each host that were made for tasks.
@@ -44,7 +44,7 @@ final class EngineHosts {
         }
     }
 
-    /// A registry on each host, all at the same address and with the same image, so that each tells who asked it.
+    /// A registry on each host, all at the same address and with the same image, to show which host sent requests.
     func registries(user: String, password: String) throws -> [String: RealRegistry] {
         try each { try RealRegistry($0, user: user, password: password) }
     }

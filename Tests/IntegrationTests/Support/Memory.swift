@@ -1,8 +1,8 @@
 import Foundation
 
-/// A value to look for: recognisable in every piece of it, in the forms in which a careless program would write it.
+/// A value to search for, recognisable from any piece, and in the encodings that a careless program would write.
 struct Canary {
-    /// 24 letters, so that base64 of it repeats with it.
+    /// 24 letters, so that its base64 encoding repeats with the same period.
     let mark: String
 
     init() {
@@ -16,7 +16,7 @@ struct Canary {
         return Data((0..<count).map { unit[$0 % unit.count] })
     }
 
-    /// What of the mark is found whatever surrounds it: as it is, in hex, in base64 at each of the three offsets.
+    /// The forms of the mark that are found in any context: plain, hex, and base64 at each of the three offsets.
     var forms: [(name: String, bytes: Data)] {
         let hex = mark.utf8.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
         var forms = [("text", mark), ("hex", hex), ("HEX", hex.uppercased())]
@@ -33,7 +33,7 @@ struct Canary {
     }
 }
 
-/// Where in a process's memory something was found.
+/// A region of a process's memory in which a canary was found.
 struct Sighting: CustomStringConvertible {
     var form: String
     /// `start-end permissions … name`, as in `/proc/PID/maps`.
@@ -45,7 +45,7 @@ struct Sighting: CustomStringConvertible {
     var description: String { "\(count) × \(form) in \(isLocked ? "locked" : "ordinary") memory \(region)" }
 }
 
-/// Looks through all memory of a process that is present and readable.
+/// Searches all resident, readable memory of a process.
 func search(_ canaries: [Canary], in pid: Int32) throws -> [Sighting] {
     struct Region {
         var line: String
@@ -55,7 +55,7 @@ func search(_ canaries: [Canary], in pid: Int32) throws -> [Sighting] {
         var isResident = false
     }
     var regions: [Region] = []
-    // Not by Foundation, which takes a file of `/proc` to be no longer than what its first read gives.
+    // Not read with Foundation, which assumes that a file in `/proc` ends after the first read.
     for line in try run("/bin/cat", ["/proc/\(pid)/smaps"]).lines {
         let words = line.split(separator: " ")
         let ends = words[0].split(separator: "-")
@@ -78,7 +78,7 @@ func search(_ canaries: [Canary], in pid: Int32) throws -> [Sighting] {
         var found: [String: Int] = [:]
         let step: UInt64 = 4 << 20
         for start in stride(from: region.start, to: region.end, by: Int(step)) {
-            // Pieces overlap, so that nothing hides at a border.
+            // Pieces overlap, so that no match is missed at a boundary.
             let count = Int(min(region.end - start, step + 128))
             var piece = Data(count: count)
             let got = unsafe piece.withUnsafeMutableBytes { unsafe pread(memory, $0.baseAddress, count, Int(start)) }

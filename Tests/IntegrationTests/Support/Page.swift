@@ -3,10 +3,10 @@ import TestSupport
 
 /// A page of the manual, as a reader would follow it from top to bottom.
 ///
-/// In a `console` block a line `$ …` or `host2$ …` is a command, and a backslash continues it. The lines behind a command
-/// must appear in its output, in order; `…` matches anything, and spaces count as one. A command with `…` in it is pasted from
-/// earlier output. A command must succeed unless it shows an error, `conclave: …`. Any other block is written to the file that
-/// the line before it ends with: "`/srv/app/watch.py`:".
+/// In a `console` block a line `$ …` or `host2$ …` is a command, and a backslash continues it. The lines after a
+/// command must appear in its output, in order; `…` matches anything, and spaces count as one. A command with `…` in it
+/// is pasted from earlier output. A command must succeed unless it shows an error, `conclave: …`. Any other block is
+/// written to the file named at the end of the preceding line: "`/srv/app/watch.py`:".
 struct Page {
     enum Step {
         case write(path: String, text: String)
@@ -52,9 +52,9 @@ struct Page {
         return steps
     }
 
-    /// Does all that the page says.
+    /// Carries out every step of the page.
     ///
-    /// - Throws: at the first command that fails, or does not come to show what the page shows.
+    /// - Throws: at the first command that fails, or whose output never matches the page.
     func follow(on hosts: WholeHosts) throws {
         var printed: [String] = []
         for step in steps {

@@ -1,6 +1,6 @@
 import Foundation
 
-/// A container engine of a test's own, with an image `centos:latest`; ended and removed by `stop`.
+/// A container engine private to one test, with an image `centos:latest`; `stop` ends and removes it.
 struct RealEngine {
     static let kinds = ["docker", "podman"]
     static let canRun =
@@ -8,7 +8,7 @@ struct RealEngine {
         && ["/usr/sbin/dockerd", "/usr/bin/podman", "/bin/busybox"].allSatisfy(FileManager.default.fileExists)
 
     let folder: String
-    /// The network namespace that it runs in; `nil`: the machine's own.
+    /// The engine's network namespace; `nil`: the machine's own.
     private let namespace: String?
 
     private init(_ kind: String, in namespace: String?) {
@@ -21,7 +21,7 @@ struct RealEngine {
         try tool(["start", kind, folder])
     }
 
-    /// One in each of the namespaces, all started at once. Each asks a registry at port 5000 of its own loopback.
+    /// Starts an engine in each namespace, all at once. Each uses a registry at port 5000 of its own loopback.
     static func start(_ kind: String, in namespaces: [String]) throws -> [RealEngine] {
         let engines = namespaces.map { RealEngine(kind, in: $0) }
         let starting = try engines.map { engine in
@@ -36,23 +36,23 @@ struct RealEngine {
         return engines
     }
 
-    /// As `conclaved` is told.
+    /// The engine's address, for `conclaved --engine`.
     var address: String { "unix://\(folder)/engine.sock" }
 
-    /// Ends the engine at once, and starts it again.
+    /// Kills the engine; `again` restarts it.
     func kill() throws { try tool(["kill", folder]) }
     func again() throws { try tool(["again", folder]) }
     func stop() { try? tool(["stop", folder]) }
 
-    /// The IDs of its containers, whatever became of them.
+    /// The IDs of the engine's containers, in any state.
     func containers() throws -> [String] { try values(of: "Id", "containers/json?all=1") }
 
-    /// The names of its networks, but for those that every engine has.
+    /// The names of the engine's networks, except the built-in ones.
     func networks() throws -> [String] {
         try values(of: "Name", "networks").filter { !["bridge", "host", "none", "podman"].contains($0) }.sorted()
     }
 
-    /// Whether `text` is in any file that the engine keeps, or in what it says of its containers.
+    /// Whether `text` is in any file that the engine keeps, or in its description of a container.
     func holds(_ text: String) throws -> Bool {
         let kept = ["root", "exec", "log"].map { "\(folder)/\($0)" }
         if try run("/bin/grep", ["-rqsF", "--devices=skip", text] + kept).code == 0 { return true }
@@ -63,7 +63,7 @@ struct RealEngine {
         try run("/usr/bin/curl", ["-s", "--unix-socket", "\(folder)/engine.sock", "http://engine/v1.41/\(path)"]).output
     }
 
-    /// What the objects of an answer have under a key.
+    /// The values of `key` in the objects of an API response.
     private func values(of key: String, _ path: String) throws -> [String] {
         let objects = try JSONSerialization.jsonObject(with: Data(ask(path).utf8)) as? [[String: Any]]
         return (objects ?? []).compactMap { $0[key] as? String }
@@ -78,7 +78,7 @@ struct RealEngine {
     private static let script = URL(filePath: #filePath).deletingLastPathComponent()
         .appending(path: "../../../Tools/engine").standardized.path
 
-    /// What runs `program` in the engine's own network.
+    /// The command line that runs `program` in the engine's network namespace.
     func line(_ program: String, _ arguments: [String]) -> (program: String, arguments: [String]) {
         guard let namespace else { return (program, arguments) }
         return ("/usr/bin/nsenter", ["--net=/run/netns/\(namespace)", program] + arguments)

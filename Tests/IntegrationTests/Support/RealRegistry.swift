@@ -1,7 +1,6 @@
 import Foundation
 
-/// The registry that an engine of a test's own asks at its 127.0.0.1: it has `busybox:1`, for who is logged in. The image's
-/// `EDITION` is 1.
+/// The registry at 127.0.0.1 of a test's engine. It serves `busybox:1` to logged-in users; the image's `EDITION` is 1.
 final class RealRegistry {
     /// `127.0.0.1:25108`.
     let host: String
@@ -26,19 +25,19 @@ final class RealRegistry {
         try hear("ready")
     }
 
-    /// Gives the tag the next edition of the image.
+    /// Points the tag to the next edition of the image.
     func moveTag() throws {
         try input.fileHandleForWriting.write(contentsOf: Data("\n".utf8))
         try hear("moved")
     }
 
-    /// What the tag is now.
+    /// The digest to which the tag now points.
     func digest(user: String, password: String) throws -> String {
         let answer = try run(
             "/usr/bin/curl", ["-sI", "-u", "\(user):\(password)", "http://\(host)/v2/busybox/manifests/1"])
         let name = "Docker-Content-Digest: "
         guard let line = answer.output.split(whereSeparator: \.isNewline).first(where: { $0.hasPrefix(name) }) else {
-            throw Trouble("Tools/registry at \(host) does not say what busybox:1 is: \(answer.all)")
+            throw Trouble("Tools/registry at \(host) gives no digest for busybox:1: \(answer.all)")
         }
         return String(line.dropFirst(name.count))
     }
@@ -51,12 +50,12 @@ final class RealRegistry {
         }
     }
 
-    /// What it was asked: `200 GET /v2/…`.
+    /// The requests that the registry has served: `200 GET /v2/…`.
     var requests: [String] {
         ((try? String(contentsOf: log, encoding: .utf8)) ?? "").split(separator: "\n").map(String.init)
     }
 
-    /// A folder for `DOCKER_CONFIG`, as a login there leaves it; below `folder`.
+    /// Creates a folder for `DOCKER_CONFIG` below `folder`, as `docker login` would leave it.
     func login(user: String, password: String, in folder: String) throws -> String {
         let path = "\(folder)/docker-\(UUID().uuidString)"
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
@@ -65,7 +64,7 @@ final class RealRegistry {
         return path
     }
 
-    /// It ends with its standard input.
+    /// Stops the registry by closing its standard input.
     func stop() {
         try? input.fileHandleForWriting.close()
         process.waitUntilExit()

@@ -1,7 +1,7 @@
 /// A Python program that tries the ways out of a sandbox, and does no harm where one is open.
 ///
-/// Arguments: the file for its report, and a folder at which the host mounts something later. It begins once `/tmp/go`
-/// exists. The report has a line for each way that is open and for each ordinary thing that fails, then `done`.
+/// Arguments: the file for its report, and a folder at which the host mounts something later. The probe begins once
+/// `/tmp/go` exists. The report has a line for each open way out and each ordinary operation that fails, then `done`.
 let sandboxProbe = #"""
     import ctypes, errno, os, resource, socket, subprocess, sys, threading, time
     report, late = sys.argv[1:]

@@ -7,11 +7,11 @@ final class TestCluster: @unchecked Sendable {
     private(set) var daemons: [String: Running] = [:]
     private var ports: [String: Int] = [:]
     private var keepers: [Int32] = []
-    /// Runs a daemon or a command inside this network namespace; none: the machine's own.
+    /// The network namespace of each node's daemon; absent: the machine's own.
     private var namespaces: [String: String] = [:]
     private var addresses: [String: String] = [:]
 
-    /// - Parameter parent: where its folder is made. What is below `/tmp` no task sees, whatever its daemon hides.
+    /// - Parameter parent: where the cluster's folder is created. No task sees below `/tmp`, even without masks.
     init(_ name: String, below parent: String = "/tmp") throws {
         base = URL(filePath: "\(parent)/conclave-test-\(name)-\(UUID().uuidString.prefix(8))")
         try FileManager.default.createDirectory(at: base, withIntermediateDirectories: true)
@@ -24,8 +24,8 @@ final class TestCluster: @unchecked Sendable {
         (try? String(contentsOf: folder(node).appending(path: "log"), encoding: .utf8)) ?? ""
     }
 
-    /// A free port, kept for the node by a socket that never listens: nobody else is given it, now or while the node is
-    /// down, and a daemon that listens where others may bind, too, takes it.
+    /// A free port, reserved for the node by a socket that never listens: no other socket is given the port, even while
+    /// the node is down, but the daemon can bind it with `SO_REUSEADDR`.
     private func port(_ node: String) -> Int {
         if let port = ports[node] { return port }
         let descriptor = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
@@ -61,7 +61,7 @@ final class TestCluster: @unchecked Sendable {
         return ("/usr/bin/nsenter", ["--net=/run/netns/\(namespace)", program] + arguments)
     }
 
-    /// What every daemon is started with beside its own places.
+    /// The options that every daemon gets in addition to its own addresses and paths.
     var flags: [String] = []
 
     /// Starts a daemon and waits until its socket answers.
@@ -80,7 +80,7 @@ final class TestCluster: @unchecked Sendable {
             ] + flags + extra)
         let words = launcher + [program] + arguments
         daemons[node] = try Running(words[0], Array(words.dropFirst()))
-        // One that has ended will not come up.
+        // A daemon that has exited will not come up.
         let isUp = try eventually { try !isAlive(node) || conclave(node, "status").code != 6 }
         if !isUp || !isAlive(node) { throw Trouble("\(node) did not come up:\n\(log(node))") }
     }
@@ -105,7 +105,7 @@ final class TestCluster: @unchecked Sendable {
     /// Waits until a daemon ends by itself, and returns its exit code.
     func end(_ node: String) throws -> Int32 {
         let daemon = try #require(daemons[node])
-        guard eventually({ !daemon.isRunning }) else { throw Trouble("\(node) goes on:\n\(log(node))") }
+        guard eventually({ !daemon.isRunning }) else { throw Trouble("\(node) is still running:\n\(log(node))") }
         daemons[node] = nil
         return daemon.wait().code
     }
@@ -170,7 +170,7 @@ final class TestCluster: @unchecked Sendable {
             .first { $0.hasSuffix(" Leader") }.map { String($0.dropLast(7)) }
     }
 
-    /// A manager that does not lead, so that a request goes over a link.
+    /// A manager that does not lead, so that a request is forwarded over a link.
     func follower() throws -> String? {
         let leader = try leader("m1")
         return daemons.keys.sorted().first { $0.hasPrefix("m") && $0 != leader }
@@ -213,8 +213,8 @@ final class TestCluster: @unchecked Sendable {
 
     /// Ends every daemon and task and removes all files.
     func tearDown() {
-        // A daemon that is alive stops its tasks in good order; what a killed one left is ended by its cgroups' and
-        // sandboxes' own records when it leaves.
+        // A live daemon stops its tasks cleanly when it leaves; tasks left by a killed daemon are ended then too,
+        // through the records of their cgroups and sandboxes.
         for node in daemons.keys.sorted() { _ = try? conclave(node, "swarm", "leave", "--force") }
         for node in daemons.keys.sorted() { stop(node) }
         for pid in sandboxes() { Glibc.kill(pid, SIGKILL) }
@@ -238,7 +238,7 @@ final class TestCluster: @unchecked Sendable {
         }
     }
 
-    /// What a killed daemon told those of the host about its folders: every later task would hide them.
+    /// Removes the folder registrations that killed daemons left: every later task would hide those folders.
     private func withdrawFolders() {
         let announced = "/run/conclave.d"
         let own = base.path.replacing("/", with: "_") + "_"
@@ -247,7 +247,7 @@ final class TestCluster: @unchecked Sendable {
         }
     }
 
-    /// Control groups of tasks whose daemon was killed and did not come back; empty, since their sandboxes are ended.
+    /// Removes the cgroups of tasks whose daemon was killed for good; they are empty, since their sandboxes have ended.
     private func removeGroups() {
         let files = FileManager.default
         let nodes = (try? files.contentsOfDirectory(atPath: base.path)) ?? []
@@ -279,7 +279,7 @@ final class TestCluster: @unchecked Sendable {
             // Process 1 of a sandbox names no folder, and outlives its monitor; it holds the task's log.
             let log = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(pid)/fd/7")
             if log?.hasPrefix(base.path + "/") == true { return true }
-            // A sandbox's command line names every daemon's folders, to hide them: only its own task's folder tells.
+            // A sandbox's command line names every daemon's folders, to hide them: only its task folder identifies it.
             let text = String(decoding: data, as: UTF8.self)
             guard let range = text.range(of: base.path + "/") else { return false }
             if text.contains("--state-dir\0\(base.path)/") { return true }

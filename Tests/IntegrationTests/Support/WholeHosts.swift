@@ -9,7 +9,7 @@ import TestSupport
 final class WholeHosts {
     private let network: TestNetwork
     private let base = "/var/tmp/conclave-test-hosts-\(UUID().uuidString.prefix(8))"
-    /// `unshare` of each host, whose child is that host's process 1.
+    /// The `unshare` process of each host, whose child is that host's process 1.
     private var holders: [Running] = []
 
     /// - Parameter isInstalled: whether the two programs are in `/usr/local/bin` already.
@@ -26,12 +26,12 @@ final class WholeHosts {
         }
     }
 
-    /// Where a host finds the repository's `Tools`.
+    /// The path at which a host finds the repository's `Tools`.
     func tools(_ host: Int) -> String { "\(base)/\(host)/Tools" }
 
     private func boot(_ host: Int) throws {
         try FileManager.default.createDirectory(atPath: "\(base)/\(host)", withIntermediateDirectories: true)
-        // The repository may lie in a folder that is covered next.
+        // The repository may be in a folder that the following mounts cover.
         let script = """
             echo host\(host) >/proc/sys/kernel/hostname
             mount -t tmpfs -o mode=755 host \(base)/\(host); cd \(base)/\(host); mkdir home Tools
@@ -61,7 +61,7 @@ final class WholeHosts {
         }
     }
 
-    /// Runs a line of bash as root; what it writes to standard error is in `output`, too.
+    /// Runs a line of bash as root; its standard error also goes to `output`.
     @discardableResult
     func run(_ host: Int, _ line: String, input: String? = nil) throws -> Finished {
         let (spaces, home) = ("/proc/\(holders[host - 1].pid)/ns", "\(base)/\(host)/home")
@@ -75,7 +75,7 @@ final class WholeHosts {
             ], input: input.map { Data($0.utf8) })
     }
 
-    /// Runs a line that must succeed, and returns what it wrote.
+    /// Runs a line that must succeed, and returns its output.
     @discardableResult
     func must(_ host: Int, _ line: String, input: String? = nil) throws -> String {
         let finished = try run(host, line, input: input)

@@ -7,9 +7,9 @@ import Wire
 
 @testable import Runners
 
-/// Containers whose beginning or end the engine does not tell as it should.
+/// Containers whose start or end the engine does not report properly.
 @Suite(.enabled(if: canSandbox, "mounts need root")) struct ContainerEndsTests {
-    /// A process that a fake engine calls its container.
+    /// A process that a fake engine reports as its container.
     private final class Inside {
         let pid: Int32
         private(set) var isOver = false
@@ -30,7 +30,7 @@ import Wire
         }
     }
 
-    @Test func `a start that was not answered is known by what the engine says then`() throws {
+    @Test func `an unanswered start is resolved by inspecting the container`() throws {
         var inside: Inside?
         let (node, _) = try fakeNode { request in
             if request.line == "POST /v1.41/containers/c1/start" { return .nothing }
@@ -44,8 +44,7 @@ import Wire
         #expect(node.end(task) == .ended(code: 137, reason: ""))
     }
 
-    @Test func `a task that is stopped while it starts does not run on, though the engine refuses to remove it`() throws
-    {
+    @Test func `a task that is stopped while starting is killed even if the engine refuses to remove it`() throws {
         var inside: Inside?
         let (node, engine) = try fakeNode { request in
             if request.line.hasPrefix("DELETE /v1.41/containers/c1"), inside?.isOver == false {
@@ -62,7 +61,7 @@ import Wire
         #expect(!engine.asked("DELETE /v1.41/containers/c1").isEmpty)
     }
 
-    @Test func `a container that ended is said to have, though the engine never comes back`() throws {
+    @Test func `a container's end is reported even if the engine never comes back`() throws {
         var inside: Inside?
         var isAway = false
         let (node, _) = try fakeNode(isHurried: true) { request in
@@ -83,7 +82,7 @@ import Wire
         if case .failure(let error) = node.cleanUp(task) { Issue.record("\(error)") }
     }
 
-    @Test func `a container that somebody is removing did not end well`() throws {
+    @Test func `a container that is being removed is not reported as a clean exit`() throws {
         var inside: Inside?
         var looks = 0
         let (node, _) = try fakeNode { request in
@@ -102,7 +101,7 @@ import Wire
         #expect(node.end(task) == .ended(code: -1, reason: "the container was removed"))
     }
 
-    @Test func `a container whose making was not answered is removed by its label`() throws {
+    @Test func `a container whose create request went unanswered is removed by its label`() throws {
         let (node, engine) = try fakeNode { request in
             if request.line.hasPrefix("POST /v1.41/containers/create") { return .nothing }
             if request.line.contains("conclave.task") { return .status(200, #"[{"Id":"c9"}]"#) }
@@ -114,7 +113,7 @@ import Wire
         #expect(engine.asked("DELETE /v1.41/containers/c9").count == 1)
     }
 
-    @Test func `a name that is taken by what was left is freed`() throws {
+    @Test func `a leftover container that holds the name is removed`() throws {
         var tries = 0
         let (node, engine) = try fakeNode { request in
             guard request.line.hasPrefix("POST /v1.41/containers/create") else { return nil }
@@ -127,7 +126,7 @@ import Wire
         #expect(tries == 2)
     }
 
-    @Test func `a removal that is refused for a moment is asked for again`() throws {
+    @Test func `a removal that is briefly refused is retried`() throws {
         var tries = 0
         let (node, _) = try fakeNode { request in
             guard request.line.hasPrefix("DELETE /v1.41/containers/c1") else { return nil }
@@ -140,14 +139,14 @@ import Wire
         #expect(tries == 3)
     }
 
-    @Test func `nothing is called clean while the engine is away`() throws {
+    @Test func `cleanup fails while the engine is unavailable`() throws {
         var isAway = false
         let (node, _) = try fakeNode { _ in isAway ? .nothing : nil }
         let task = try node.launch("true")
         try node.prepare(task)
         isAway = true
         guard case .failure(let error) = node.cleanUp(task) else {
-            Issue.record("it was called clean")
+            Issue.record("the cleanup succeeded without an engine")
             return
         }
         #expect("\(error)".contains("does not answer"))
@@ -155,7 +154,7 @@ import Wire
         if case .failure(let error) = node.cleanUp(task) { Issue.record("\(error)") }
     }
 
-    @Test func `what an engine makes after it was given up is removed`() throws {
+    @Test func `a container that the engine creates after the request was given up is removed`() throws {
         var isMade = false
         let (node, engine) = try fakeNode(isHurried: true) { request in
             if request.line.hasPrefix("POST /v1.41/containers/create") { return .nothing }

@@ -9,7 +9,7 @@ import Wire
 
 /// Networks that several tasks, or several daemons, need at once.
 @Suite(.enabled(if: canSandbox, "mounts need root")) struct ContainerNetworksTests {
-    /// Networks as Docker has them: several may have one name, and none is removed while a container is in it.
+    /// Networks as in Docker: several may share a name, and a network that has a container can't be removed.
     private final class FakeNetworks {
         var all: [(id: String, created: Int, label: String?, isUsed: Bool)] = []
         private var made = 0
@@ -47,7 +47,7 @@ import Wire
         }
     }
 
-    /// Makes a network `front` for a task, and tells what came of it.
+    /// Creates the network `front` for a task and returns the result.
     private func makeFront(_ node: ContainerNode) throws -> Result<Void, EngineError> {
         var result: Result<Void, EngineError>?
         let task = try node.launch("true").task
@@ -56,7 +56,7 @@ import Wire
         return result!
     }
 
-    @Test func `tasks that need the same network at once make it once`() throws {
+    @Test func `tasks that need the same network at the same time create it once`() throws {
         let networks = FakeNetworks()
         let (node, engine) = try fakeNode { networks.answer($0) }
         let known = try #require(node.runner.engine)
@@ -69,7 +69,7 @@ import Wire
         #expect(engine.asked("POST /v1.41/networks/create").count == 1)
     }
 
-    @Test func `of two networks that two daemons made at once the older stays`() throws {
+    @Test func `when two daemons create a network at the same time, the older network stays`() throws {
         let networks = FakeNetworks()
         let (node, engine) = try fakeNode { request in
             // Another daemon is faster than this one's request.
@@ -81,7 +81,7 @@ import Wire
         #expect(engine.asked("DELETE /v1.41/networks/n2").count == 1)
     }
 
-    @Test func `another daemon that made the network first is no failure, as Podman says it`() throws {
+    @Test func `Podman's error that another daemon created the network first is not a failure`() throws {
         let networks = FakeNetworks()
         let (node, engine) = try fakeNode { request in
             guard request.line == "POST /v1.41/networks/create" else { return networks.answer(request) }
@@ -101,7 +101,7 @@ import Wire
         #expect(throws: EngineError.refused(status: 500, "no subnet is left")) { try makeFront(node).get() }
     }
 
-    @Test func `whoever has the older network waits for the other to remove its own`() throws {
+    @Test func `the daemon with the older network waits for the other daemon to remove its own`() throws {
         let networks = FakeNetworks()
         var looks = 0
         let (node, engine) = try fakeNode { request in
@@ -117,7 +117,7 @@ import Wire
         #expect(engine.asked("DELETE").isEmpty)
     }
 
-    @Test func `networks that were left twice become one, and what is in use stays`() throws {
+    @Test func `leftover duplicate networks are reduced to the one in use`() throws {
         let networks = FakeNetworks()
         for created in 1...3 { _ = networks.add(created: created, isUsed: created == 2) }
         let (node, _) = try fakeNode(isHurried: true) { networks.answer($0) }
@@ -125,7 +125,7 @@ import Wire
         #expect(networks.all.map(\.created) == [2])
     }
 
-    @Test func `networks that others made twice are not touched, and said to be so`() throws {
+    @Test func `duplicate networks that no daemon created are reported and left alone`() throws {
         let networks = FakeNetworks()
         for created in 1...2 { _ = networks.add(created: created, label: nil) }
         let (node, _) = try fakeNode(isHurried: true) { networks.answer($0) }

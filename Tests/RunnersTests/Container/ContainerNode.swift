@@ -9,9 +9,9 @@ import Wire
 /// A node that runs containers.
 final class ContainerNode: RunnerNode<ContainerRunner> {
     let socket: String
-    /// How often the runner said that it can be used again, or no more.
+    /// How often the runner reported a change in its availability.
     private(set) var changes = 0
-    /// What must live as long as this.
+    /// Objects that must live as long as this node.
     var belongings: [AnyObject] = []
     private var tidied: Set<TaskID> = []
 
@@ -70,13 +70,13 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
         }
     }
 
-    /// Whether `script` succeeds inside the task, asked again some times.
+    /// Whether `script` succeeds inside the task within 100 attempts.
     func asks(for task: TaskLaunch, _ script: String) -> Bool {
         (1...100).contains { _ in exec(task, ExecLaunch(script)).end == .ended(code: 0) }
     }
 
-    /// Reads what a task wrote until `stop` says so or there is no more: each line after `!` if it is an error, the last
-    /// word, and where to go on.
+    /// Reads a task's output until `stop` returns true or the output ends. Returns the lines (`!` marks standard
+    /// error), the final event, and the position to resume from.
     func logs(
         _ launch: TaskLaunch, _ change: (inout LogQuery) -> Void = { _ in },
         until stop: ([String]) -> Bool = { _ in false }
@@ -99,7 +99,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
         return (lines, end, next)
     }
 
-    /// Asks the engine for anything of a container; it must say yes.
+    /// Sends a request to the engine; throws unless it succeeds.
     @discardableResult
     func ask(_ request: HTTPRequest) throws -> JSON {
         var answer: Result<JSON, EngineError>?
@@ -112,7 +112,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
 
     override func finish(_ launch: TaskLaunch) -> [String] { super.finish(launch) + containers(of: launch) }
 
-    /// Has an ended task cleaned up, without waiting for it.
+    /// Starts the cleanup of an ended task without waiting for it.
     func tidy(_ launch: TaskLaunch) {
         guard tidied.insert(launch.task).inserted else { return }
         runner.cleanUp(launch.task) { _ in }
@@ -127,7 +127,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
         }
     }
 
-    /// The IDs of the containers that the engine has of a task.
+    /// The IDs of the engine's containers for a task.
     func containers(of launch: TaskLaunch) -> [String] {
         var found: [String]?
         runner.engine?.containers(labels: ["conclave.task=\(launch.task)"]) { result in
@@ -137,7 +137,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
         return found ?? []
     }
 
-    /// How many networks of a name there are.
+    /// The number of networks with a name.
     func networks(_ name: String) throws -> Int {
         try ask(HTTPRequest(.get, "networks")).array?.count { $0["Name"]?.string == name } ?? 0
     }

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Runners
 
-/// A container's output, as engines tell it.
+/// A container's output, as engines send it.
 @Suite struct ContainerOutputTests {
     private let early = "2026-11-27T22:16:25.000000001Z "
     private let late = "2026-11-27T23:16:26+01:00 "
@@ -14,7 +14,7 @@ import Testing
         return [isError ? 2 : 1, 0, 0, 0, 0, 0, UInt8(count >> 8), UInt8(count & 255)] + Array(text.utf8)
     }
 
-    /// All lines of a stream that comes in pieces of `size`: `!` before errors, then nanoseconds since the early time.
+    /// Parses a stream in pieces of `size`. Each line has `!` for errors, then its nanoseconds since `early`.
     private func lines(_ stream: [UInt8], terminal: Bool = false, in size: Int) throws -> [String] {
         var output = ContainerOutput(terminal: terminal)
         var lines: [LogLine] = []
@@ -27,7 +27,7 @@ import Testing
         }
     }
 
-    @Test func `lines have their stream and their time, in whatever pieces they come`() throws {
+    @Test func `lines keep their stream and timestamp however the bytes are split`() throws {
         let stream =
             frame(early + "out\n") + frame(early + "part, ") + frame(late + "bad\n", isError: true)
             + frame(late + "and rest\n") + frame(late + "\n") + frame(late + "2026-11-27T22:16:25Z own\n")
@@ -41,7 +41,7 @@ import Testing
         }
     }
 
-    @Test func `a terminal's lines end without its carriage return`() throws {
+    @Test func `a terminal's carriage returns are stripped from line ends`() throws {
         let stream = Array((early + "out\r\n" + late + "\r\n" + late + "prompt").utf8)
         for size in 1...stream.count {
             #expect(
@@ -50,30 +50,33 @@ import Testing
     }
 
     @Test(arguments: [false, true])
-    func `a long line comes in pieces, as Docker parts it`(_ terminal: Bool) throws {
+    func `a long line is split into pieces as Docker splits it`(_ terminal: Bool) throws {
         let most = LogFile.lineBytes
         let full = String(repeating: "x", count: most)
         func all(_ texts: [String]) -> [UInt8] { texts.flatMap { terminal ? Array($0.utf8) : frame($0) } }
         let longer = try lines(all([early + full, early + "yy\n", late + "end\n"]), terminal: terminal, in: 1000)
         #expect(longer == ["0 " + full, "0 yy", "999999999 end"])
-        // Just full is not too long.
+        // A line of exactly the maximum length is not split.
         let exact = try lines(all([early + full, early + "\n", late + "end\n"]), terminal: terminal, in: 1000)
         #expect(exact == ["0 " + full, "999999999 end"])
     }
 
-    @Test func `no damage of a stream stops the process`() {
+    @Test func `a damaged stream is refused only if the damage is in a frame header`() {
         let stream = frame(early + "out\n") + frame(late + "bad\n", isError: true)
+        let second = frame(early + "out\n").count
         for place in stream.indices {
+            let isHeader = place < 8 || (second..<second + 8).contains(place)
             for bit in 0..<8 {
                 var damaged = stream
                 damaged[place] ^= 1 << bit
-                _ = try? lines(damaged, in: 7)
-                _ = try? lines(damaged, terminal: true, in: 7)
+                let framed = try? lines(damaged, in: 7)
+                #expect(isHeader || framed != nil, "byte \(place), bit \(bit)")
+                #expect(throws: Never.self) { try lines(damaged, terminal: true, in: 7) }
             }
         }
     }
 
-    @Test func `whoever tells the lines again, each is new once`() {
+    @Test func `each line is new exactly once, whichever source replays it`() {
         func line(_ second: UInt64, _ text: String) -> LogLine {
             var line = LogLine()
             line.time = Timestamp(seconds: second)
@@ -85,7 +88,7 @@ import Testing
             var cursor = LogCursor()
             cursor.begin()
             var told = all.prefix(seen).filter { cursor.isNew($0) }
-            // Again from the first of the newest time on, or from before it.
+            // Replays from the first line with the newest time, or from an earlier line.
             for from in [0, min(seen, 1)] {
                 var again = cursor
                 again.begin()
@@ -93,7 +96,7 @@ import Testing
                 #expect(told == all, "seen \(seen), from \(from)")
             }
             #expect(told.count == all.count)
-            // Whoever goes on elsewhere is told them from the second on in which that was.
+            // A reader that resumes elsewhere gets the lines from the start of its position's second.
             var elsewhere = LogCursor(next: cursor.next)
             let again = all.drop { $0.time < elsewhere.time }.filter { elsewhere.isNew($0) }
             #expect(Array(all.prefix(seen)) + again == all, "seen \(seen)")

@@ -9,7 +9,7 @@ import Wire
 @testable import Runners
 
 @Suite struct ContainerPartsTests {
-    @Test func `the outcome of a pull is its last word, in whatever pieces it comes`() {
+    @Test func `the last message of a pull decides its outcome however the bytes are split`() {
         let text = #"{"status":"Pulling"}"# + "\n" + #"{"error":"no such host","errorDetail":{"message":"x"}}"# + "\n"
         for size in 1...text.utf8.count {
             var progress = PullProgress()
@@ -36,7 +36,7 @@ import Wire
                 #"{"cpu_stats":{"cpu_usage":{"total_usage":5000}},"pids_stats":{"current":3},"#
                     + #""memory_stats":{"usage":900,"stats":{"inactive_file":200}}}"#, [5000, 700, 3]
             ),
-            // Version 1 counts the groups below, too, under another name.
+            // Cgroups v1 includes child groups, under a different name.
             (
                 #"{"memory_stats":{"usage":900,"stats":{"inactive_file":1,"total_inactive_file":300}}}"#,
                 [nil, 600, nil]
@@ -46,14 +46,14 @@ import Wire
             (#"{"cpu_stats":[],"pids_stats":{"current":-1},"memory_stats":{"usage":"much"}}"#, [nil, nil, nil]),
             ("null", [nil, nil, nil]),
         ] as [(String, [UInt64?])])
-    func `what an engine says of a container's usage is taken, and zero is not`(_ said: String, _ told: [UInt64?])
+    func `an engine's usage figures are read, and zero counts as unknown`(_ said: String, _ told: [UInt64?])
         throws
     {
         let usage = TaskUsage(engine: try JSON.read(Array(said.utf8)))
         #expect([usage.processorNanoseconds, usage.memoryBytes, usage.processes] == told)
     }
 
-    @Test func `a hard limit of the engine bounds what a container is given (trap 2)`() {
+    @Test func `the engine's hard limits cap a container's ulimits (trap 2)`() {
         let text = """
             Limit                     Soft Limit           Hard Limit           Units
             Max processes             90000                95000                processes
@@ -73,7 +73,7 @@ import Wire
         #expect(free.map(\.hard) == [1_048_576, -1])
     }
 
-    @Test func `a record says after a restart what it said before`() {
+    @Test func `a container record is read back as it was written`() {
         var record = ContainerRecord()
         record.boot = "5f0c"
         #expect(ContainerRecord(parsing: record.text) == record)
@@ -88,7 +88,7 @@ import Wire
     private static let recorded = "/work/shared/data/docker-api/402-container-inspect.jsonl"
 
     @Test(.enabled(if: exists(recorded), "the recorded traffic of an engine is not here"))
-    func `what a real engine said of a container is understood, through the parser`() throws {
+    func `a real engine's recorded container state is parsed correctly`() throws {
         let lines = try #require(text(Self.recorded)).split(separator: "\n")
         var states: [ContainerState] = []
         for line in lines {
@@ -107,7 +107,7 @@ import Wire
         for state in states { #expect(state.isRunning && state.pid > 1 && state.hasRun && state.id.count == 64) }
     }
 
-    // MARK: - What the engine is asked for
+    // MARK: - Requests to the engine
 
     private func plan(_ change: (inout TaskLaunch, inout ProgramSpec) -> Void) -> JSON {
         var launch = TaskLaunch()
@@ -125,7 +125,7 @@ import Wire
         return ContainerPlan(launch: launch, limits: EngineLimits(parsing: ""), node: "/state").body()
     }
 
-    @Test func `secrets are bound as a directory, read-only, and bounds are always named`() {
+    @Test func `secrets are bound as a read-only directory, and ulimits are always set`() {
         let body = plan { _, program in program.secrets = [SecretReference(target: "db")] }
         let host = body["HostConfig"]
         #expect(host?["Mounts"]?.array?.first?["Source"] == "/r/secrets")
@@ -140,7 +140,7 @@ import Wire
         #expect(body["Entrypoint"] == nil && body["Cmd"] == nil && body["User"] == nil)
     }
 
-    @Test func `what a program's spec says is said to the engine`() {
+    @Test func `a program's spec is passed to the engine`() {
         let body = plan { launch, program in
             program.command = ["/bin/sh"]
             program.arguments = ["-c", "true"]

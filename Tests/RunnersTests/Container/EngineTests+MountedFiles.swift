@@ -43,7 +43,7 @@ extension ContainerNode {
 /// Files at absolute targets.
 extension EngineTests {
     @Test(arguments: RealEngines.kinds, [true, false])
-    func `a mounted file changes in place, without a gap and without a pile of mounts`(_ kind: String, beneath: Bool)
+    func `a mounted file changes in place, without a gap and without accumulating mounts`(_ kind: String, beneath: Bool)
         throws
     {
         let node = try ContainerNode(socket: RealEngines.socket(kind), mountsBeneath: beneath)
@@ -86,7 +86,7 @@ extension EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `links in a container lead a new file nowhere else`(_ kind: String) throws {
+    func `links in a container can't redirect a new file`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launchWithConfig()
         node.scratch.write("victim", "the host's")

@@ -35,7 +35,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a program inside has input, output, errors, a code and a user`(_ kind: String) throws {
+    func `an exec has input, output, errors, an exit code and a user`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("sleep 1000")
         try node.run(task)
@@ -66,7 +66,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `an engine tells what a container uses, and that it can't of one that is gone`(_ kind: String) throws {
+    func `an engine reports a container's usage until the container is gone`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("while :; do :; done")
         try node.run(task)
@@ -82,7 +82,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `what a container writes is read while it runs, as it comes, and after its end`(_ kind: String) throws {
+    func `a container's output can be read while it runs, followed, and read after its end`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch(
             "echo one; echo bad >&2; echo two; while [ ! -e /run/secrets/go ]; do sleep 0.02; done; printf 'three\nlast'"
@@ -96,7 +96,7 @@ struct EngineTests {
         #expect(running.end == nil && Set(running.lines) == ["one", "!bad", "two"], "\(running)")
         #expect(node.logs(task) { $0.tail = 2 }.lines.count == 2)
         #expect(node.logs(task) { $0.since = Timestamp(seconds: 4_000_000_000) }.lines == [])
-        // Whoever follows is told the last word, though the container is removed at once.
+        // A follower gets the last line even though the container is removed immediately.
         var isAsked = false
         let followed = node.logs(task) {
             $0.follow = true
@@ -118,7 +118,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a follower who wants nothing old is told only what comes`(_ kind: String) throws {
+    func `a follower with a tail of zero gets only new lines`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("echo old; while :; do echo tick; sleep 0.02; done")
         try node.run(task)
@@ -133,9 +133,9 @@ struct EngineTests {
         #expect(node.finish(task) == [])
     }
 
-    /// Seconds are all that Podman tells of a time, and many lines are written in one.
+    /// Podman's timestamps are whole seconds, and many lines are written within one second.
     @Test(arguments: RealEngines.kinds)
-    func `whoever goes on elsewhere misses no line and is told none twice`(_ kind: String) throws {
+    func `a reader that resumes at a position misses no line and gets no duplicate`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let count = 20_000
         let task = try node.launch(
@@ -148,7 +148,7 @@ struct EngineTests {
             let read = node.logs(task) {
                 $0.follow = true
                 $0.position = position
-                // Of no meaning for who has a position.
+                // A tail is ignored when a position is given.
                 if position != nil { $0.tail = 1 }
             } until: {
                 lines.count + $0.count >= count * part / 10
@@ -157,7 +157,7 @@ struct EngineTests {
             position = read.next
         }
         #expect(lines.count < count)
-        // The last part from the task's own file.
+        // The last part comes from the task's own log file.
         try node.give("now", to: task, path: "go")
         #expect(node.end(task) == .ended(code: 0, reason: ""))
         #expect(node.finish(task) == [])
@@ -166,7 +166,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `whoever wants nothing old is told where to go on before anything came`(_ kind: String) throws {
+    func `a follower with a tail of zero gets a position before any line arrives`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("echo old; until [ -e /run/secrets/go ]; do sleep 0.02; done; echo new")
         try node.run(task)
@@ -199,7 +199,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `what an engine keeps of a container's output has a bound, and so has what is saved`(_ kind: String) throws {
+    func `both the engine's log and the saved log of a container are bounded`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("yes 0123456789012345678901234567890123456789012345678901234567890 | head -n 600000")
         try node.start(task)
@@ -213,7 +213,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a terminal has the size it was given, and a new one`(_ kind: String) throws {
+    func `a terminal has the requested size and can be resized`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("sleep 1000")
         try node.run(task)
@@ -243,7 +243,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a program whose asker is gone is killed`(_ kind: String) throws {
+    func `an exec whose client is gone is killed`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("sleep 1000")
         try node.run(task)
@@ -259,7 +259,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `number 1 that ignores TERM is killed after the grace period`(_ kind: String) throws {
+    func `a process 1 that ignores TERM is killed after the grace period`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let deaf = try node.launch("exec sleep 1000")
         try node.run(deaf)
@@ -292,7 +292,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `an image that nobody has is refused with the registry's reason`(_ kind: String) throws {
+    func `an image that can't be pulled is refused`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("true", image: "127.0.0.1:1/nothing:x")
         #expect(throws: SystemError.self) { try node.prepare(task) }
@@ -308,7 +308,7 @@ struct EngineTests {
         try node.run(short)
         let pid = node.pid(long)
         node.replaceAgent(keeping: [long.task, short.task])
-        // It ends while no agent watches.
+        // The short task ends while no agent is watching.
         let left = node.containers(of: short)
         try node.give("now", to: short, path: "go")
         node.adopt(long)
@@ -345,7 +345,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `an engine that crashes and comes back loses no task, and no code`(_ kind: String) throws {
+    func `an engine that crashes and comes back loses no task and no exit code`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let long = try node.launch("sleep 1000")
         let short = try node.launch("while [ ! -e /run/secrets/go ]; do sleep 0.02; done; exit 7")
@@ -413,15 +413,15 @@ struct EngineTests {
         }
     }
 
-    // MARK: - By hand
+    // MARK: - Manual interference
 
     @Test(arguments: RealEngines.kinds)
-    func `a container that was paused by hand is stopped all the same`(_ kind: String) throws {
+    func `a container that was paused by hand can still be stopped`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("exec sleep 1000")
         try node.run(task)
         try node.ask(HTTPRequest(.post, "containers", try #require(node.containers(of: task).first), "pause"))
-        // Nothing can be run in it, which is no sign that the task is unwell.
+        // An exec is impossible in a paused container, which does not mean that the task is unhealthy.
         guard case .unreachable = node.exec(task, ExecLaunch("true")).end else {
             Issue.record("a program ran in a paused container")
             return
@@ -432,14 +432,14 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a container that was removed or renamed by hand is no riddle`(_ kind: String) throws {
+    func `a container removed by hand is reported, and a renamed one is adopted`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let removed = try node.launch("sleep 1000")
         let renamed = try node.launch("sleep 1000")
         for task in [removed, renamed] { try node.run(task) }
         let ids = try [removed, renamed].map { try #require(node.containers(of: $0).first) }
         try node.ask(HTTPRequest(.delete, "containers", ids[0], query: [("force", "1")]))
-        // Docker may know the code, and nobody ever says that it ended well.
+        // Docker may know the exit code; a clean exit is never reported.
         let end = node.end(removed)
         #expect(
             [.ended(code: -1, reason: "the container was removed"), .ended(code: 137, reason: "")].contains(end),
@@ -454,7 +454,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a terminal whose container dies is told the end`(_ kind: String) throws {
+    func `an exec with a terminal ends when its container dies`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("sleep 1000")
         try node.run(task)
@@ -481,7 +481,7 @@ struct EngineTests {
     // MARK: - Secrets
 
     @Test(arguments: RealEngines.kinds)
-    func `a watchdog waits for a container's end, over a change of agents, and goes with its files`(_ kind: String)
+    func `a watchdog survives a change of agents and exits when the task's files are removed`(_ kind: String)
         throws
     {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
@@ -503,7 +503,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a secret is read by its owner alone where it says so`(_ kind: String) throws {
+    func `a secret with mode 0400 can be read only by its owner`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         var task = try node.launch("sleep 1000")
         (task.uid, task.gid) = (1000, 1000)
@@ -519,7 +519,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a reader in a container never sees a value in part, nor none`(_ kind: String) throws {
+    func `a reader in a container never sees a partial or missing value`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let values = ["a", "b"].map { String(repeating: $0, count: 16_000) }
         let task = try node.launch(
@@ -532,7 +532,7 @@ struct EngineTests {
             """, value: values[0])
         try node.run(task)
         node.wait { node.logs(task).lines == ["begun"] }
-        // Now and then so long that the reader has come around.
+        // Pauses now and then, long enough for the reader to see the value.
         for number in 1...100 {
             try node.give(values[number % 2], to: task)
             if number % 20 < 2 { _ = node.exec(task, ExecLaunch("true")) }
@@ -544,7 +544,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `an engine has no secret's value, in what it says or in what it keeps`(_ kind: String) throws {
+    func `no secret value appears in an engine's responses or files`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let value = "Canary\(node.newTask().task)"
         let task = try node.launch("sleep 1000", value: value)
@@ -558,7 +558,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a container is in each of two networks`(_ kind: String) throws {
+    func `a container can join two networks`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         var task = try node.launch("sleep 1000")
         task.spec.networks = ["conclave-front", "conclave-back"].map { name in
@@ -573,7 +573,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `bounds are those that can be had (trap 2), and what is over the memory's is told`(_ kind: String) throws {
+    func `ulimits are applied (trap 2), and exceeding the memory limit ends the program`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         var task = try node.launch("sleep 1000")
         var limit = Ulimit()
@@ -597,7 +597,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a container that has another folder at the secrets' place is found out (trap 3)`(_ kind: String) throws {
+    func `a container with the wrong folder at the secrets' path is detected (trap 3)`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("sleep 1000")
         let other = try node.launch("sleep 1000")
@@ -611,7 +611,7 @@ struct EngineTests {
 }
 
 @Suite(.enabled(if: canSandbox, "namespaces need root")) struct MountNamespaceTests {
-    @Test func `an engine with a mount namespace of its own is found out (trap 3)`() throws {
+    @Test func `an engine with its own mount namespace is detected (trap 3)`() throws {
         let host = TestHost(cgroups: NoCgroups())
         var request = SpawnRequest(
             program: "/usr/bin/unshare", arguments: ["unshare", "-m", "/bin/sh", "-c", "echo; read x"], environment: [])
@@ -620,12 +620,12 @@ struct EngineTests {
         request.descriptors = [(child: 0, ours: input.read), (child: 1, ours: output.write)]
         let apart = try host.processes.spawn(request)
         var byte: UInt8 = 0
-        // It says so once it has its namespace.
+        // The child prints a line once it has its namespace.
         #expect(unsafe read(output.read, &byte, 1) == 1)
         #expect(EngineFinder.isApart(apart.pid))
         #expect(!EngineFinder.isApart(getpid()))
         #expect(!EngineFinder.isApart(0))
-        // Reaped, or whoever waits for any child of this process would wait for ever.
+        // The child is reaped, or a wait for any child of this process would block forever.
         var isOver = false
         apart.onExit { _ in isOver = true }
         try apart.signal(SIGKILL)

@@ -14,7 +14,7 @@ import Wire
         #expect(node.runner.unavailable?.contains("/var/tmp/nobody-listens-here.sock") == true)
         let task = try node.launch("true")
         #expect(complaint { try node.prepare(task) }.contains("no container engine answers"))
-        // Nothing was made, so nothing need be removed.
+        // Nothing was created, so nothing needs to be removed.
         if case .failure(let error) = node.cleanUp(task) { Issue.record("\(error)") }
     }
 
@@ -35,12 +35,12 @@ import Wire
         "HTTP/1.1 101 UPGRADED\r\n\r\n{\"ApiVersion\":\"1.41\"}",
         "HTTP/1.1 200 OK\r\nContent-Length: 40\r\n\r\n{\"ApiVersion\":\"1.41\"}",
     ])
-    func `what is no engine is none`(_ text: String) throws {
+    func `a socket that does not answer like an engine is unavailable`(_ text: String) throws {
         let (node, _) = try fakeNode { request in request.line == "GET /version" ? .raw(text) : nil }
         #expect(node.runner.unavailable != nil)
     }
 
-    @Test func `an engine too old, or too new for us, is spoken to as it wants, or not at all`() throws {
+    @Test func `an engine that is too old is refused, and a newer one is asked in its oldest API version`() throws {
         let (old, _) = try fakeNode { $0.line == "GET /version" ? .status(200, #"{"ApiVersion":"1.30"}"#) : nil }
         #expect(old.runner.unavailable?.contains("1.41") == true)
         let (new, engine) = try fakeNode { request in
@@ -52,7 +52,7 @@ import Wire
         #expect(engine.asked("GET /v1.44/images").count == 1)
     }
 
-    @Test func `an image is fetched with the credentials, once and only for that`() throws {
+    @Test func `an image is pulled once, and only the pull carries the credentials`() throws {
         var isThere = false
         let (node, engine) = try fakeNode { request in
             if request.line.hasPrefix("POST /v1.41/images/create") {
@@ -80,7 +80,7 @@ import Wire
     }
 
     @Test
-    func `a tag that is to be looked up is fetched though it is there, and what is there serves without a registry`()
+    func `a tag lookup pulls even a local image, and falls back to the local image without a registry`()
         throws
     {
         var hasRegistry = true
@@ -104,14 +104,14 @@ import Wire
         cutOff.spec.container?.lookup = 1
         try node.prepare(cutOff)
         #expect(node.facts[cutOff.task]?.imageFetched == false)
-        // A digest names one image for ever.
+        // A digest always names the same image.
         var pinned = try node.launch("true", image: "h/app@sha256:9")
         pinned.spec.container?.lookup = 1
         try node.prepare(pinned)
         #expect(engine.asked("POST /v1.41/images/create").count == 2)
     }
 
-    @Test func `of an image for several kinds of machines the digest is that of all of them`() throws {
+    @Test func `a multi-platform image is identified by the digest of its index`() throws {
         var isThere = false
         let (node, _) = try fakeNode { request in
             if request.line.hasPrefix("POST /v1.41/images/create") {
@@ -123,7 +123,7 @@ import Wire
             let image = #"{"Id":"sha256:12","RepoDigests":["h/app@sha256:8","h/app@sha256:9"]}"#
             return isThere ? .status(200, image) : .status(404, "")
         }
-        // Also where it is there already.
+        // The same holds when the image is already present.
         for isFetched in [true, false] {
             let task = try node.launch("true", image: "h/app:2")
             try node.prepare(task)
@@ -136,7 +136,7 @@ import Wire
         #expect(node.facts[pinned.task]?.imageFetched == false)
     }
 
-    @Test func `credentials that could end the header are refused before anything is asked`() throws {
+    @Test func `credentials that could end the header are refused before any request`() throws {
         let (node, engine) = try fakeNode { _ in nil }
         let task = try node.launch("true")
         let told = complaint { try node.prepare(task, credentials: box("abc\r\nX-Evil: 1")) }
@@ -144,9 +144,9 @@ import Wire
         #expect(engine.asked("GET /v1.41/images").isEmpty)
     }
 
-    // MARK: - Engines that say nothing
+    // MARK: - Silent engines
 
-    @Test func `an engine that says nothing is given up, also when it should hand over a connection`() throws {
+    @Test func `a silent engine times out, even when it should hand over a connection`() throws {
         let (node, _) = try fakeNode(isHurried: true) { request in
             if request.line.hasSuffix("/exec") { return .status(201, #"{"Id":"e1"}"#) }
             return request.line.contains("/start") || request.line.contains("/logs") ? .silence : nil
@@ -158,10 +158,16 @@ import Wire
             engine.logs(of: "c1", follow: false, since: .zero, tail: nil) { ends.append($0) },
         ]
         node.wait { ends.count == calls.count }
-        for case .failed(let error) in ends { #expect("\(error)".contains("no response for 60 s")) }
+        for end in ends {
+            guard case .failed(let error) = end else {
+                Issue.record("a call to a silent engine did not fail: \(end)")
+                continue
+            }
+            #expect("\(error)".contains("no response for 60 s"))
+        }
     }
 
-    @Test func `a program that says nothing is not an engine that does`() throws {
+    @Test func `a silent program does not count as a silent engine`() throws {
         let (node, _) = try fakeNode(isHurried: true) { request in
             request.line.contains("/start") ? .held("HTTP/1.1 101 UPGRADED\r\n\r\n") : nil
         }
@@ -180,7 +186,7 @@ import Wire
         call.cancel()
     }
 
-    @Test func `output that nobody takes for a while is not silence of the engine`() throws {
+    @Test func `paused output does not count as a silent engine`() throws {
         let (node, _) = try fakeNode(isHurried: true) { request in
             request.line.contains("/logs") ? .held("HTTP/1.1 200 OK\r\n\r\n") : nil
         }
@@ -195,14 +201,14 @@ import Wire
         node.wait { isOver }
     }
 
-    /// Waits until so much of the node's time is over.
+    /// Waits until `duration` has passed on the node's clock.
     private func pass(_ duration: Duration, _ node: ContainerNode) {
         var isOver = false
         node.host.time.after(duration) { isOver = true }
         node.wait { isOver }
     }
 
-    @Test func `an engine that comes and goes is told of each time`() throws {
+    @Test func `every change in an engine's availability is reported`() throws {
         var isAway = false
         let (node, _) = try fakeNode { _ in isAway ? .nothing : nil }
         #expect(node.runner.unavailable == nil && node.changes == 1)
@@ -213,7 +219,7 @@ import Wire
         #expect(node.changes == 3)
     }
 
-    @Test func `output is read no further than its reader takes it`() throws {
+    @Test func `output is read only as fast as its reader consumes it`() throws {
         let count = 40_000
         let line = "2026-11-27T22:16:25Z " + String(repeating: "x", count: 78) + "\n"
         let frame = "\u{1}\0\0\0\0\0\0" + String(UnicodeScalar(UInt8(line.utf8.count))) + line
@@ -234,7 +240,7 @@ import Wire
             }
         }
         node.wait { pieces == 1 }
-        // Whatever comes meanwhile.
+        // Runs the loop for a while; nothing more may be delivered.
         var turns = 0
         node.wait {
             turns += 1

@@ -5,17 +5,17 @@ import Testing
 
 @testable import Runners
 
-/// What listens where an engine should: the test says how it answers. One request a connection, as the runner asks.
+/// A stand-in for an engine, whose answers the test chooses. One request per connection, as the runner sends them.
 final class FakeEngine {
     enum Answer {
         case status(Int, String)
-        /// Whatever bytes, then the end.
+        /// Sends these bytes, then closes.
         case raw(String)
-        /// Nothing at all, then the end.
+        /// Closes without sending anything.
         case nothing
-        /// Nothing at all, and no end.
+        /// Sends nothing and stays open.
         case silence
-        /// Whatever bytes, and no end.
+        /// Sends these bytes and stays open.
         case held(String)
     }
 
@@ -47,7 +47,7 @@ final class FakeEngine {
 
     deinit { listener.close() }
 
-    /// What every runner asks at first.
+    /// The answer to every runner's first request.
     static let version = Answer.status(200, #"{"ApiVersion":"1.41","MinAPIVersion":"1.12"}"#)
 
     func asked(_ line: String) -> [Request] { requests.filter { $0.line.hasPrefix(line) } }
@@ -90,7 +90,7 @@ final class FakeEngine {
     }
 }
 
-/// A node whose engine answers as `answer` says, and as engines do where that is `nil`.
+/// A node whose engine replies with `answer`, or like a normal engine where `answer` returns `nil`.
 func fakeNode(
     isHurried: Bool = false, _ answer: @escaping (FakeEngine.Request) -> FakeEngine.Answer?
 ) throws -> (node: ContainerNode, engine: FakeEngine) {
@@ -110,7 +110,7 @@ func fakeNode(
     return (node, engine)
 }
 
-/// What is thrown, in words; empty: nothing is.
+/// The description of the error that `body` throws; empty if it does not throw.
 func complaint(_ body: () throws -> Void) -> String {
     do {
         try body()
@@ -121,7 +121,7 @@ func complaint(_ body: () throws -> Void) -> String {
 }
 
 extension String {
-    /// Where `text` is for the first time; without Foundation.
+    /// The first occurrence of `text`, without Foundation.
     fileprivate func range(of text: String) -> Range<String.Index>? {
         ranges(of: text).first
     }

@@ -49,7 +49,7 @@ private enum Recorded {
 }
 
 @Suite struct HTTPTests {
-    @Test func `an answer is the same in whatever pieces it comes`() throws {
+    @Test func `a response is parsed the same however its bytes are split`() throws {
         for (text, status, body) in Recorded.all {
             for size in [1, 2, 3, 7, 64, .max] {
                 let read = try read(text, piece: size)
@@ -60,13 +60,13 @@ private enum Recorded {
         }
     }
 
-    @Test func `headers are found by name in whatever case, without the space around them`() throws {
+    @Test func `headers are found by name in any case, without surrounding whitespace`() throws {
         let head = try #require(
             try read("HTTP/1.1 200 OK\r\nX-A:  one \t\r\nx-a: two\r\nContent-Length: 0\r\n\r\n").head)
         #expect(head["x-a"] == ["one", "two"])
     }
 
-    @Test func `an answer that is cut off is said to be`() {
+    @Test func `a truncated response is an error`() {
         for (text, _, _) in Recorded.all where text != Recorded.untilEnd && text != Recorded.upgraded {
             for count in 0..<text.utf8.count {
                 #expect(throws: HTTPError.self) { try read(String(decoding: text.utf8.prefix(count), as: UTF8.self)) }
@@ -74,7 +74,7 @@ private enum Recorded {
         }
     }
 
-    @Test func `what is no answer is refused, never believed`() {
+    @Test func `a malformed response is refused`() {
         for wrong in [
             "SSH-2.0-OpenSSH\r\n\r\n", "HTTP/1.1 99 Low\r\n\r\n", "HTTP/1.1 abc OK\r\n\r\n", "HTTP/2 200\r\n\r\n",
             "\r\n\r\n",
@@ -94,7 +94,7 @@ private enum Recorded {
         }
     }
 
-    @Test func `what has no end is given up at the bound`() throws {
+    @Test func `an endless head or chunk-size line is refused at the limit`() throws {
         var parser = HTTPResponseParser()
         let line = Bytes(utf8: "X-Filler: " + String(repeating: "x", count: 1000) + "\r\n")
         _ = try parser.take(Bytes(utf8: "HTTP/1.1 200 OK\r\n"))
@@ -108,12 +108,12 @@ private enum Recorded {
         }
     }
 
-    @Test func `a connection is handed over only to who asked for it`() {
+    @Test func `a connection is upgraded only if the request asked for it`() {
         var parser = HTTPResponseParser()
         #expect(throws: HTTPError.self) { try parser.take(Bytes(utf8: Recorded.upgraded)) }
     }
 
-    @Test func `what has no end is given up at the bound, also before and after an answer`() throws {
+    @Test func `endless interim responses and trailers are refused at the limit`() throws {
         let count = HTTPResponseParser.headBytes / 20
         var announced = HTTPResponseParser()
         #expect(throws: HTTPError.self) {
@@ -126,18 +126,22 @@ private enum Recorded {
         }
     }
 
-    @Test func `no damage of an answer stops the process`() {
+    @Test func `a damaged response is either refused or parsed to its end`() {
         var generator = SystemRandomNumberGenerator()
+        var accepted = 0
         for (text, _, _) in Recorded.all {
             for place in text.utf8.indices {
                 var bytes = Array(text.utf8)
                 bytes[text.utf8.distance(from: text.utf8.startIndex, to: place)] ^=
                     1 << UInt8.random(in: 0..<8, using: &generator)
                 var parser = HTTPResponseParser(mayUpgrade: true)
-                guard (try? parser.take(Bytes(bytes))) != nil else { continue }
-                _ = try? parser.finish()
+                guard let events = try? parser.take(Bytes(bytes)), let rest = try? parser.finish() else { continue }
+                let last = (events + rest).last
+                #expect(last == HTTPResponseParser.Event.end)
+                accepted += 1
             }
         }
+        #expect(accepted > 0)
     }
 
     @Test func `names in a request's target can't end it`() {
@@ -159,7 +163,7 @@ private enum Recorded {
         [kind, 0, 0, 0, 0, 0, 0, UInt8(text.utf8.count)] + Array(text.utf8)
     }
 
-    @Test func `output and errors are parted in whatever pieces they come`() throws {
+    @Test func `output and errors are separated however the bytes are split`() throws {
         let stream = frame(1, "out") + frame(2, "err") + frame(1, "") + frame(0, "in") + frame(2, "or")
         for size in 1...stream.count {
             var parts = OutputDemultiplexer()
@@ -178,12 +182,12 @@ private enum Recorded {
             }
             #expect(output == "outin")
             #expect(errors == "error")
-            // The one without bytes does not begin.
+            // The empty frame yields no piece.
             #expect(begun == 4)
         }
     }
 
-    @Test func `what is not parted is refused`() {
+    @Test func `a stream without frames is refused`() {
         var parts = OutputDemultiplexer()
         #expect(throws: HTTPError.self) { try parts.take(Bytes(utf8: "plain text of a terminal")) }
     }

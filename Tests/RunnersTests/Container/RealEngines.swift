@@ -1,15 +1,15 @@
 import Glibc
 import Testing
 
-/// Real engines of a suite's own, started before its first test and ended after its last.
+/// A suite's own real engines, started before its first test and stopped after its last.
 struct RealEngines: SuiteTrait, TestScoping {
     static let kinds = ["docker", "podman"]
-    /// Whether both can be run here.
+    /// Whether both engines can run here.
     static let canRun =
         geteuid() == 0
         && ["/usr/sbin/dockerd", "/usr/bin/podman", "/bin/busybox"].allSatisfy { exists($0) }
 
-    /// Below `/var/tmp`, for a socket's path is short.
+    /// The engine's folder, below `/var/tmp` because a socket's path must be short.
     static func folder(_ kind: String) -> String { "/var/tmp/conclave-engine-\(getpid())-\(kind)" }
     static func socket(_ kind: String) -> String { "\(folder(kind))/engine.sock" }
 
@@ -31,7 +31,7 @@ struct RealEngines: SuiteTrait, TestScoping {
         for kind in Self.kinds { Self.tool("stop \(Self.folder(kind))") }
     }
 
-    /// Ends an engine at once, and starts it again.
+    /// `kill` stops an engine abruptly; `again` restarts it.
     static func kill(_ kind: String) { tool("kill \(folder(kind))") }
     static func again(_ kind: String) { tool("again \(folder(kind))") }
 

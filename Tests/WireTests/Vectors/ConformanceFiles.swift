@@ -11,7 +11,7 @@ enum ConformanceFiles {
         var expect: String
     }
 
-    /// What `schema.json` says of a message.
+    /// A message as `schema.json` declares it.
     struct Declaration: Decodable {
         struct Field: Decodable {
             var number: UInt32
@@ -38,7 +38,7 @@ enum ConformanceFiles {
 }
 
 extension ConformanceFiles.Schema {
-    /// The lines that our own schema has for the fields of `message`, by number.
+    /// The fields of `message` by number, as the lines that our own schema would print.
     func lines(_ message: String) -> [String] {
         let fields = messages[message]?.fields.sorted { $0.number < $1.number } ?? []
         return fields.map { field in

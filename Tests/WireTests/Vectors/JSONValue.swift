@@ -1,6 +1,6 @@
 import Foundation
 
-/// A JSON value as the vectors have it.
+/// A JSON value as it appears in the vectors.
 enum JSONValue: Decodable {
     case object([String: JSONValue])
     case array([JSONValue])

@@ -13,7 +13,7 @@ struct ProtobufVectors {
     ]
 
     @Test(arguments: ["valid.json", "malformed.json"])
-    func `our codec takes, refuses and writes what the others do`(_ file: String) throws {
+    func `our codec accepts, refuses and writes the same bytes as other implementations`(_ file: String) throws {
         let cases = try VectorFiles.cases(file)
         #expect(!cases.isEmpty)
         for each in cases {
@@ -40,18 +40,20 @@ struct ProtobufVectors {
         let canonical = try #require(each.canonical, "\(each.name)")
         let others = each.canonical_others ?? []
         #expect(([canonical] + others).contains(Hex.text(encoded.array)), "\(each.name)")
-        // A map's pair with an unknown field inside is kept, or is unknown itself: there the bytes are of those who
-        // keep it, as we do, and the JSON is of the others.
+        // Some implementations keep a map entry that contains an unknown field; others treat the whole entry as
+        // unknown. We keep it, and the vector's JSON comes from the others, so it is not compared then.
         if others.isEmpty || Hex.text(encoded.array) != canonical {
             #expect(try JSONCoder.json(decoded) == each.json, "\(each.name)")
         }
-        // Nor does it matter whether slices are views or copies.
+        // The result is the same whether slices are views or copies.
         let copied = try unsafe input.withUnsafeBytes { try unsafe M.decode($0) }
         #expect(copied.encoded() == encoded, "\(each.name)")
     }
 
     @Test func `no prefix and no flipped bit of a vector traps`() throws {
-        for each in try VectorFiles.cases("valid.json") where each.hex.count <= 300 {
+        let cases = try VectorFiles.cases("valid.json").filter { $0.hex.count <= 300 }
+        #expect(!cases.isEmpty)
+        for each in cases {
             let type = try #require(Self.types.first { $0.messageName == each.message })
             mutate(type, try #require(Hex.bytes(each.hex)))
         }

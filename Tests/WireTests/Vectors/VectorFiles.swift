@@ -8,7 +8,7 @@ enum VectorFiles {
         var message: String
         var hex: String
         var verdict: String
-        /// What we do where the implementations disagree.
+        /// Our verdict where the implementations disagree.
         var advice: String?
         var json: JSONValue?
         var canonical: String?

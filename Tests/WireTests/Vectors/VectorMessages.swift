@@ -271,7 +271,7 @@ enum VectorMessages {
             try coder.unknown(&unknown)
         }
 
-        /// A struct can't hold one of its kind in place.
+        /// Stored in an array, since a struct can't contain its own type inline.
         var child: Node? {
             get { childOrNone.first }
             set { childOrNone = newValue.map { [$0] } ?? [] }

@@ -1,2 +1,2 @@
-// What protoc wrote into the scratch folder, which the build passes with -I.
+// The code that protoc generated in the scratch folder, which the build passes with -I.
 #include "raft.pb.cc"

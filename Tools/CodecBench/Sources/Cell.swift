@@ -1,17 +1,17 @@
 import CProtobuf
 import Glibc
 
-/// One thing that is measured: a message, one way.
+/// One measurement: a message, either encoded or decoded.
 struct Cell {
     let name: String
     let byteCount: Int
-    /// What each contender does, as often as it is told to.
+    /// Each contender's work, which takes the number of repetitions.
     let contenders: [(who: Contender, work: (Int) -> Void)]
 
     /// A contender's part of a round: short, so that all of them see the same noise.
     static let partNanoseconds = 1_000_000.0
 
-    /// Nanoseconds a message, by round.
+    /// Nanoseconds per message, by round.
     struct Times {
         var who: Contender
         var rounds: [Double] = []
@@ -19,7 +19,7 @@ struct Cell {
 
         var median: Double { rounds.sorted()[rounds.count / 2] }
 
-        /// How often it is slower than `other`, as the median of what each round says.
+        /// How many times slower this contender is than `other`: the median of the rounds' ratios.
         func ratio(to other: Times) -> Double {
             let ratios = zip(rounds, other.rounds).map { $0 / $1 }.sorted()
             return ratios[ratios.count / 2]
@@ -32,7 +32,7 @@ struct Cell {
         let counts = contenders.map { repeats($0.work) }
         for round in 0..<rounds {
             for step in contenders.indices {
-                // Nobody is always the first, or always after the same.
+                // No contender always runs first.
                 let place = (step + round) % contenders.count
                 let start = Self.now()
                 contenders[place].work(counts[place])
@@ -59,7 +59,7 @@ struct Cell {
         }
     }
 
-    /// The processor's time, not the wall's: other programs take turns with us.
+    /// CPU time, not wall time: other programs share the processor.
     private static func now() -> Double {
         var time = timespec()
         unsafe clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)

@@ -15,8 +15,8 @@ struct Main {
           batch        100 entries of consensus, which we keep as slices of the frame
 
         Decoding makes a fresh message and destroys it; «reuse» decodes into the same one again and again, which we
-        have no equal of. Encoding adds up the size and writes into a buffer that is there. Times are medians; «x» is
-        how often faster we are, as the median over the rounds, than the faster of heap and arena, and than reuse.
+        do not offer. Encoding adds up the size and writes into an existing buffer. Times are medians; «x» is
+        how many times faster we are, as the median over the rounds, than the faster of heap and arena, and than reuse.
 
           --rounds N   how often each is measured (default 301)
           --help       this text
@@ -47,7 +47,7 @@ struct Main {
     }
 
     private static func cells<M: Message>(_ subject: Subject<M>) -> [Cell] {
-        precondition(subject.isAgreed(), "\(subject.name): libprotobuf understands our bytes otherwise")
+        precondition(subject.isAgreed(), "\(subject.name): libprotobuf reads our bytes differently")
         return [
             Cell(
                 name: "\(subject.name) encode", byteCount: subject.byteCount,

@@ -14,7 +14,7 @@ enum Messages {
         return heartbeat
     }
 
-    /// What a worker is sent: two tasks, each with two secrets, a config, labels and a volume, and the values that they need.
+    /// An assignment: two tasks, each with two secrets, a config, labels and a volume, and the values that they need.
     static var assignment: Assignment {
         var assignment = Assignment()
         assignment.session = id()

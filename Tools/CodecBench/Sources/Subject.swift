@@ -2,14 +2,14 @@ import Bytes
 import CProtobuf
 import Wire
 
-/// Who codes: we, or libprotobuf with the message in memory of one of three kinds.
+/// A codec under test: ours, or libprotobuf with one of three kinds of memory.
 enum Contender: String, CaseIterable {
     case ours
     case heap
     case arena
     case reuse
 
-    /// What the C++ side calls its memory.
+    /// The C++ side's constant for this kind of memory.
     var memory: Int32 {
         switch self {
         case .ours, .heap: Int32(PROTOBUF_HEAP)
@@ -21,8 +21,8 @@ enum Contender: String, CaseIterable {
 
 /// One message, encoded and decoded by all contenders.
 ///
-/// What each does: decoding makes a message from the bytes of a frame and destroys it, fresh each time but for `reuse`;
-/// encoding adds up the size of a message that came in a frame, and writes it into a buffer that is there.
+/// Decoding makes a message from the bytes of a frame and destroys it, fresh each time except for `reuse`; encoding
+/// adds up the size of a message that came in a frame, and writes it into an existing buffer.
 @safe
 struct Subject<M: Message> {
     let name: String
@@ -31,13 +31,13 @@ struct Subject<M: Message> {
     private let encoded: Bytes
     private let output: UnsafeMutableRawBufferPointer
 
-    /// - Parameter number: what `CProtobuf` calls the message.
+    /// - Parameter number: the message's constant in `CProtobuf`.
     init(_ name: String, _ message: M, _ number: Int) {
         self.name = name
         self.number = Int32(number)
         encoded = message.encoded()
         guard let decoded = try? M.decode(encoded), decoded == message else {
-            preconditionFailure("\(name): what is encoded is not decoded again")
+            preconditionFailure("\(name): the message does not survive a round trip")
         }
         self.message = decoded
         unsafe output = .allocate(byteCount: encoded.count, alignment: 16)
@@ -45,7 +45,7 @@ struct Subject<M: Message> {
 
     var byteCount: Int { encoded.count }
 
-    /// Whether the other side makes the same of the message: equal bytes.
+    /// Whether libprotobuf re-encodes the message to the same bytes.
     func isAgreed() -> Bool {
         guard let other = unsafe parsed(.heap) else { return false }
         let count = unsafe protobuf_encode_in_order(other, output.baseAddress, output.count)
@@ -56,7 +56,7 @@ struct Subject<M: Message> {
         unsafe encoded.withUnsafeBytes { unsafe protobuf_parse(number, contender.memory, $0.baseAddress, $0.count) }
     }
 
-    /// Does it `times` times.
+    /// Decodes the message `times` times.
     func decode(_ contender: Contender, times: Int) {
         guard contender == .ours else {
             let isTaken = unsafe encoded.withUnsafeBytes {
@@ -74,7 +74,7 @@ struct Subject<M: Message> {
         unsafe withUnsafePointer(to: message) { unsafe observe($0) }
     }
 
-    /// An encoder of `contender`, which does it as often as it is told to.
+    /// The encoder of `contender`, which takes the number of repetitions.
     func encoder(_ contender: Contender) -> (Int) -> Void {
         guard contender != .ours else { return { times in for _ in 0..<times { encodeOne() } } }
         guard let other = unsafe parsed(contender) else {

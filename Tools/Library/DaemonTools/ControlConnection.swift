@@ -5,9 +5,9 @@ import Model
 import Seams
 import Wire
 
-/// A connection to a daemon's control socket that never waits: many share one loop.
+/// A non-blocking connection to a daemon's control socket: many can share one loop.
 package final class ControlConnection: ConnectionEvents {
-    /// A request under way, with the replies that have come.
+    /// A pending request, with the replies received so far.
     private struct Asked {
         let operation: Operation?
         let done: (Result<Reply, Failure>) -> Void
@@ -15,13 +15,13 @@ package final class ControlConnection: ConnectionEvents {
     }
 
     private let loop: Loop
-    /// `nil`: it is being dialled, or closed.
+    /// `nil` while dialling, and once closed.
     private var connection: (any Connection)?
     private var multiplexer: Multiplexer
     private var asked: [UInt32: Asked] = [:]
     package private(set) var isOpen = true
 
-    /// Dials; what is asked before it is connected is sent then.
+    /// Dials; earlier requests are sent once the connection is up.
     package init(_ loop: Loop, dialling socket: String) {
         self.loop = loop
         multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: loop.now)
@@ -39,7 +39,7 @@ package final class ControlConnection: ConnectionEvents {
 
     /// Dials, and waits until it is connected.
     ///
-    /// - Throws: `Failure` of code `unavailable` when nobody listens.
+    /// - Throws: `Failure` of code `unavailable` when no daemon listens.
     package convenience init(_ loop: Loop, socket: String) throws(Failure) {
         self.init(loop, dialling: socket)
         _ = loop.run(until: { connection != nil || !isOpen }, limit: .seconds(6))
@@ -66,7 +66,7 @@ package final class ControlConnection: ConnectionEvents {
         flush()
     }
 
-    /// What is not answered yet fails.
+    /// Closes the connection; unanswered requests fail.
     package func close() {
         connection?.close()
         lost()
@@ -105,7 +105,7 @@ package final class ControlConnection: ConnectionEvents {
         }
     }
 
-    /// The pages of a list are joined.
+    /// Handles one reply, and joins the pages of a list.
     private func take(_ message: Multiplexer.Incoming) {
         guard message.stream != 0, var request = asked.removeValue(forKey: message.stream) else { return }
         if message.flags.contains(.error) {

@@ -3,9 +3,9 @@ import Model
 import Seams
 
 extension Loop {
-    /// Runs a program of the host to its end; its output goes where this program's errors go.
+    /// Runs a host program to completion; its output goes to this program's standard error.
     ///
-    /// - Throws: when it can't be started, does not end in time or ends with another code than 0.
+    /// - Throws: when the program can't be started, does not end in time, or exits with a nonzero code.
     package func runToEnd(_ words: [String], limit: Duration = .seconds(30)) throws(Failure) {
         var status: ExitStatus?
         do throws(SystemError) {

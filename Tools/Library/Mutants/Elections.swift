@@ -1,7 +1,7 @@
 extension Mutant {
     static let elections = [
         Mutant(
-            "vote-said-early", "a vote is said before it is on disk", in: "Raft/Consensus+Elections.swift",
+            "vote-said-early", "a vote is sent before it is on disk", in: "Raft/Consensus+Elections.swift",
             "answer.refused = !granted\n        sendOnceDurable(answer)",
             "answer.refused = !granted\n"
                 + "        if PLANTED { effects.append(.send(answer)) } else { sendOnceDurable(answer) }"),
@@ -10,7 +10,7 @@ extension Mutant {
             "vote = request.from\n                isHardStateDirty = true",
             "vote = request.from\n                if !PLANTED { isHardStateDirty = true }"),
         Mutant(
-            "vote-twice", "a member votes for everyone who asks in a term", in: "Raft/Consensus+Elections.swift",
+            "vote-twice", "a member votes for every candidate in a term", in: "Raft/Consensus+Elections.swift",
             "let free = vote == request.from ||", "let free = PLANTED || vote == request.from ||"),
         Mutant(
             "candidate-early", "a candidate asks for votes before its own is on disk",
@@ -23,7 +23,7 @@ extension Mutant {
             "LogPosition(term: request.logTerm, index: request.index)",
             "LogPosition(term: PLANTED ? log.lastTerm : request.logTerm, index: request.index)"),
         Mutant(
-            "silent-quorum", "a leader goes on without a quorum", in: "Raft/Consensus+Elections.swift",
+            "silent-quorum", "a leader keeps leading without a quorum", in: "Raft/Consensus+Elections.swift",
             "guard hearsQuorum(of: configuration) else {", "guard PLANTED || hearsQuorum(of: configuration) else {"),
         Mutant(
             "no-pre-vote", "a member stands without asking first whether it could win",
@@ -36,7 +36,7 @@ extension Mutant {
             in: "Raft/Consensus+Messages.swift",
             "if asksVote, hearsLeader { return }", "if !PLANTED, asksVote, hearsLeader { return }"),
         Mutant(
-            "handover-for-ever", "a handover that came to nothing never ends", in: "Raft/Consensus+Elections.swift",
+            "handover-for-ever", "a failed handover never ends", in: "Raft/Consensus+Elections.swift",
             "successor = old.elapsed + 1 >=", "successor = !PLANTED && old.elapsed + 1 >="),
         Mutant(
             "old-vote-counted", "a vote that was given in an earlier term counts", in: "Raft/Consensus+Messages.swift",
@@ -44,12 +44,12 @@ extension Mutant {
             "        case .voteResponse where PLANTED: receiveVoteResponse(message, asked: .candidate, &effects)\n"
                 + "        case .preVote:\n            // Dropped,"),
         Mutant(
-            "vote-outlives-term", "a member that voted votes for nobody else in later terms",
+            "vote-outlives-term", "a member that voted votes for no other candidate in later terms",
             in: "Raft/Consensus+Elections.swift",
             "            vote = .none\n            isHardStateDirty = true",
             "            if !PLANTED { vote = .none }\n            isHardStateDirty = true"),
         Mutant(
-            "successor-without-log", "who is to succeed is voted for whatever it has",
+            "successor-without-log", "a chosen successor gets votes regardless of its log",
             in: "Raft/Consensus+Elections.swift",
             "let granted = free && isUpToDate(request)",
             "let granted = free && (PLANTED && request.transfer || isUpToDate(request))"),

@@ -31,24 +31,24 @@ extension Mutant {
             "while configurations.count > 1, configurations[configurations.count - 1].index > index {",
             "while !PLANTED, configurations.count > 1, configurations[configurations.count - 1].index > index {"),
         Mutant(
-            "members-not-followed", "a follower goes on with the members that its snapshot names",
+            "members-not-followed", "a follower keeps the members that its snapshot names",
             in: "Raft/Consensus+Messages.swift",
             "if let configuration = entry.configuration { configurations.append",
             "if !PLANTED, let configuration = entry.configuration { configurations.append"),
         Mutant(
-            "members-not-installed", "with a leader's snapshot the members stay those of before",
+            "members-not-installed", "installing a leader's snapshot keeps the old members",
             in: "Raft/Consensus+Storage.swift",
             "configurations = [(mark.index, configuration)]",
             "configurations = [(mark.index, PLANTED ? self.configuration : configuration)]"),
         Mutant(
-            "removed-leads-on", "a leader that was removed goes on leading", in: "Raft/Consensus+Membership.swift",
+            "removed-leads-on", "a leader that was removed keeps leading", in: "Raft/Consensus+Membership.swift",
             "guard role == .leader, !configuration.isVoter(id), configurationIndex <= commit,",
             "guard !PLANTED, role == .leader, !configuration.isVoter(id), configurationIndex <= commit,"),
     ]
 
     static let recovery = [
         Mutant(
-            "doubt-votes", "a member that lost entries votes for who has no more than is left of them",
+            "doubt-votes", "a member that lost entries votes for a candidate that lacks them too",
             in: "Raft/Consensus+Elections.swift",
             ">= max(position, most)", ">= max(position, PLANTED ? position : most)"),
         Mutant(
@@ -61,15 +61,15 @@ extension Mutant {
             in: "Raft/Consensus+Recovery.swift",
             "guard vote == .none else { return }", "guard !PLANTED, vote == .none else { return }"),
         Mutant(
-            "reminder-ignored", "a disk that is an older copy is believed whatever the others remember",
+            "reminder-ignored", "an older copy of a disk is trusted despite the others' reminders",
             in: "Raft/Consensus+Recovery.swift",
             "guard role != .leader, let own = reminder", "guard !PLANTED, role != .leader, let own = reminder"),
         Mutant(
-            "life-not-compared", "a leader counts on what a member had before it lost a part of its log",
+            "life-not-compared", "a leader still counts the entries that a member has lost",
             in: "Raft/Consensus+Replication.swift",
             "if answer.life > progress[place].life {", "if !PLANTED, answer.life > progress[place].life {"),
         Mutant(
-            "doubt-not-stored", "that entries were lost is forgotten at the next start",
+            "doubt-not-stored", "a loss of entries is forgotten at the next start",
             in: "Raft/Consensus+Storage.swift",
             "commit: storedCommit, doubt: doubt)", "commit: storedCommit, doubt: PLANTED ? nil : doubt)"),
     ]

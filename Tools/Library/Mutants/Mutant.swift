@@ -1,15 +1,15 @@
-/// A known fault of consensus, storage or sizes, as a switch of a test build: what simulations are measured by.
+/// A known bug in consensus, storage or sizes that a test build can switch on, to measure the simulations.
 ///
-/// The sources know nothing of it. In a copy of them the replacement takes the place of the original, which is there
-/// once and only once, and `PLANTED` in it asks whether this is the fault that was chosen for the run.
+/// The sources do not mention mutants. In a copy of them, the replacement takes the place of the original, which must
+/// occur exactly once; `PLANTED` in the replacement is true when this mutant was chosen for the run.
 package struct Mutant: Sendable {
     package let name: String
-    /// What goes wrong, in a sentence.
+    /// The bug, in a sentence.
     package let fault: String
-    /// Below `Sources`.
+    /// The path below `Sources`.
     package let file: String
     package let original: String
-    /// Does what the original does where `PLANTED` is false.
+    /// Behaves like the original when `PLANTED` is false.
     package let replacement: String
 
     init(_ name: String, _ fault: String, in file: String, _ original: String, _ replacement: String) {
@@ -23,32 +23,32 @@ package struct Mutant: Sendable {
     package static let all = elections + replication + reads + members + recovery + logs + snapshots + requests + sizes
 }
 
-/// Why the test build can't be made: a mutant that does not fit the sources any more, as a rule.
+/// Why the test build can't be made: usually a mutant that no longer fits the sources.
 package struct Misfit: Error, CustomStringConvertible {
     package let description: String
 
     package init(_ description: String) { self.description = description }
 }
 
-// MARK: - In a source
+// MARK: - Weaving
 
 extension Mutant {
-    /// The variable that says which one a test build has, by its key.
+    /// The environment variable that selects a test build's mutant, by its key.
     package static let variable = "CONCLAVE_MUTANT"
 
-    /// Made of the name, so that a change of the list changes no more of the sources than it must.
+    /// A hash of the name, so that a change to the list changes as few sources as possible.
     package var key: UInt32 { name.utf8.reduce(2_166_136_261) { ($0 ^ UInt32($1)) &* 16_777_619 } }
 
-    /// The source `file`, of which `text` is the text, with all mutants that it can have.
+    /// The `text` of the source `file`, with all of its mutants woven in.
     package static func weave(_ text: String, of file: String) throws(Misfit) -> String {
         let own = all.filter { $0.file == file }
         if own.isEmpty { return text }
-        // All are found in the text as it was, or one could be found in another's replacement.
+        // All originals are located in the unchanged text, or one could match in another's replacement.
         var pieces: [(range: Range<String.Index>, text: String)] = []
         for mutant in own {
             let ranges = text.ranges(of: mutant.original)
             guard ranges.count == 1 else {
-                throw Misfit("\(mutant.name): what it replaces is \(ranges.count) times in Sources/\(file), not once")
+                throw Misfit("\(mutant.name): its original occurs \(ranges.count) times in Sources/\(file), not once")
             }
             pieces.append((ranges[0], mutant.replacement.replacing("PLANTED", with: "isPlanted(\(mutant.key))")))
         }
@@ -66,7 +66,7 @@ extension Mutant {
         return woven + text[end...]
     }
 
-    /// A file for the module `Bytes`, which every other one with mutants imports.
+    /// A file for the module `Bytes`, which every other module with mutants imports.
     package static let switchboard = """
         import Glibc
 

@@ -6,7 +6,7 @@ extension Mutant {
             "guard reached > commit, log.term(at: reached) == term else",
             "guard reached > commit, PLANTED || log.term(at: reached) == term else"),
         Mutant(
-            "leader-counts-memory", "a leader counts itself for entries that its disk has not",
+            "leader-counts-memory", "a leader counts itself for entries that are not on its disk",
             in: "Raft/Consensus+Replication.swift",
             "let (id, durable, progress) = (id, durable, progress)",
             "let (id, durable, progress) = (id, PLANTED ? log.last : durable, progress)"),
@@ -17,7 +17,7 @@ extension Mutant {
             "let covered = message.index + UInt64(entries.count)\n"
                 + "        if PLANTED, covered >= commit, covered < log.last { truncate(after: covered) }"),
         Mutant(
-            "commit-own-last", "a follower commits all that its log has",
+            "commit-own-last", "a follower commits its whole log",
             in: "Raft/Consensus+Messages.swift",
             "if min(message.commit, covered) > commit { setCommit(min(message.commit, covered)) }",
             "let told = PLANTED ? log.last : min(message.commit, covered)\n"
@@ -28,12 +28,12 @@ extension Mutant {
             "(!pending.messages.isEmpty && !tickets.isEmpty)",
             "(!PLANTED && !pending.messages.isEmpty && !tickets.isEmpty)"),
         Mutant(
-            "old-notice", "the notice of an old write counts for the entries that took the place of what it wrote",
+            "old-notice", "the completion of an old write counts for the entries that replaced it",
             in: "Raft/Consensus+Storage.swift",
             "where index < tickets[place].last.index { tickets[place].last = position }",
             "where !PLANTED && index < tickets[place].last.index { tickets[place].last = position }"),
         Mutant(
-            "window-stays-full", "a follower to which all that was on its way is lost is sent nothing more",
+            "window-stays-full", "a follower is sent nothing more once all messages in flight are lost",
             in: "Raft/Consensus+Replication.swift",
             "if progress[place].match < log.last || progress[place].flow == .probe {",
             "if !PLANTED, progress[place].match < log.last || progress[place].flow == .probe {"),
@@ -42,14 +42,14 @@ extension Mutant {
             "progress[place].isPaused = false\n        progress[place].round",
             "if !PLANTED { progress[place].isPaused = false }\n        progress[place].round"),
         Mutant(
-            "commit-past-match", "a heartbeat tells a commit that the follower may not have",
+            "commit-past-match", "a heartbeat announces a commit that the follower may not have",
             in: "Raft/Consensus+Replication.swift",
             "if let term = log.term(at: min(member.match, commit)) {\n"
                 + "                message.commit = min(member.match, commit)",
             "let told = PLANTED ? commit : min(member.match, commit)\n"
                 + "            if let term = log.term(at: told) {\n                message.commit = told"),
         Mutant(
-            "place-not-compared", "an append is taken whatever entry is before it", in: "Raft/Consensus+Messages.swift",
+            "place-not-compared", "an append is accepted after any previous entry", in: "Raft/Consensus+Messages.swift",
             "guard log.term(at: message.index) == message.logTerm else {",
             "guard PLANTED && message.index <= log.last || log.term(at: message.index) == message.logTerm else {"),
         Mutant(
@@ -58,7 +58,7 @@ extension Mutant {
             "            log.term(at: entries[place].index) == entries[place].term\n",
             "            PLANTED || log.term(at: entries[place].index) == entries[place].term\n"),
         Mutant(
-            "cut-still-durable", "what was on disk counts for the entries that took its place",
+            "cut-still-durable", "new entries count as durable because those they replaced were",
             in: "Raft/Consensus+Storage.swift",
             "if index < durable { durablePosition = position }",
             "if !PLANTED, index < durable { durablePosition = position }"),
@@ -66,7 +66,7 @@ extension Mutant {
             "commit-stored-ahead", "a commit is stored before the entries are", in: "Raft/Consensus+Storage.swift",
             "max(storedCommit, min(commit, durable))", "max(storedCommit, PLANTED ? commit : min(commit, durable))"),
         Mutant(
-            "all-committed-at-start", "who starts anew takes all of its log for committed", in: "Raft/Consensus.swift",
+            "all-committed-at-start", "a restart treats the whole log as committed", in: "Raft/Consensus.swift",
             "max(snapshot.index, min(hardState.commit, log.last))",
             "max(snapshot.index, PLANTED ? log.last : min(hardState.commit, log.last))"),
     ]
@@ -94,7 +94,7 @@ extension Mutant {
             "max(progress[place].round, min(answer.round, reads.round))",
             "max(progress[place].round, PLANTED ? reads.round : min(answer.round, reads.round))"),
         Mutant(
-            "read-before-applied", "a read is answered before the store has what it must see", in: "Raft/Reads.swift",
+            "read-before-applied", "a read is answered before the store has applied its index", in: "Raft/Reads.swift",
             "guard read.index <= applied else { return false }",
             "guard PLANTED || read.index <= applied else { return false }"),
         Mutant(

@@ -10,7 +10,7 @@ extension Mutant {
             in: "Store/StoreLimits.swift",
             "recordBytes = 4 << 20", "recordBytes = PLANTED ? 3 << 19 : 4 << 20"),
         Mutant(
-            "refusal-kept-whole", "a refusal is remembered with all that it quotes",
+            "refusal-kept-whole", "a refusal is remembered with its quotes unabridged",
             in: "Store/ReplicatedStore+Apply.swift",
             "outcome.failure = error.bounded", "outcome.failure = PLANTED ? error : error.bounded"),
         Mutant(
@@ -18,7 +18,7 @@ extension Mutant {
             in: "Drivers/Manager/Requests.swift",
             "encodedForWiping()\n        guard body.count", "encodedForWiping()\n        guard PLANTED || body.count"),
         Mutant(
-            "opening-outgrows", "the first frame of a stream has no room for what managers add",
+            "opening-outgrows", "the first frame of a stream has no room for the fields that managers add",
             in: "Drivers/Manager/Relays.swift",
             "guard opening.encoded.count", "guard PLANTED || opening.encoded.count"),
         Mutant(
@@ -26,11 +26,11 @@ extension Mutant {
             in: "Drivers/Manager/Relays+Logs.swift",
             "end.failure = failure?.bounded", "end.failure = PLANTED ? failure : failure?.bounded"),
         Mutant(
-            "status-kept-whole", "the leader keeps all that a worker says of a task",
+            "status-kept-whole", "the leader keeps a worker's task status unabridged",
             in: "Dispatching/Dispatcher+Reports.swift",
             "report.status?.bounded", "PLANTED ? report.status : report.status?.bounded"),
         Mutant(
-            "description-kept-whole", "the leader commits all that a worker says of itself",
+            "description-kept-whole", "the leader commits a worker's description of any size",
             in: "Dispatching/Dispatcher+Sessions.swift",
             "guard bytes <= StoreLimits.descriptionBytes", "guard PLANTED || bytes <= StoreLimits.descriptionBytes"),
         Mutant(

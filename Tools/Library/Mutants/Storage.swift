@@ -14,7 +14,7 @@ extension Mutant {
             in: "Segments/Scan.swift",
             "isLast && witness.ordinal > writer.ordinal {", "isLast && !PLANTED && witness.ordinal > writer.ordinal {"),
         Mutant(
-            "written-behind-cut", "writing goes on behind a torn end, in the same segment", in: "Segments/Scan.swift",
+            "written-behind-cut", "writing continues after a torn end, in the same segment", in: "Segments/Scan.swift",
             "if isTorn || seal.header.seemsOurs(bytes, at: offset) {",
             "if !PLANTED, isTorn || seal.header.seemsOurs(bytes, at: offset) {"),
         Mutant(
@@ -22,7 +22,7 @@ extension Mutant {
             "group[0].hardState = group[0].hardState ?? hardState",
             "group[0].hardState = group[0].hardState ?? (PLANTED ? nil : hardState)"),
         Mutant(
-            "mark-left-behind", "a new segment does not repeat which snapshot the log begins behind",
+            "mark-left-behind", "a new segment does not repeat the log's snapshot mark",
             in: "Segments/LogWriter.swift",
             "if group[0].snapshot == nil, var repeated = mark {",
             "if !PLANTED, group[0].snapshot == nil, var repeated = mark {"),
@@ -39,20 +39,20 @@ extension Mutant {
             in: "Segments/LogWriter.swift",
             "next.term = max(term, bounds.term)", "next.term = PLANTED ? bounds.term : max(term, bounds.term)"),
         Mutant(
-            "tail-not-synced", "how far the log is durable is noted, but never synchronised", in: "Segments/Tail.swift",
+            "tail-not-synced", "the log's durable position is written, but never synced", in: "Segments/Tail.swift",
             "try at(Self.name) { () throws(FileError) in try files.sync(Self.name) }",
             "if !PLANTED { try at(Self.name) { () throws(FileError) in try files.sync(Self.name) } }"),
         Mutant(
-            "refusal-taken-for-write", "what a full disk refused counts as written",
+            "refusal-taken-for-write", "a batch that a full disk refused counts as written",
             in: "Drivers/Manager/Member+Storage.swift",
             "case .full?: tell(.refused)", "case .full?: tell(PLANTED ? .written : .refused)"),
         Mutant(
-            "failure-ignored", "after a write that failed the log goes on", in: "Drivers/Manager/Member+Storage.swift",
+            "failure-ignored", "the log continues after a failed write", in: "Drivers/Manager/Member+Storage.swift",
             "                case let error?: events?.fatal",
             "                case .some where PLANTED: tell(.written)\n"
                 + "                case let error?: events?.fatal"),
         Mutant(
-            "log-not-synced-at-start", "what a start reads from the cache counts as stored",
+            "log-not-synced-at-start", "data read from the cache at startup counts as stored",
             in: "Segments/LogWriter+Open.swift",
             "for name in writer.segments.map(\\.name) {", "for name in writer.segments.map(\\.name) where !PLANTED {"),
         Mutant(
@@ -66,11 +66,11 @@ extension Mutant {
             "if let index = record.truncateAfter { truncate",
             "if !PLANTED, let index = record.truncateAfter { truncate"),
         Mutant(
-            "commit-beyond-damage", "behind a damage the log's last commit is believed", in: "Segments/Scan.swift",
+            "commit-beyond-damage", "a commit stored after the damage is trusted", in: "Segments/Scan.swift",
             "state.commit = replay.hardState.commit",
             "state.commit = PLANTED ? state.commit : replay.hardState.commit"),
         Mutant(
-            "headless-records-ignored", "behind a damaged header only the tail says how far the log went",
+            "headless-records-ignored", "after a damaged header only the tail says how far the log went",
             in: "Segments/Scan.swift", "remains?.skip(writer.segmentBytes, end: end)",
             "remains?.skip(writer.segmentBytes, end: PLANTED && next == nil ? 0 : end)"),
     ]
@@ -89,18 +89,18 @@ extension Mutant {
             "configuration: configuration(at: index))",
             "configuration: PLANTED ? configurations[0].value : configuration(at: index))"),
         Mutant(
-            "snapshot-removed-early", "an older snapshot goes before the log on disk names the newer one",
+            "snapshot-removed-early", "an older snapshot is removed before the log on disk names the newer one",
             in: "Storage/Persistence+Snapshots.swift",
             "own = .taken(mark)\n        write(&effects)",
             "own = .taken(mark)\n"
                 + "        if PLANTED, let named { effects.append(.remove([SnapshotFile.name(named)])) }\n"
                 + "        write(&effects)"),
         Mutant(
-            "mark-resets-log", "an own snapshot takes the place of the entries behind it too",
+            "mark-resets-log", "a member's own snapshot also replaces the entries after it",
             in: "Storage/Persistence+Snapshots.swift",
             "if firstWaiting <= mark.index {", "if PLANTED || firstWaiting <= mark.index {"),
         Mutant(
-            "old-session-goes-on", "what came of a snapshot that was given up counts for the one after it",
+            "old-session-goes-on", "the outcome of an abandoned snapshot transfer counts for the next one",
             in: "Drivers/Manager/SnapshotTransfers.swift",
             "guard self.receiver === receiver else { return }",
             "guard PLANTED || self.receiver === receiver else { return }"),
@@ -122,11 +122,11 @@ extension Mutant {
             in: "Raft/Consensus+Storage.swift",
             "if mark.index <= commit {", "if !PLANTED, mark.index <= commit {"),
         Mutant(
-            "snapshot-removed-while-sent", "a snapshot goes while a follower is still sent it",
+            "snapshot-removed-while-sent", "a snapshot is removed while it is being sent to a follower",
             in: "Storage/Persistence+Snapshots.swift",
             "file.readers == 0 &&", "(PLANTED || file.readers == 0) &&"),
         Mutant(
-            "newer-snapshot-removed", "with the older snapshots the one goes that the log is to name next",
+            "newer-snapshot-removed", "the snapshot that the log will name next is removed with the older ones",
             in: "Storage/Persistence+Snapshots.swift",
             "!kept.contains(file.name) && file.index <= named.index",
             "(PLANTED ? file.name != kept[0] : !kept.contains(file.name) && file.index <= named.index)"),
@@ -137,19 +137,19 @@ extension Mutant {
             "request-twice", "a request that is sent again is executed again", in: "Store/ReplicatedStore+Apply.swift",
             "if let outcome = remembered(proposal) {", "if !PLANTED, let outcome = remembered(proposal) {"),
         Mutant(
-            "requests-not-in-snapshot", "who starts from a snapshot does not know which requests were executed",
+            "requests-not-in-snapshot", "a store loaded from a snapshot does not know which requests were executed",
             in: "Store/StoreLoader.swift",
             "for request in try decode(RequestBatch.self, body).requests {",
             "for request in try decode(RequestBatch.self, body).requests where !PLANTED {"),
         Mutant(
-            "answer-of-another", "a deposed leader answers with whatever is applied at the entry's place",
+            "answer-of-another", "a deposed leader answers with the outcome of another entry at the same index",
             in: "Drivers/Manager/Member.swift",
             "if role != .leader { giveUpWaiting() }",
-            // Past both guards: the answers wait on, and for an entry of the new term.
+            // Defeats both guards: the answers keep waiting, and for an entry of the new term.
             "if PLANTED { waiting = waiting.mapValues { (term, $0.done) } } else if role != .leader { giveUpWaiting() }"
         ),
         Mutant(
-            "asked-again-as-new", "a request that is asked again of another leader has another ID",
+            "asked-again-as-new", "a request that is resent to another leader gets another ID",
             in: "Drivers/Manager/Requests.swift",
             "if let lost = forwarded.removeValue(forKey: key) { wait(lost.pending) }",
             "if let lost = forwarded.removeValue(forKey: key) {\n"

@@ -2,7 +2,7 @@
 ///
 /// A bridge in the machine's own namespace would be subject to its firewall.
 package final class NetworkHosts<E: Error> {
-    /// Runs `/usr/sbin/ip` with these words to its end.
+    /// Runs `/usr/sbin/ip` with these arguments to completion.
     package typealias IP = ([String]) throws(E) -> Void
 
     package let count: Int
@@ -11,11 +11,11 @@ package final class NetworkHosts<E: Error> {
     private let run: IP
     private var hub: String { "\(prefix)-sw" }
 
-    /// Hosts 1 to `count`. What was made is removed again if one can't be.
+    /// Creates hosts 1 to `count`. If one can't be created, the others are removed again.
     ///
     /// - Parameters:
-    ///   - prefix: what the names of the namespaces begin with, unique, so that two runs don't meet.
-    ///   - subnet: three numbers of an address.
+    ///   - prefix: the prefix of the namespaces' names; unique, so that two runs don't collide.
+    ///   - subnet: the first three octets of the addresses.
     package init(_ prefix: String, subnet: String, count: Int, ip run: @escaping IP) throws(E) {
         self.prefix = prefix
         self.subnet = subnet
@@ -45,13 +45,13 @@ package final class NetworkHosts<E: Error> {
     package func namespace(_ host: Int) -> String { "\(prefix)-h\(host)" }
     package func address(_ host: Int) -> String { "\(subnet).\(10 + host)" }
 
-    /// Cuts a host off from all others, without a word to either end.
+    /// Silently cuts a host off from all others.
     package func cut(_ host: Int) throws(E) { try ip("-n", hub, "link", "set", "p\(host)", "down") }
     package func heal(_ host: Int) throws(E) { try ip("-n", hub, "link", "set", "p\(host)", "up") }
 
-    /// Loses what one host sends to another, without a word to either; the other direction stays as it is.
+    /// Silently drops the packets from one host to another; the other direction is unaffected.
     package func cut(from sender: Int, to receiver: Int) throws(E) {
-        // Sent to a network card that nobody has.
+        // Packets go to a MAC address that does not exist.
         try ip(
             "-n", namespace(sender), "neigh", "replace", address(receiver), "lladdr", "02:00:00:00:00:01", "dev",
             "eth0",

@@ -6,7 +6,7 @@ import Segments
 import Store
 import Wire
 
-/// Every message of Conclave, of whatever module.
+/// Every message of Conclave, from all modules.
 package enum AllMessages {
     package static let types: [any Message.Type] =
         MessageRegistry.messages + [

@@ -1,10 +1,10 @@
-/// Who sees a message: over which frames it travels, and in what on disk it rests.
+/// The readers of each message: the frames that carry it, and the files that store it.
 ///
 /// A field may hold another message as bytes, sealed or not; these are followed too.
 struct Audience {
-    /// By message: what holds it.
+    /// The messages that contain each message.
     private var holders: [String: Set<String>] = [:]
-    /// By message: its frame type.
+    /// The frame type of each message.
     private var frames: [String: Int32] = [:]
 
     /// Messages in `bytes` of others.
@@ -14,14 +14,14 @@ struct Audience {
         "Certificate": ["ResponderPayload", "InitiatorPayload", "EnrolAnswer", "NodeIdentity", "IssuingKey"],
         "CertificateBody": ["Certificate"], "ClusterKeyring": ["ClusterKeys"], "Keyring": ["SealedKeyring"],
     ]
-    /// What is on disk, with its place.
+    /// The messages that are stored on disk, with their location.
     private static let atRest = [
         "NodeIdentity": "the file identity", "SealedKeyring": "the file keyring", "TaskNote": "the notes of tasks",
         "LogRecord": "the log", "SnapshotMark": "snapshots", "StoreHead": "snapshots", "Cluster": "snapshots",
         "Node": "snapshots", "Secret": "snapshots", "ValueEnvelope": "snapshots", "Config": "snapshots",
         "Service": "snapshots", "StoredTask": "snapshots", "RequestBatch": "snapshots", "StoreEnd": "snapshots",
     ]
-    /// What opens a link, before there are frames.
+    /// The messages of a link's handshake, which precedes frames.
     private static let handshake: Set = ["ResponderPayload", "InitiatorPayload"]
 
     init(_ declarations: Declarations) {
@@ -38,7 +38,7 @@ struct Audience {
         }
     }
 
-    /// The message and all that hold it, at whatever depth.
+    /// The message and all messages that contain it, at any depth.
     private func reached(from name: String) -> Set<String> {
         var reached: Set = [name]
         var open = [name]
@@ -51,7 +51,7 @@ struct Audience {
     /// Whether entries carry the message, which every member must apply in the same way.
     func isCommand(_ name: String) -> Bool { reached(from: name).contains("Proposal") }
 
-    /// All who see the message or enum, as one line of a report.
+    /// All readers of the message or enum, as one line of a report.
     func whom(_ name: String) -> String {
         let reached = reached(from: name)
         var parts: [String] = []
@@ -66,12 +66,12 @@ struct Audience {
         if !places.isEmpty {
             parts.append("a node that reads what another version wrote: \(places.joined(separator: ", "))")
         }
-        return parts.isEmpty ? "nobody that this tool knows of" : parts.joined(separator: "; ")
+        return parts.isEmpty ? "no reader that this tool knows of" : parts.joined(separator: "; ")
     }
 
-    /// Who speaks a frame of that type.
+    /// The parties that exchange frames of this type.
     static func people(ofFrame type: Int32) -> String {
-        people.first { $0.1.contains(type) }?.0 ?? "whoever sends or takes it"
+        people.first { $0.1.contains(type) }?.0 ?? "its senders and receivers"
     }
 
     private static let people: [(String, ClosedRange<Int32>)] = [

@@ -1,10 +1,10 @@
 import Foundation
 import Model
 
-/// The protocol as it was agreed on last: `proto/baseline.binpb`, a descriptor set, and beside it `proto/baseline.md`,
-/// which tells of every break what it was and why it had to be.
+/// The last accepted protocol: `proto/baseline.binpb`, a descriptor set, and beside it `proto/baseline.md`, which
+/// records every breaking change and its reason.
 ///
-/// The baseline follows `proto/` in the same commit. A change that breaks somebody needs a reason in that commit.
+/// The baseline follows `proto/` in the same commit. A breaking change needs a reason in that commit.
 package struct Baseline {
     private let source: SchemaSource
 
@@ -18,7 +18,7 @@ package struct Baseline {
     private var file: URL { source.root.appending(path: Self.set) }
     private var page: URL { source.root.appending(path: Self.reasons) }
 
-    /// What is wrong now: `proto/` is not the baseline, or a break has no reason.
+    /// The current problems: `proto/` differs from the baseline, or a break has no reason.
     package func findings() throws(Failure) -> [Finding] {
         let agreed = try source.descriptorSet(file)
         let current = try source.current()
@@ -35,8 +35,8 @@ package struct Baseline {
 
     /// Makes the current protocol the baseline.
     ///
-    /// - Parameter reason: why it breaks what it breaks; demanded when it does.
-    /// - Returns: what became of the protocol.
+    /// - Parameter reason: why the breaking changes are needed; required if there are any.
+    /// - Returns: the changes to the protocol.
     package func accept(reason: String?) throws(Failure) -> Changes {
         let data = try source.compiled(source.folder)
         var changes = Changes()
@@ -46,7 +46,7 @@ package struct Baseline {
         if !changes.breaks.isEmpty {
             guard let reason, !reason.isEmpty else {
                 throw Failure(
-                    .invalid, "the baseline was not changed", why: "\(changes.breaks.count) changes break somebody",
+                    .invalid, "the baseline was not changed", why: "\(changes.breaks.count) changes break peers",
                     try: "Tools/wire accept --reason TEXT, or reserve what is gone")
             }
             var text = try Self.text(page)
@@ -83,7 +83,7 @@ extension Baseline {
         var after: String?
     }
 
-    /// Breaks whose reason did not come in the same commit. Nothing outside a repository.
+    /// Breaks whose reason was not added in the same commit. Empty outside a repository.
     private func unexplained() throws(Failure) -> [Finding] {
         var findings: [Finding] = []
         for step in history() {

@@ -8,10 +8,10 @@ package struct BreakingChanges {
     private let audience: Audience
     private var changes = Changes()
 
-    /// Messages of which a receiver refuses what it does not know.
+    /// Messages whose receiver refuses unknown fields.
     private static let canonical: Set = ["Certificate", "CertificateBody"]
 
-    /// What became of `old` in `new`, in the order of names and numbers.
+    /// The changes from `old` to `new`, in the order of names and numbers.
     package static func between(_ old: FileSet, _ new: FileSet) -> Changes {
         var comparison = BreakingChanges(old, new)
         comparison.packages()
@@ -39,7 +39,7 @@ package struct BreakingChanges {
             changes.breaks.append(
                 Break(
                     element: file, what: "its package was \(package) and is \(now)",
-                    why: "every message of it has another full name", whom: "whoever finds messages by their name"))
+                    why: "every message of it has another full name", whom: "programs that look messages up by name"))
         }
     }
 }
@@ -50,7 +50,7 @@ extension BreakingChanges {
     private mutating func message(_ name: String) {
         guard let before = old.messages[name] else { return }
         guard let after = new.messages[name] else {
-            // Of a map that went, the field says all.
+            // A removed map is already reported for its field.
             if before.options?.mapEntry != true {
                 report(name, "the message is gone", why: "what the other version sends can't be read", in: name)
             }
@@ -119,7 +119,7 @@ extension BreakingChanges {
         }
     }
 
-    /// Why an enum can't stand for another; `nil`: it can.
+    /// Why one enum can't replace another; `nil` if it can.
     private func enumChange(_ there: String, _ here: String) -> String? {
         func short(_ name: String) -> Substring { name.split(separator: ".").last ?? "" }
         guard short(there) == short(here) else { return "the same numbers mean other things" }
@@ -183,8 +183,8 @@ extension BreakingChanges {
             name, "the number \(number) is no longer reserved", why: "it was kept so that nobody takes it", in: name)
     }
 
-    /// The first number that is neither taken nor reserved any more. In steps of ranges, which may be of half a
-    /// billion.
+    /// The first number that is no longer used or reserved. Advances by whole ranges, which may hold half a billion
+    /// numbers.
     private static func firstFree(from start: Int32, before end: Int32, _ keptUntil: (Int32) -> Int32?) -> Int32? {
         var number = start
         while number < end {
@@ -249,7 +249,7 @@ extension BreakingChanges {
         }
     }
 
-    /// A type means one message for ever.
+    /// Checks that each frame type keeps its message for ever.
     private mutating func frameTypes() {
         guard let before = old.enums[FrameTypes.enumName] else { return }
         let after = new.enums[FrameTypes.enumName]

@@ -38,13 +38,13 @@ extension MessageDeclaration {
         reserved.contains { $0.start <= number && number < $0.end }
     }
 
-    /// Where the range that reserves `number` ends, or the field that has it; `nil`: it is free.
+    /// The end of the range that reserves `number`, or of the field that has it; `nil` if the number is free.
     func keptUntil(_ number: Int32) -> Int32? {
         reserved.first { $0.start <= number && number < $0.end }?.end
             ?? (field(numbered: number) == nil ? nil : number + 1)
     }
 
-    /// The `oneof` of a field; `nil`: none, or the one that protoc makes for `optional`.
+    /// The `oneof` of a field; `nil` if it has none, or only the one that protoc generates for `optional`.
     func oneof(of field: FieldDeclaration) -> String? {
         guard let place = field.oneof, !field.isOptional, oneofs.indices.contains(Int(place)) else { return nil }
         return oneofs[Int(place)].name
@@ -52,12 +52,12 @@ extension MessageDeclaration {
 }
 
 extension EnumDeclaration {
-    /// Unlike those of messages, these ranges hold their end.
+    /// Whether `number` is reserved; unlike those of messages, these ranges include their end.
     func reserves(_ number: Int32) -> Bool {
         reserved.contains { $0.start <= number && number <= $0.end }
     }
 
-    /// As of a message.
+    /// Like `MessageDeclaration.keptUntil`.
     func keptUntil(_ number: Int32) -> Int32? {
         guard number < .max else { return nil }
         return reserved.first { $0.start <= number && number <= $0.end && $0.end < .max }.map { $0.end + 1 }
@@ -78,10 +78,10 @@ extension FieldDeclaration {
         return names.indices.contains(Int(type)) ? names[Int(type)] : "type \(type)"
     }
 
-    /// How often it may be there: what old and new must agree on.
+    /// How often the field may occur; old and new versions must agree on this.
     var cardinality: String {
         if label == 3 { return "repeated" }
-        // A message has presence, with the word and without.
+        // A message field has presence, with or without `optional`.
         return isOptional && kind != "message" ? "optional" : "singular"
     }
 }

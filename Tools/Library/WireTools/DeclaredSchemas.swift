@@ -1,6 +1,6 @@
 import Wire
 
-/// The schemas that a descriptor set declares, in the words that our own messages describe themselves in.
+/// The schemas that a descriptor set declares, in the types with which our own messages describe themselves.
 package struct DeclaredSchemas {
     /// By full name without the package; a map's entry is not a message of its own.
     package private(set) var messages: [String: MessageSchema] = [:]
@@ -69,7 +69,7 @@ package struct DeclaredSchemas {
         case 16: .sfixed64
         case 17: .sint32
         case 18: .sint64
-        default: preconditionFailure("\(field.name) is of type \(field.type), which proto3 has not")
+        default: preconditionFailure("\(field.name) is of type \(field.type), which proto3 lacks")
         }
     }
 }

@@ -1,6 +1,6 @@
 import Wire
 
-// What protoc writes with `--descriptor_set_out`: the part of `google/protobuf/descriptor.proto` that is needed to
+// The output of protoc's `--descriptor_set_out`: the part of `google/protobuf/descriptor.proto` that is needed to
 // compare declarations, decoded by our own codec. Enums of that file are numbers here.
 
 /// `FileDescriptorSet`.
@@ -17,7 +17,7 @@ package struct FileSet: Message {
 
 /// `FileDescriptorProto`.
 package struct FileDeclaration: Message {
-    /// Its path below the folder of declarations.
+    /// The file's path below the folder of declarations.
     package var name = ""
     package var package = ""
     package var messages: [MessageDeclaration] = []
@@ -63,7 +63,7 @@ package struct MessageDeclaration: Message {
     }
 }
 
-/// `DescriptorProto.ReservedRange`, without its end; `EnumDescriptorProto.EnumReservedRange`, with its end.
+/// `DescriptorProto.ReservedRange` (end excluded), or `EnumDescriptorProto.EnumReservedRange` (end included).
 package struct ReservedRange: Message {
     package var start: Int32 = 0
     package var end: Int32 = 0
@@ -96,11 +96,11 @@ package struct FieldDeclaration: Message {
     /// 1: optional, 2: required, 3: repeated.
     package var label: Int32 = 0
     package var type: Int32 = 0
-    /// Of a message or an enum: `.package.Name`.
+    /// The name of a message or enum type: `.package.Name`.
     package var typeName = ""
     package var options: FieldOptions?
     package var oneof: Int32?
-    /// Whether `optional` is written; `oneof` is then one of its own.
+    /// Whether `optional` is written; `oneof` is then a synthetic one.
     package var isOptional = false
 
     package init() {}

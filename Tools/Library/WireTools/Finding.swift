@@ -1,4 +1,4 @@
-/// Something that is said in one place and not, or otherwise, in another.
+/// A mismatch: something that one source declares and another omits or declares differently.
 package struct Finding: Equatable, CustomStringConvertible {
     /// A message, a field, an enum, a frame type or a file.
     package var subject: String

@@ -18,7 +18,7 @@ package struct FrameDump {
 
     package init() {}
 
-    /// - Throws: `Failure` where the bytes are no frames, or end inside one; `lines` holds what came before.
+    /// - Throws: `Failure` where the bytes are not frames, or end inside one; `lines` holds the frames before that.
     package mutating func read(_ stream: Bytes) throws(Failure) {
         reader.append(stream)
         do throws(FrameError) {
@@ -55,7 +55,7 @@ package struct FrameDump {
         lines += Self.lines(of: type, whole, isSecret ? .lengths : .people)
     }
 
-    /// The lines of one message, or the one that says why there are none. Never content that does not decode.
+    /// The lines of one message, or one line that says why it does not decode. Undecodable content is never shown.
     package static func lines<M: Message>(
         of type: M.Type, _ bytes: Bytes, _ style: TextCoder.Style, indent: String = "    "
     ) -> [String] {

@@ -2,12 +2,12 @@ import Foundation
 import Model
 import Wire
 
-/// One way of saying which message each frame type carries: in Swift, in `proto/link.proto`, on the protocol's page, or
-/// in the comments of messages.
+/// One source's mapping of frame types to messages: from Swift, `proto/link.proto`, the protocol's page, or the
+/// comments of messages.
 package struct FrameTypes: Equatable {
     /// Names of messages by type.
     package var messages: [UInt32: String] = [:]
-    /// Whoever says it, for reports.
+    /// The source's name, for reports.
     package let place: String
 
     init(place: String) {
@@ -33,7 +33,7 @@ package struct FrameTypes: Equatable {
 
     package static let enumName = "FrameType"
 
-    /// How the enum calls the type of a message.
+    /// The name of the enum value for a message's frame type.
     package static func constant(_ message: String) -> String {
         var words = ""
         var previous: Character = "_"

@@ -7,8 +7,8 @@ import Wire
 /// The bytes of every message, frozen: a file for each in `Tests/WireToolsTests/Golden`.
 ///
 /// A vector is a line `=` with the canonical encoding in hex, then the message in text format. Together the vectors of
-/// a message set each of its fields at least once. What a version wrote, every later one must read: an accepted vector
-/// is only ever dropped with a break.
+/// a message set each of its fields at least once. Every later version must read the bytes that an earlier one wrote:
+/// an accepted vector is only ever dropped with a break.
 package struct GoldenVectors {
     package struct Vector: Equatable {
         package var bytes: Bytes
@@ -21,7 +21,7 @@ package struct GoldenVectors {
         folder = root.appending(path: "Tests/WireToolsTests/Golden")
     }
 
-    /// How many random messages are looked at, and how long one may be.
+    /// How many random messages are tried, and the largest size of one.
     private static let seeds: UInt64 = 400
     private static let mostBytes = 1024
 
@@ -42,13 +42,13 @@ package struct GoldenVectors {
 
     private func file(_ name: String) -> URL { folder.appending(path: "\(name).txt") }
 
-    /// What is wrong: a vector that is read otherwise, a field without one, a file without a message.
+    /// The problems: a vector that is read differently, a field without a vector, a file without a message.
     package func findings() -> [Finding] {
         let names = Set(AllMessages.types.map { $0.messageName })
         let files = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
         let strays = files.filter { !names.contains($0.replacing(".txt", with: "")) }.sorted()
         return AllMessages.types.flatMap { findings(of: $0) }
-            + strays.map { Finding(subject: $0, what: "vectors of a message that there is not") }
+            + strays.map { Finding(subject: $0, what: "vectors of a message that does not exist") }
     }
 
     private func findings<M: Message>(of type: M.Type) -> [Finding] {
@@ -67,7 +67,7 @@ package struct GoldenVectors {
         return findings
     }
 
-    /// Why a vector is not what the code makes of it; `nil`: it is.
+    /// How a vector differs from the code's result; `nil` if they agree.
     private func complaint<M: Message>(_ type: M.Type, _ vector: Vector) -> String? {
         do throws(WireError) {
             let message = try M.decode(vector.bytes)
@@ -106,7 +106,7 @@ extension GoldenVectors {
         var added: [Vector] = []
         var candidates = missing.isEmpty && !kept.isEmpty ? [] : Self.candidates(M.self)
         while !missing.isEmpty || kept.isEmpty && added.isEmpty {
-            // The one that says most in the fewest bytes.
+            // Prefers the vector that sets the most missing fields in the fewest bytes.
             let gain = { (vector: Vector) in
                 Double(Self.names(in: vector).intersection(missing).count) / Double(vector.bytes.count + 16)
             }
@@ -137,7 +137,7 @@ extension GoldenVectors {
         }
     }
 
-    /// What chance does not make: entries that follow each other, positions in a message that may have them.
+    /// Handmade messages that chance misses: consecutive entries, and positions in a message that allows them.
     private static var made: [any Message] {
         var append = RaftMessage()
         append.kind = .append
@@ -186,9 +186,9 @@ extension GoldenVectors {
 // MARK: - Python
 
 extension GoldenVectors {
-    /// Has the vectors judged by Python's own protobuf: the same text means the same bytes.
+    /// Checks the vectors with Python's own protobuf: the same text must give the same bytes.
     ///
-    /// - Returns: what its program said.
+    /// - Returns: the Python program's output.
     package func verifyByPython(root: URL) throws(Failure) -> Data {
         try PythonClient(root: root).output("check_vectors.py", folder.path)
     }

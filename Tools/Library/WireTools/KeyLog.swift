@@ -1,11 +1,11 @@
 import Bytes
 import Model
 
-/// The keys of links that a test captured. Only a client of a test writes one, of its own links: no daemon can.
+/// The keys of links that a test captured. Only a test client writes a key log, for its own links: no daemon can.
 ///
-/// One line a link, in hex behind the word `LINK`: the first 32 bytes of handshake message 1, those of message 2, the
-/// key of the dialler's records, that of the acceptor's. The first two are in the clear in a capture and say which link
-/// it is.
+/// One line per link, in hex after the word `LINK`: the first 32 bytes of handshake message 1, those of message 2, the
+/// key of the dialler's records, and that of the acceptor's. The first two are in the clear in a capture, and identify
+/// the link.
 package struct KeyLog {
     struct Line {
         var dialler: Bytes
@@ -16,7 +16,7 @@ package struct KeyLog {
 
     private(set) var lines: [Line] = []
 
-    /// - Throws: `Failure` naming the line, never what is in it.
+    /// - Throws: `Failure` naming the line, never its content.
     package init(_ text: String) throws(Failure) {
         for (number, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
             if line.isEmpty || line.hasPrefix("#") { continue }

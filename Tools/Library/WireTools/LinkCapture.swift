@@ -9,7 +9,7 @@ package enum LinkCapture {
 
     /// The stream of frames inside the records.
     ///
-    /// - Throws: `Failure`: no link, no key of it, or a record that does not open.
+    /// - Throws: `Failure` if the bytes are not a link, its key is missing, or a record does not open.
     package static func open(_ bytes: Bytes, _ keys: KeyLog) throws(Failure) -> Bytes {
         var place = 0
         let key: Bytes?
@@ -48,7 +48,7 @@ package enum LinkCapture {
         return Bytes(plain)
     }
 
-    /// A big-endian u16 of length, and so many bytes.
+    /// Reads a big-endian u16 length, then that many bytes.
     private static func piece(_ bytes: Bytes, _ place: inout Int) throws(Failure) -> Bytes {
         guard bytes.count - place >= 2 else { throw damaged(place, "the capture ends") }
         let length = Int(bytes[place]) << 8 | Int(bytes[place + 1])

@@ -1,7 +1,7 @@
 import Foundation
 import Model
 
-/// Python with Conclave's test client and what it needs from PyPI: `Tests/Client`.
+/// Python with Conclave's test client and its dependencies from PyPI: `Tests/Client`.
 package struct PythonClient {
     private let root: URL
 
@@ -9,12 +9,12 @@ package struct PythonClient {
         self.root = root
     }
 
-    /// Runs a script of the client to its end and returns what it said.
+    /// Runs a script of the client to completion and returns its output.
     package func output(_ script: String, _ arguments: String...) throws(Failure) -> Data {
         try Program.output(["Tests/Client/python", "Tests/Client/\(script)"] + arguments, in: root)
     }
 
-    /// Whether the client can be run: without it and without PyPI its tests are skipped, but never in CI.
+    /// Whether the client can be run. If it is missing and PyPI is unreachable, its tests are skipped, except in CI.
     package var isAvailable: Bool {
         if ProcessInfo.processInfo.environment["CI"] != nil { return true }
         do throws(Failure) {

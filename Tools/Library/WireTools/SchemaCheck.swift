@@ -2,14 +2,14 @@ import Foundation
 import Model
 import Wire
 
-/// Holds what Swift declares against what `proto/` declares, both ways.
+/// Compares the Swift declarations with those of `proto/`, in both directions.
 package struct SchemaCheck {
     private let root: URL
     private let declared: DeclaredSchemas
     private let files: FileSet
     private let ours: [MessageSchema]
 
-    /// - Parameter ours: what the messages of Swift say of themselves; another list is for tests.
+    /// - Parameter ours: the schemas of the Swift messages; tests may pass another list.
     package init(
         root: URL, _ files: FileSet, ours: [MessageSchema] = AllMessages.types.map { MessageSchema($0) }
     ) {
@@ -19,7 +19,7 @@ package struct SchemaCheck {
         declared = DeclaredSchemas(files)
     }
 
-    /// Everything that is wrong, in the order of the aspects below.
+    /// All findings, in the order of the aspects below.
     package func findings() throws(Failure) -> [Finding] {
         try messages() + fields() + order() + enums() + zeros() + reserved() + frameTypes()
     }
@@ -77,7 +77,7 @@ package struct SchemaCheck {
         }
     }
 
-    /// Every enum's zero says that nothing was said.
+    /// Every enum's zero value means unspecified.
     package func zeros() -> [Finding] {
         declared.enums.values.sorted { $0.name < $1.name }.compactMap { schema in
             let zero: String = schema.values.first { $0.number == 0 }.map(\.name) ?? "nothing"
@@ -115,7 +115,7 @@ package struct SchemaCheck {
 // MARK: - Frame types
 
 extension SchemaCheck {
-    /// Swift, the enum of `link.proto`, the table of the page and the comments say the same of every type.
+    /// Swift, the enum of `link.proto`, the table of the page and the comments agree on every type.
     package func frameTypes() throws(Failure) -> [Finding] {
         let rows = FrameTypes.rows(ofPage: try text("proto/README.md"))
         var comments = FrameTypes.comments("")
@@ -138,7 +138,7 @@ extension SchemaCheck {
         }
     }
 
-    /// A constant that the table beside it forgot.
+    /// Finds frame type constants that are missing from the table beside them.
     private func unlisted(_ source: String) -> [Finding] {
         source.matches(of: /static let (\w+) = FrameType\(rawValue: (\d+)\)/).compactMap { match in
             guard let number = UInt16(match.2), !FrameType.messages.contains(where: { $0.0.rawValue == number }) else {

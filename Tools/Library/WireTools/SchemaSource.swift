@@ -3,7 +3,7 @@ import Foundation
 import Model
 import Wire
 
-/// Where declarations are read from: the working tree, a descriptor set, or a commit.
+/// A source of declarations: the working tree, a descriptor set, or a commit.
 package struct SchemaSource {
     /// The folder with `Package.swift`, `proto/` and, for commits, the repository.
     package let root: URL
@@ -14,10 +14,10 @@ package struct SchemaSource {
 
     package var folder: URL { root.appending(path: "proto") }
 
-    /// What the working tree declares.
+    /// The declarations of the working tree.
     package func current() throws(Failure) -> FileSet { try compile(folder) }
 
-    /// What `word` names: a file with a descriptor set, a folder of `.proto` files, else a commit.
+    /// The declarations that `word` names: a file with a descriptor set, a folder of `.proto` files, or else a commit.
     package func named(_ word: String) throws(Failure) -> FileSet {
         var isFolder: ObjCBool = false
         guard unsafe FileManager.default.fileExists(atPath: word, isDirectory: &isFolder) else {
@@ -26,7 +26,7 @@ package struct SchemaSource {
         return isFolder.boolValue ? try compile(URL(filePath: word)) : try descriptorSet(URL(filePath: word))
     }
 
-    /// What a file that protoc wrote with `--descriptor_set_out` declares.
+    /// The declarations in a file that protoc wrote with `--descriptor_set_out`.
     package func descriptorSet(_ file: URL) throws(Failure) -> FileSet {
         guard let data = FileManager.default.contents(atPath: file.path) else {
             throw Failure(.notFound, "\(file.path) can't be read")
@@ -34,13 +34,13 @@ package struct SchemaSource {
         return try Self.decode(data, file.lastPathComponent)
     }
 
-    /// What `proto/` declared in a commit.
+    /// The declarations of `proto/` in a commit.
     package func commit(_ name: String) throws(Failure) -> FileSet {
         do throws(Failure) {
             _ = try Program.output(["git", "rev-parse", "--verify", "--quiet", "\(name)^{commit}"], in: root)
         } catch {
             throw Failure(
-                .notFound, "\(name) is no file, no folder and no commit",
+                .notFound, "\(name) is not a file, a folder or a commit",
                 try: "git log --oneline -- proto, for commits that changed the protocol")
         }
         return try withTemporaryFolder { (scratch) throws(Failure) -> FileSet in
@@ -76,7 +76,7 @@ package struct SchemaSource {
         do throws(WireError) {
             set = try FileSet.decode(Bytes([UInt8](data)))
         } catch {
-            throw Failure(.integrity, "\(place) is no descriptor set", why: "\(error)")
+            throw Failure(.integrity, "\(place) is not a descriptor set", why: "\(error)")
         }
         guard !set.files.isEmpty else { throw Failure(.integrity, "\(place) declares nothing") }
         for file in set.files where file.syntax != "proto3" {

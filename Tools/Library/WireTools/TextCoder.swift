@@ -1,16 +1,16 @@
 import Bytes
 import Wire
 
-/// Shows a message in protobuf's text format: one line a field, nested messages in braces.
+/// Shows a message in protobuf's text format: one line per field, nested messages in braces.
 package struct TextCoder: Coder, OneOfCoder {
     package enum Style: Equatable {
-        /// As `text_format` of any protobuf reads it back. Values of secret fields are in it: for messages that a
-        /// generator made, and for nothing else.
+        /// Readable by any protobuf's `text_format`. Includes the values of secret fields, so it is only for generated
+        /// messages.
         case exact
         /// IDs in base 36, other bytes in hex, long ones by their first bytes and their length; secrets by their length
         /// alone.
         case people
-        /// As `people`, and all bytes by their length: of bodies that may hold a value in the clear.
+        /// Like `people`, but shows all bytes by their length: for bodies that may hold a value in the clear.
         case lengths
     }
 
@@ -18,7 +18,7 @@ package struct TextCoder: Coder, OneOfCoder {
     private let indent: String
     private var lines: [String] = []
 
-    /// Of so many bytes all are shown; of more, the first 16.
+    /// Up to this many bytes are shown in full; of longer values, the first 16.
     private static let shownBytes = 32
 
     private init(_ style: Style, indent: String) {
@@ -26,7 +26,7 @@ package struct TextCoder: Coder, OneOfCoder {
         self.indent = indent
     }
 
-    /// The lines of a message, without its name, each behind `indent`.
+    /// The lines of a message, without its name, each prefixed with `indent`.
     package static func lines<M: Message>(_ message: M, _ style: Style, indent: String = "") -> [String] {
         var coder = TextCoder(style, indent: indent)
         var copy = message
@@ -131,7 +131,7 @@ package struct TextCoder: Coder, OneOfCoder {
 
     private func text<F: FixedBytes>(fixed value: F) -> String {
         if style != .exact, let value = value as? any CustomStringConvertible { return value.description }
-        // The zero travels as nothing.
+        // A zero value is encoded as empty.
         return text(value == F.zero ? Bytes() : unsafe value.withUnsafeBytes { unsafe Bytes($0) })
     }
 

@@ -4,12 +4,12 @@ import Foundation
 struct Imports {
     private(set) var count = 0
 
-    /// Holds every import under `Sources/<module>` against the page.
+    /// Checks every import under `Sources/<module>` against the page.
     mutating func check(_ module: String, _ page: Page, root: URL, _ report: inout Report) throws {
         for path in try Self.files(under: "Sources/\(module)", root: root) {
             let text = try String(contentsOf: root.appending(path: path), encoding: .utf8)
             for (offset, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
-                // Nearly all lines have no such word, which is seen much sooner than by the expression.
+                // Most lines lack this word, and searching for it is much faster than the regular expression.
                 guard line.contains("import"), let name = Self.imported(line) else { continue }
                 count += 1
                 if Page.toolchain.contains(name) { continue }
@@ -20,7 +20,7 @@ struct Imports {
         }
     }
 
-    /// The module that a line imports, with whatever attributes, access level and kind.
+    /// The module that a line imports, with any attributes, access level and kind.
     private static func imported(_ line: Substring) -> String? {
         let pattern =
             /\s*(?:@\w+(?:\([^)]*\))?\s+)*(?:(?:public|package|internal|fileprivate|private)\s+)?import\s+(?:(?:struct|class|enum|protocol|typealias|func|let|var)\s+)?(\w+).*/

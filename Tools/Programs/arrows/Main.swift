@@ -1,6 +1,6 @@
 import Foundation
 
-/// Checks that the modules import, and `Package.swift` connects, only what `Sources/README.md` says.
+/// Checks that imports and the dependencies in `Package.swift` follow the arrows of `Sources/README.md`.
 ///
 /// Run anywhere inside the package. Prints each wrong arrow with its file and line, and exits with 1 if there is one.
 @main

@@ -5,7 +5,7 @@ struct Manifest: Decodable {
     struct Target: Decodable {
         var name: String
         var type: String
-        /// Where the sources are, if not in the folder of that name.
+        /// The folder of the sources, if it is not named after the target.
         var path: String?
         var dependencies: [Dependency]
 
@@ -24,7 +24,7 @@ struct Manifest: Decodable {
             self.name = name
         }
 
-        /// A name, or a condition, which is not ours to read.
+        /// A name, or a condition, which this tool ignores.
         enum Part: Decodable {
             case name(String), other
 
@@ -56,7 +56,7 @@ struct Manifest: Decodable {
         return try JSONDecoder().decode(Manifest.self, from: data)
     }
 
-    /// Holds every edge between modules against the page, and the two lists of modules against each other.
+    /// Checks every dependency between modules against the page, and the two lists of modules against each other.
     func check(_ page: Page, root: URL, _ report: inout Report) throws {
         let lines = try String(contentsOf: root.appending(path: Self.path), encoding: .utf8)
             .split(separator: "\n", omittingEmptySubsequences: false)
@@ -74,11 +74,11 @@ struct Manifest: Decodable {
             }
         }
         for row in page.rows where !modules.contains(where: { $0.name == row.name }) {
-            report.wrong(Page.path, row.line, "\(row.name) is no module of \(Self.path)")
+            report.wrong(Page.path, row.line, "\(row.name) is not a module of \(Self.path)")
         }
     }
 
-    /// `module("Wire", …`, or a name on the line after. Only for the place in a message.
+    /// Matches `module("Wire", …`, or a name on the next line. Used only for the line number in a message.
     private static var declaration: Regex<(Substring, Substring)> {
         /^\s+(?:(?:module|program)\(|\.target\(name: )?"(\w+)"/
     }

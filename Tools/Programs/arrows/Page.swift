@@ -41,12 +41,12 @@ struct Page {
 
     func row(_ name: String) -> Row? { places[name].map { rows[$0] } }
 
-    /// All that `name` may import: its arrows with what those may import.
+    /// The modules that `name` may import: its arrows and, transitively, theirs.
     func closure(of name: String) -> Set<String> {
         guard let row = row(name) else { return [] }
         return row.arrows.reduce(into: []) { reached, arrow in
             reached.insert(arrow)
-            // Arrows that point up the list end; the others were reported and are not followed.
+            // Arrows that point up the list can't form a cycle; the others were reported and are not followed.
             if let next = places[arrow], rows[next].line < row.line { reached.formUnion(closure(of: arrow)) }
         }
     }
@@ -60,7 +60,7 @@ struct Page {
     /// Modules of the toolchain that everything may import.
     static let toolchain: Set = ["Glibc", "Synchronization"]
 
-    /// Why `module` may not depend on `other`; `nil`: it may.
+    /// Why `module` may not depend on `other`; `nil` if it may.
     func refusal(_ module: String, _ other: String) -> String? {
         if let owner = Self.owners[other] {
             return owner == module ? nil : "\(other) belongs to \(owner) alone"

@@ -1,4 +1,4 @@
-/// What was found wrong, in the form that editors and CI know: file, line, what.
+/// Reports errors in the form that editors and CI know: file, line, message.
 struct Report {
     private(set) var count = 0
 

@@ -4,14 +4,14 @@ import Linux
 import Model
 import Seams
 
-/// What programs in containers write to a pipe, a line at a time: the number of the newest value, and how long
-/// nothing came.
+/// A reader of the lines that programs in containers write to a pipe: tracks the newest value's number and the longest
+/// silence.
 final class Beats: ConnectionEvents {
-    /// Holds the pipe; for a mount.
+    /// The folder with the pipe, to be mounted.
     let folder: String
-    /// The highest number heard.
+    /// The highest number read.
     private(set) var heard = -1
-    /// Nanoseconds since `begin`, up to now or the last line.
+    /// The longest gap between two reads since `begin`, in nanoseconds.
     private(set) var longestSilence: UInt64 = 0
     private var last = Clock.nanoseconds
     private var line = ""
@@ -25,7 +25,7 @@ final class Beats: ConnectionEvents {
         guard unsafe mkfifo(pipe, 0o666) == 0, unsafe chmod(pipe, 0o666) == 0 else {
             throw Failure(.unspecified, "no pipe can be made in \(folder)")
         }
-        // Open for writing, too: no end comes while no container is there.
+        // Opened for writing too, so that the pipe does not reach its end while there is no container.
         let opened = unsafe open(pipe, O_RDWR | O_CLOEXEC)
         do throws(SystemError) {
             connection = try loop.stream(opened)

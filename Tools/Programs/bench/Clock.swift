@@ -1,7 +1,7 @@
 import DaemonTools
 import Glibc
 
-/// The clocks that figures are made of.
+/// The clocks used for measurements.
 enum Clock {
     /// Nanoseconds of a clock that never goes back; the same for every process of the machine.
     static var nanoseconds: UInt64 {
@@ -28,7 +28,7 @@ enum Clock {
         return (user + system) * (1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK)))))
     }
 
-    /// The machine's load averages over 1, 5 and 15 minutes, as the kernel says them.
+    /// The machine's load averages over 1, 5 and 15 minutes, as the kernel reports them.
     static var load: String {
         smallFile("/proc/loadavg").split(separator: " ").prefix(3).joined(separator: " ")
     }

@@ -13,7 +13,7 @@ final class Cluster {
         let name: String
         let folder: String
         let port: UInt16
-        /// Which of the cluster's hosts it is on, from 1; `nil`: this machine.
+        /// The node's host among the cluster's hosts, from 1; `nil`: this machine.
         fileprivate let host: Int?
         private let ip: String
         fileprivate(set) var process: (any ProcessHandle)?
@@ -35,14 +35,14 @@ final class Cluster {
     let loop: Loop
     let base: String
     private(set) var nodes: [Node] = []
-    /// Where its nodes are, one on each in turn; `nil`: all on this machine. Set before the first one starts.
+    /// The hosts that the nodes are spread over in turn; `nil`: all on this machine. Set before the first node starts.
     var hosts: NetworkHosts<Failure>?
-    /// The workers' container engine; `nil`: none. Removed with the cluster; set before the first one starts.
+    /// The workers' container engine; `nil`: none. Removed with the cluster; set before the first node starts.
     var engine: EngineHost?
-    /// The program to start; beside this one.
+    /// The daemon to start, which lies beside this program.
     private let program: String
 
-    /// - Parameter parent: the folder to make the cluster's own in.
+    /// - Parameter parent: the folder in which the cluster's folder is created.
     init(_ loop: Loop, in parent: String, program: String) throws(Failure) {
         self.loop = loop
         self.program = program
@@ -51,7 +51,7 @@ final class Cluster {
             throw Failure(.unspecified, "no folder can be made in \(parent)")
         }
         base = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        // Tasks are users of their own, who must get through to what is theirs.
+        // Tasks run as other users, who must be able to reach their own files.
         unsafe chmod(base, 0o755)
     }
 
@@ -102,14 +102,14 @@ final class Cluster {
         node.connection = nil
     }
 
-    /// Ends a daemon in good order, and waits for its end.
+    /// Stops a daemon cleanly, and waits until it has exited.
     func stop(_ node: Node) throws(Failure) {
         _ = try? node.process?.signal(SIGTERM)
         node.connection = nil
         guard awaitEnd(node, .seconds(30)) else { throw Failure(.timedOut, "\(node.name) does not end") }
     }
 
-    /// Takes a node away as `loss` says; returns when it holds.
+    /// Takes a node away as `loss` says; returns once that is in effect.
     func lose(_ node: Node, _ loss: Failover.Loss) throws(Failure) {
         switch loss {
         case .killed: kill(node)
@@ -118,7 +118,7 @@ final class Cluster {
         }
     }
 
-    /// Brings it back.
+    /// Brings a lost node back.
     func regain(_ node: Node, _ loss: Failover.Loss) throws(Failure) {
         switch loss {
         case .killed: try restart(node)
@@ -127,7 +127,7 @@ final class Cluster {
         }
     }
 
-    /// Waits for the end of a daemon that was told to end.
+    /// Waits until a daemon that was signalled has exited.
     private func awaitEnd(_ node: Node, _ limit: Duration) -> Bool {
         guard let process = node.process else { return true }
         var isOver = false
@@ -156,7 +156,7 @@ final class Cluster {
     /// Ends every daemon and task, and removes all files. Safe at any time, also twice.
     func tearDown() {
         for node in nodes where node.process != nil {
-            // A node that leaves stops its tasks in good order.
+            // A node that leaves stops its tasks cleanly.
             if node.name.hasPrefix("w") {
                 var leave = LeaveCluster()
                 leave.force = true
@@ -197,7 +197,7 @@ extension Cluster {
         return try answer.get()
     }
 
-    /// The standing connection to a daemon, made when there is none.
+    /// The standing connection to a daemon, opened on demand.
     func connection(to node: Node) throws(Failure) -> ControlConnection {
         if let connection = node.connection, connection.isOpen { return connection }
         let made = try ControlConnection(loop, socket: node.socket)
@@ -210,7 +210,7 @@ extension Cluster {
         _ = loop.run(until: { false }, limit: duration)
     }
 
-    /// Waits until `condition` holds, looking every 20 ms; what it throws counts as not yet.
+    /// Waits until `condition` holds, polling every 20 ms; an error counts as not yet.
     func eventually(
         within limit: Duration = .seconds(30), _ complaint: @autoclosure () -> String, _ condition: () throws -> Bool
     ) throws(Failure) {
@@ -259,7 +259,7 @@ extension Cluster {
 
     /// Starts `managers` and `workers`, and makes a cluster of them in which all are ready.
     ///
-    /// The managers take no tasks: they are what is measured.
+    /// The managers take no tasks, since they are being measured.
     func form(managers: Int, workers: Int = 0) throws(Failure) {
         let names = (1...managers).map { "m\($0)" } + (0..<workers).map { "w\($0 + 1)" }
         for name in names { try start(name) }
@@ -270,7 +270,7 @@ extension Cluster {
         try settle(managers: managers, nodes: names.count)
     }
 
-    /// Adds a node that was started, by the first one; its name's first letter says its role.
+    /// Joins a started node through the first node; the first letter of its name gives its role.
     func join(_ node: Node) throws(Failure) {
         let isManager = node.name.hasPrefix("m")
         var get = GetJoinToken()

@@ -3,7 +3,7 @@ import Glibc
 import Model
 import Raft
 
-/// What consensus itself costs: three members by call, disks that are done at the end of each turn, no network.
+/// The cost of consensus alone: three members linked by calls, writes that complete with each turn, no network.
 struct CoreRate {
     private var members: [Consensus] = []
     private var inbox: [[Consensus.Event]] = [[], [], []]
@@ -44,7 +44,7 @@ struct CoreRate {
 
     private static let rounds = 5
 
-    /// CPU nanoseconds for each of `entries` of 200 bytes, proposed `batch` a turn, applied by all three.
+    /// CPU nanoseconds for each of `entries` of 200 bytes, proposed `batch` per turn, applied by all three.
     mutating func nanoseconds(entries: Int, batch: Int) -> Int {
         let body = Bytes([UInt8](repeating: 7, count: 200))
         let begin = clock()
@@ -84,7 +84,7 @@ struct CoreRate {
             case .apply(let entries):
                 let last = entries[entries.count - 1].index
                 inbox[at].append(.applied(last, stateHash: 0))
-                // The log in memory stays short, as behind snapshots.
+                // The log in memory stays short, as it does with snapshots.
                 if last > compacted[at] + 8192 {
                     compacted[at] = last - 4096
                     inbox[at].append(.compact(compacted[at]))

@@ -6,15 +6,15 @@ import Runners
 import Seams
 import Text
 
-/// A container engine of this benchmark's own that is a swarm of one manager, too; ended and removed by `tearDown`.
+/// This benchmark's own container engine, which is also a swarm of one manager; ended and removed by `tearDown`.
 ///
-/// It has a network namespace to itself: Swarm's ports are fixed ones, and nobody else is to be met on them.
+/// The engine has its own network namespace: Swarm's ports are fixed, and must not collide with another program's.
 final class EngineHost {
     let folder: String
     private let loop: Loop
     private let engine: Engine
 
-    /// - Parameter folder: not there yet; its parent is.
+    /// - Parameter folder: must not exist yet; its parent must.
     init(_ loop: Loop, folder: String) throws(Failure) {
         self.loop = loop
         self.folder = folder
@@ -30,7 +30,7 @@ final class EngineHost {
         }
     }
 
-    /// As `conclaved --engine` has it.
+    /// The address in the form of `conclaved --engine`.
     var address: String { "unix://\(folder)/engine.sock" }
 
     func tearDown() { Self.remove(loop, folder) }
@@ -64,16 +64,16 @@ final class EngineHost {
         }
     }
 
-    /// How many containers there are; `ended`: those, too, of which Swarm keeps some for its history.
+    /// The number of containers; `ended` includes exited ones, some of which Swarm keeps for its history.
     func containers(ended: Bool = true) throws(Failure) -> Int {
         try ask(HTTPRequest(.get, "containers", "json", query: [("all", ended ? "1" : "0")])).array?.count ?? 0
     }
 }
 
-// MARK: - Its own starts
+// MARK: - Starting containers directly
 
 extension EngineHost {
-    /// How long it takes to make and start so many containers of the image, all asked for at once; nanoseconds.
+    /// The nanoseconds that it takes to create and start `count` containers of the image, all requested at once.
     func start(_ count: Int, _ command: [String]) throws(Failure) -> UInt64 {
         let body: JSON = ["Image": "centos:latest", "Entrypoint": .array(command.map { JSON($0) })]
         var (ids, started, failure) = ([String](), 0, EngineError?.none)
@@ -103,13 +103,13 @@ extension EngineHost {
 // MARK: - Docker Swarm
 
 extension EngineHost {
-    /// A service of Swarm's.
+    /// A Swarm service.
     struct SwarmService {
         var command: [String]
         var replicas = 1
         /// The secret's ID and name, seen as `key`.
         var secret: (id: String, name: String)?
-        /// A folder of the host's and where it is seen.
+        /// A host folder and its path in the container.
         var mount: (source: String, target: String)?
         var startsFirst = false
 
@@ -148,7 +148,7 @@ extension EngineHost {
         try ask(HTTPRequest(.post, "services", "create", body: Bytes(utf8: service.body.text)))
     }
 
-    /// The number that an update must name.
+    /// The service version that an update must name.
     func swarmServiceVersion() throws(Failure) -> Int64 {
         try ask(HTTPRequest(.get, "services", "swarm"))["Version"]?["Index"]?.integer ?? 0
     }

@@ -6,15 +6,15 @@ import Model
 import NetworkHosts
 import Wire
 
-/// How long a write through a follower takes that is sent when the leader has just been lost.
+/// The latency of a write that is sent through a follower just after the leader was lost.
 struct Failover {
-    /// What becomes of a leader.
+    /// The way in which a leader is lost.
     enum Loss: String, CaseIterable {
-        /// Its process ends, and its connections with it.
+        /// The leader's process ends, and its connections with it.
         case killed
-        /// It does nothing any more, and its connections stay.
+        /// The leader's process is suspended, and its connections stay open.
         case stopped
-        /// Nothing reaches it and nothing comes from it, without a word to either end.
+        /// The network silently drops all packets to and from the leader.
         case cut
     }
 
@@ -51,9 +51,9 @@ struct Failover {
             for number in 1...bench.losses {
                 let leader = try cluster.leader()
                 let asked = cluster.nodes.filter { $0 !== leader }[number % 2]
-                // The connection stands before the clock starts: a client's own dialling is not measured.
+                // The connection is open before the clock starts: a client's own dialling is not measured.
                 _ = try cluster.connection(to: asked)
-                // Lost at any moment of the heartbeat's rhythm.
+                // The leader is lost at a random point between heartbeats.
                 cluster.pause(.milliseconds(Int64.random(in: 200...400)))
                 let begin = Clock.nanoseconds
                 try cluster.lose(leader, loss)

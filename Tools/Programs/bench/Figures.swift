@@ -1,7 +1,7 @@
 import Bytes
 import Linux
 
-/// Durations in nanoseconds, and what is said about them.
+/// Durations in nanoseconds, and their quantiles.
 struct Sample {
     private var values: [UInt64] = []
     private var isSorted = true
@@ -13,7 +13,7 @@ struct Sample {
         isSorted = false
     }
 
-    /// The smallest value that at least `share` of all reach, from 0 (least) to 1 (most); 0 when there is none.
+    /// The smallest value that at least `share` of all values do not exceed, from 0 (min) to 1 (max); 0 if empty.
     mutating func quantile(_ share: Double) -> UInt64 {
         guard !values.isEmpty else { return 0 }
         if !isSorted { values.sort() }
@@ -39,14 +39,14 @@ enum Show {
         fixed(Double(nanoseconds) / 1e6, digits)
     }
 
-    /// How many times as large as `right` `left` is.
+    /// The ratio of `left` to `right`.
     static func ratio(_ left: UInt64, _ right: UInt64) -> String {
         right == 0 ? "-" : fixed(Double(left) / Double(right), 1)
     }
 
     static func microseconds(_ nanoseconds: Double) -> String { fixed(nanoseconds / 1000, 0) }
 
-    /// A line of cells, each right in its column.
+    /// Prints a line of cells, each right-aligned in its column.
     static func row(_ cells: [String], _ widths: [Int]) {
         var line = ""
         for (cell, width) in zip(cells, widths) {
@@ -56,6 +56,6 @@ enum Show {
     }
 
     static func print(_ line: String) { try? StandardOutput.write(.init(utf8: line + "\n")) }
-    /// Progress and trouble, apart from the figures.
+    /// Prints progress and problems to standard error, apart from the figures.
     static func note(_ line: String) { try? StandardOutput.write(.init(utf8: line + "\n"), to: 2) }
 }

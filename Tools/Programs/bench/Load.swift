@@ -4,13 +4,13 @@ import Linux
 import Model
 import Seams
 
-/// Clients that each ask one thing after the other, on connections of their own.
+/// Clients that each send one request after the other, on their own connections.
 final class Load {
     struct Result {
         var latencies = Sample()
         var failures = 0
         var why = ""
-        /// How long was measured, and the processor time in it; nanoseconds.
+        /// The length of the measurement, and the processor time used in it; nanoseconds.
         var nanoseconds: UInt64 = 0
         var daemons: UInt64 = 0
         var own: UInt64 = 0
@@ -22,11 +22,11 @@ final class Load {
     private var isMeasuring = false
     private var isOver = false
     private var underWay = 0
-    /// What was asked so far.
+    /// The number of requests so far.
     private(set) var asked = 0
     private var result = Result()
 
-    /// - Parameter operation: what is asked, by its number from 1.
+    /// - Parameter operation: makes each request from its number, counted from 1.
     init(
         _ cluster: Cluster, _ node: Cluster.Node, clients: Int, asking operation: @escaping (Int) -> Operation
     ) throws(Failure) {
@@ -52,7 +52,7 @@ final class Load {
         return result
     }
 
-    /// Asks for nothing more, and waits for what is under way.
+    /// Stops sending, and waits for pending requests.
     func end() throws(Failure) {
         isOver = true
         guard cluster.loop.run(until: { self.underWay == 0 }, limit: .seconds(30)) else {

@@ -6,7 +6,7 @@ import Primitives
 import Seams
 import Segments
 
-/// What a manager's log and its snapshots cost by themselves, on the disk of the clusters' directories.
+/// The cost of a manager's log and snapshots alone, on the disk of the clusters' directories.
 struct LogRate {
     private let log: LogFolder
     private let snapshots: LogFolder
@@ -22,7 +22,7 @@ struct LogRate {
         keys = LogKeys([LogKey(id: 1, secret: SecretBox(Random.secret(32, from: &random)))])
     }
 
-    /// Prints what appends cost, then a row for each kind of state.
+    /// Prints the cost of appends, then a row for each kind of state.
     static func run(in parent: String) throws(Failure) {
         let files = LinuxFiles()
         let folder = "\(parent)/conclave-bench-log-\(Clock.nanoseconds)"
@@ -45,7 +45,7 @@ struct LogRate {
         }
     }
 
-    /// Something that a compressor makes about half as long.
+    /// Bytes that compress to about half their size.
     private static func text(_ count: Int) -> Bytes {
         Bytes((0..<count).map { UInt8(truncatingIfNeeded: ($0 &* $0 / 97) % 61 + 40) })
     }

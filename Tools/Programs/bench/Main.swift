@@ -16,7 +16,7 @@ struct Bench {
           services    from service create to running, and from a changed secret to its reading, beside Docker Swarm
           raft        what consensus alone costs an entry
           log         what a batch of the log and a snapshot cost on this disk
-          size        what a large state costs those who ask, and how long a start takes
+          size        what a large state costs clients, and how long a start takes
           planner     what a plan costs with 10000 tasks
           failover    from the loss of the leader, killed, stopped or cut off, to the next write
           codec       the codec alone against libprotobuf; has options of its own
@@ -52,7 +52,7 @@ struct Bench {
     let program: String
     private let current = Current()
 
-    /// The cluster that there is now, for an interrupted run to end.
+    /// The current cluster, so that an interrupted run can tear it down.
     private final class Current {
         var cluster: Cluster?
     }
@@ -76,7 +76,7 @@ struct Bench {
         }
     }
 
-    /// `nil`: the words are not understood, or ask for help.
+    /// Returns `nil` if the arguments are invalid, or ask for help.
     private init?(_ words: [String]) {
         var path = [CChar](repeating: 0, count: 4096)
         let count = unsafe readlink("/proc/self/exe", &path, path.count)
@@ -138,7 +138,7 @@ struct Bench {
         Show.print("load \(Clock.load) at the end")
     }
 
-    /// Gives `body` a folder for a cluster, and removes it and all that runs in it however `body` ends.
+    /// Gives `body` a cluster in a new folder, and removes the folder and its processes however `body` ends.
     func withCluster(_ body: (Cluster) throws(Failure) -> Void) throws(Failure) {
         let folder = program[..<(program.lastIndex(of: "/") ?? program.startIndex)]
         let cluster = try Cluster(loop, in: parent, program: "\(folder)/conclaved")
@@ -150,7 +150,7 @@ struct Bench {
         try body(cluster)
     }
 
-    /// What the disk below the figures is like: the median of 50 small appends that are synced.
+    /// The speed of the disk under test: the median of 50 small synced appends.
     private func syncTime() -> String {
         var path = Array("\(parent)/conclave-bench-XXXXXX".utf8CString)
         let file = unsafe mkstemp(&path)

@@ -4,7 +4,7 @@ import Planning
 import Store
 import Wire
 
-/// What the planner alone costs: the time of its calls, with a store and observations as a leader has them.
+/// The cost of the planner alone: the time of its calls, with a store and observations as a leader has them.
 struct PlannerRate {
     private static let nodes: UInt64 = 500
     private static let services: UInt64 = 100
@@ -20,7 +20,7 @@ struct PlannerRate {
     static func run() {
         Show.print("")
         Show.print("planner alone: \(services * replicas) tasks of \(services) services on \(nodes) nodes; time in the")
-        Show.print("planner from a change until it has nothing more to say, in us; \(rounds) of each change")
+        Show.print("planner from a change until it has nothing more to do, in us; \(rounds) of each change")
         Show.print("")
         var rate = PlannerRate()
         var (time, batches) = (UInt64(0), 0)
@@ -46,7 +46,7 @@ struct PlannerRate {
                 + "\(Show.microseconds(Double(time) / Double(services * replicas))) us a task")
     }
 
-    /// What happens to a cluster that is at rest.
+    /// A change to a cluster that is at rest.
     private enum Change: String, CaseIterable {
         case nothing
         case report = "a task reports its state"
@@ -162,7 +162,7 @@ struct PlannerRate {
 
     // MARK: - Planning
 
-    /// Plans and applies until nothing is left to do, adding to `time` what the planner took and to `plans` its calls.
+    /// Plans and applies until nothing is left to do, adding the planner's time to `time` and its calls to `plans`.
     /// Then every assigned task runs, and lost nodes are back.
     private mutating func settle(_ time: inout UInt64, _ plans: inout Int) {
         while true {

@@ -5,10 +5,10 @@ import Linux
 import Model
 import Wire
 
-/// How long from the sending of `secret update` until a program inside the last of the tasks reads the new value.
+/// The time from sending `secret update` until a program in the last of the tasks reads the new value.
 ///
-/// The value is the moment it was sent at. A task is this program (`bench watch`), which reads the file whenever its
-/// folder changes, and writes to its output how old each new value is.
+/// The value is the time at which it was sent. A task is this program (`bench watch`), which reads the file whenever
+/// its folder changes, and prints the age of each new value.
 struct Rotate {
     var bench: Bench
 
@@ -31,7 +31,7 @@ struct Rotate {
                 committed.add(Clock.nanoseconds - begin)
                 var (oldest, missing) = (UInt64(0), outputs)
                 while !missing.isEmpty, Clock.nanoseconds - begin < 30_000_000_000 {
-                    // No look at the files every turn: that would take the processor from those who are measured.
+                    // Polling the files every turn would take processor time from the daemons and tasks being measured.
                     cluster.pause(.milliseconds(1))
                     while let last = missing.last, let age = Self.age(number, last) {
                         oldest = max(oldest, age)
@@ -40,7 +40,7 @@ struct Rotate {
                 }
                 guard missing.isEmpty else { throw lost(number, cluster, missing) }
                 read.add(oldest)
-                // Updates in a row would be measured while the last one's traces are still being cleared away.
+                // Back-to-back updates would be measured while the previous one is still being cleaned up.
                 cluster.pause(.milliseconds(50))
             }
             let widths = [16, 10, 10, 10, 10]
@@ -52,7 +52,7 @@ struct Rotate {
         }
     }
 
-    /// What can be said about a value that did not arrive.
+    /// A failure with diagnostics for a value that did not arrive.
     private func lost(_ number: Int, _ cluster: Cluster, _ missing: [String]) -> Failure {
         var text = ""
         if case .tasks(let list)? = try? cluster.ask(cluster.nodes[0], .listTasks(ListTasks())).result {
@@ -72,7 +72,7 @@ struct Rotate {
         return SecretBox(unsafe text.withUnsafeBytes { unsafe SecretBytes(copying: $0) })
     }
 
-    /// What the task wrote about value `number`; nothing yet: `nil`.
+    /// The age that the task printed for value `number`; `nil` if it has not yet.
     private static func age(_ number: Int, _ output: String) -> UInt64? {
         for line in smallFile(output).split(separator: "\n").reversed() {
             let words = line.split(separator: " ")
@@ -116,7 +116,7 @@ struct Rotate {
         return outputs
     }
 
-    /// The task's side: writes `NUMBER AGE` for each new value of `path`, for ever, woken by what changes beside it.
+    /// The task's side: prints `NUMBER AGE` for each new value of `path`, for ever, woken by changes in its folder.
     static func watch(_ path: String) {
         let folder = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
         let changes = inotify_init1(0)

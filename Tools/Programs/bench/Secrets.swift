@@ -6,9 +6,9 @@ import Model
 import Seams
 import Wire
 
-/// How many secrets a second three managers take, from one client and from many, at the leader and at a follower.
+/// The secrets per second that three managers accept, from one client and from many, at the leader and at a follower.
 ///
-/// Every row has a cluster of its own, so that none pays for what an earlier one stored.
+/// Every row has its own cluster, so that no row pays for the data of an earlier one.
 struct Secrets {
     var bench: Bench
     private static let widths = [9, 9, 9, 10, 10, 10, 11, 11]
@@ -47,7 +47,7 @@ struct Secrets {
         }
     }
 
-    /// Requests for new secrets of so many bytes each.
+    /// Requests for new secrets of `count` bytes each.
     static func secret(_ count: Int) -> (Int) -> Operation {
         // Not a secret: bytes that don't compress to nothing.
         let value = SecretBox(

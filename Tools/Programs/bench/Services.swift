@@ -5,12 +5,12 @@ import Runners
 import Seams
 import Wire
 
-/// How long from `service create` until all its tasks run, beside what starts them alone and beside Docker Swarm.
+/// The time from `service create` until all its tasks run, compared with starting them directly and with Docker Swarm.
 ///
-/// All looked at every few milliseconds, each round of one after a round of the other, so that what disturbs one
-/// disturbs all.
+/// All variants are polled every few milliseconds, and their rounds alternate, so that any disturbance affects them
+/// all.
 struct Services {
-    /// What a row is about.
+    /// The runner that a row measures.
     private enum Kind: String {
         case process, container
     }
@@ -39,7 +39,7 @@ struct Services {
     private func starts(_ cluster: Cluster, _ engine: EngineHost) throws(Failure) {
         Show.print("")
         Show.print("service create to all tasks running, in ms: three managers, asked of a follower, one worker;")
-        Show.print("alone: the same programs in bubblewrap or in the engine, with nobody to ask; Docker Swarm: one")
+        Show.print("alone: the same programs in bubblewrap or in the engine, started directly; Docker Swarm: one")
         Show.print("manager on the same engine, without Conclave's work in between")
         Show.print("")
         let widths = [10, 6, 7, 9, 9, 11, 9, 9, 11, 9, 8]
@@ -75,7 +75,7 @@ struct Services {
         Show.ratio(left.quantile(0.5), right.quantile(0.5))
     }
 
-    /// Creates a service, waits until its tasks run, and removes it with all that it left.
+    /// Creates a service, waits until its tasks run, and removes it with its tasks and containers.
     private func start(
         _ kind: Kind, _ tasks: Int, _ cluster: Cluster, _ engine: EngineHost
     ) throws(Failure) -> UInt64 {
@@ -119,7 +119,7 @@ struct Services {
         return taken
     }
 
-    /// One look costs as much as it finds: many tasks are looked at less often.
+    /// Polls until the tasks run; a poll's cost grows with the tasks, so many tasks are polled less often.
     private func awaitRunning(
         _ tasks: Int, _ cluster: Cluster, _ running: () throws(Failure) -> Int
     ) throws(Failure) {
@@ -133,7 +133,7 @@ struct Services {
         }
     }
 
-    /// How long so many programs in sandboxes take that end at once, all started at once; nanoseconds.
+    /// The nanoseconds that `count` sandboxed programs take, which are started together and exit at once.
     private func startSandboxes(_ count: Int) throws(Failure) -> UInt64 {
         let words = [
             "bwrap", "--unshare-pid", "--unshare-ipc", "--unshare-uts", "--ro-bind", "/", "/", "--proc", "/proc",

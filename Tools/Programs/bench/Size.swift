@@ -6,9 +6,9 @@ import Model
 import Primitives
 import Seams
 
-/// What a large state costs: whether those who ask notice that it is taken and sent, and how long a start takes.
+/// The cost of a large state: whether clients notice snapshots being taken and sent, and how long a start takes.
 ///
-/// A loop that is held up answers nobody, so the longest wait for a manager's status is the longest that it was.
+/// A stalled loop answers no requests, so the longest wait for a manager's status is its longest stall.
 struct Size {
     var bench: Bench
     private static let widths = [28, 10, 10, 10, 10, 10, 10]
@@ -50,7 +50,7 @@ struct Size {
         try writing.end()
     }
 
-    /// A row for what happened while `body` ran.
+    /// Prints a row of the measurements taken while `body` runs.
     private func row(
         _ name: String, _ writing: Load, _ asking: Load, _ body: () throws(Failure) -> Void
     ) throws(Failure) {
@@ -87,7 +87,7 @@ struct Size {
                 + " (of 5 the median; at most \(Show.milliseconds(times.quantile(1), 0)))")
     }
 
-    /// Asks `count` times, and waits until all is there.
+    /// Sends `count` requests, and waits until all are answered.
     private func fill(
         _ cluster: Cluster, _ node: Cluster.Node, _ count: Int, clients: Int,
         asking operation: @escaping (Int) -> Operation

@@ -6,10 +6,10 @@ import Runners
 import Seams
 import Wire
 
-/// How long from the first request of a change until a program in a container reads the new value, and how long no
-/// container of the service says anything meanwhile.
+/// The time from the first request of a change until a program in a container reads the new value, and how long all
+/// containers of the service are silent meanwhile.
 ///
-/// The program writes what it reads to a pipe, every few milliseconds; it ends when it is asked to.
+/// The program writes the value that it reads to a pipe every few milliseconds, and exits when asked to.
 struct Swaps {
     /// How a value is changed.
     private enum Way: CaseIterable {
@@ -36,7 +36,7 @@ struct Swaps {
         Show.print("")
         Show.print(
             "a changed secret, one container, \(bench.swaps) times, in ms: from the first request to the new value")
-        Show.print("read in a container, and the longest time in which none said a word (it says one every 5 ms);")
+        Show.print("read in a container, and the longest time in which none wrote a line (each writes one every 5 ms);")
         Show.print("swap: secret create, then service update --secret-rm --secret-add")
         Show.print("")
         let widths = [26, 9, 9, 11, 9, 9, 12]
@@ -62,7 +62,7 @@ struct Swaps {
         try hear(0, beats, within: .seconds(60))
         var (read, silent) = (Sample(), Sample())
         for number in 1...bench.swaps {
-            // What the last change left behind is not measured with the next one.
+            // The cleanup of the previous change is not measured with the next one.
             try cluster.eventually("the last container stays") { try engine.containers(ended: false) == 1 }
             cluster.pause(.milliseconds(300))
             let version = way.isSwarm ? try engine.swarmServiceVersion() : 0
@@ -170,7 +170,7 @@ struct Swaps {
         return spec
     }
 
-    /// With a secret of its own, which is made first.
+    /// A Swarm service with a secret of its own, which is created first.
     private func swarmService(
         _ way: Way, _ number: Int, _ beats: Beats
     ) throws(Failure) -> EngineHost.SwarmService {

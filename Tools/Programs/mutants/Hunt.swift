@@ -6,16 +6,16 @@ struct Hunt {
     struct Found {
         /// The rule that was broken.
         let what: String
-        /// The command that shows it again, in the copy of the package.
+        /// The command that reproduces the finding, in the copy of the package.
         let repetition: String
     }
 
-    /// CPU time that a fault may take.
+    /// The CPU time allowed for finding one fault.
     static let seconds = 60.0
 
     let simulate: URL
 
-    /// - Throws: `Misfit` when the turn that finds something does so where nothing is planted: then it is no mutant's.
+    /// - Throws: `Misfit` when the same turn also fails with nothing planted, so the mutant is not the cause.
     func run(_ mutant: Mutant) throws -> (found: Found?, seconds: Double) {
         let begin = Self.spent
         var turn: UInt64 = 0
@@ -32,7 +32,7 @@ struct Hunt {
         return (nil, Self.spent - begin)
     }
 
-    /// Holds the first turn of every simulation against the product as it is.
+    /// Runs the first turn of every simulation with nothing planted.
     func checkFirstTurns() throws {
         for words in (0..<Self.kinds).map(words) + [greed(0)] { try checkUnplanted(words) }
     }
@@ -42,10 +42,10 @@ struct Hunt {
         throw Misfit("nothing is planted, and there is a fault: \(found.what)\n    \(found.repetition)")
     }
 
-    /// So many turns, and every simulation has had one.
+    /// The number of turns after which every simulation has had one.
     private static let kinds: UInt64 = 4
 
-    /// What runs in a turn. Seeds are never the same, and the exploration comes deeper three times; then consensus has its turn.
+    /// The arguments for a turn. Seeds never repeat; the exploration deepens three times, then yields to consensus.
     private func words(of turn: UInt64) -> [String] {
         let round = turn / Self.kinds
         switch turn % Self.kinds {
@@ -57,15 +57,15 @@ struct Hunt {
         }
     }
 
-    /// What runs in a turn of the hunt for a missing bound.
+    /// The arguments for a turn of the hunt for a missing bound.
     private func greed(_ turn: UInt64) -> [String] { ["--greed", "--seed", "\(1 + turn)", "--requests", "100"] }
 
-    /// One turn: what it found, if anything.
+    /// Runs one turn, and returns its finding, if any.
     private func simulate(_ words: [String], with mutant: Mutant?, seconds: Double) throws -> Found? {
         let process = Process()
         let output = Pipe()
         process.executableURL = URL(filePath: "/bin/sh")
-        // A fault may make a simulation go on for ever.
+        // A fault may make a simulation run for ever.
         let limited = "ulimit -S -t \(Int(seconds) + 1) && exec \"$0\" \"$@\" 2>&1"
         process.arguments = ["-c", limited, simulate.path] + words
         process.environment = [Mutant.variable: "\(mutant?.key ?? 0)", "SWIFT_BACKTRACE": "enable=no"]
@@ -78,11 +78,11 @@ struct Hunt {
         return read(String(decoding: data, as: UTF8.self), words)
     }
 
-    /// The rule stands before the line that says how to repeat it, or in the first one.
+    /// Extracts the broken rule: the line before the one that says how to repeat the run, or else the first line.
     private func read(_ text: String, _ words: [String]) -> Found {
         let lines = text.split(separator: "\n").map { $0.trimmingCharacters(in: .whitespaces) }
         let place = lines.firstIndex { $0.contains("Tools/simulate") }
-        // Swift itself stops a release build without a word, at an overflow for one.
+        // Swift itself stops a release build silently, at an overflow for example.
         let what = lines.isEmpty || place == 0 ? "it stopped" : lines[(place ?? 1) - 1]
         let repetition = place.flatMap { lines[$0].split(separator: "Tools/").last.map(String.init) }
         return Found(what: what, repetition: repetition ?? "simulate \(words.joined(separator: " "))")

@@ -30,7 +30,7 @@ struct Main {
         }
     }
 
-    /// How many of them were found.
+    /// Hunts the chosen mutants, and returns how many were found.
     private static func hunt(for chosen: [Int]) throws -> Int {
         let hunt = Hunt(simulate: try Workshop().build())
         try hunt.checkFirstTurns()

@@ -3,7 +3,7 @@ import Mutants
 
 /// The copy of the package that has all mutants as switches, in `.build/mutants`.
 ///
-/// What did not change is not written again, so that only what did is built.
+/// Unchanged files are not rewritten, so that only changed ones are rebuilt.
 struct Workshop {
     private let root: URL
     private let copy: URL
@@ -14,7 +14,7 @@ struct Workshop {
         copy = root.appending(path: ".build/mutants")
     }
 
-    /// Brings the copy up to date and builds `simulate` there; returns where it is.
+    /// Brings the copy up to date and builds `simulate` there; returns the program's path.
     func build() throws -> URL {
         var kept: Set<String> = []
         for part in ["Package.swift", "Sources", "Tests", "Tools"] {

@@ -1,9 +1,9 @@
 import Glibc
 import Simulator
 
-/// Looks at every state that three members can come to, up to a number of them.
+/// Explores every state that three members can reach, up to a limit.
 enum Explore {
-    /// One search after the other, with an equal part of `limit` each.
+    /// Runs one search after the other, each with an equal part of `limit`.
     static func run(states limit: Int) {
         let all = Exploration.Bounds.all
         for (number, search) in all.enumerated() {
@@ -11,7 +11,7 @@ enum Explore {
             do throws(Exploration.Failure) {
                 var exploration = try Exploration(bounds: search.bounds)
                 exploration.willStep = { state in
-                    LastWords.set("its way: Tools/simulate explore --search \(number) --path \(state)")
+                    LastWords.set("path: Tools/simulate explore --search \(number) --path \(state)")
                 }
                 try exploration.run(states: limit / all.count)
                 print(
@@ -27,7 +27,7 @@ enum Explore {
         }
     }
 
-    /// Prints how a state is come to: for one at which the process stopped.
+    /// Prints the path to a state, such as one at which the process trapped.
     static func showPath(to state: Int, search: Int) {
         let all = Exploration.Bounds.all
         do throws(Exploration.Failure) {

@@ -1,6 +1,6 @@
 import Glibc
 
-/// The line that repeats a run, written when the run stops at a precondition: then nobody else can write it.
+/// The command that reproduces a run, printed by a signal handler when the run traps at a precondition.
 enum LastWords {
     private static nonisolated(unsafe) var line: [UInt8] = []
 
@@ -8,7 +8,7 @@ enum LastWords {
         unsafe line = Array((text + "\n").utf8)
         for number in [SIGILL, SIGTRAP] {
             signal(number) { number in
-                // The process ends anyway: whether an array may be read here does not matter any more.
+                // The process ends anyway, so it no longer matters whether reading an array is safe here.
                 let words = unsafe LastWords.line
                 _ = unsafe write(2, words, words.count)
                 signal(number, SIG_DFL)

@@ -4,12 +4,12 @@ import Simulator
 
 /// Runs simulations: of consensus alone, of managers with their disks, or of whole daemons.
 ///
-///     simulate [--seed N] [--seeds N] [--steps N] [--trace]    consensus, for so many events each
-///     simulate explore [--states N]                            every state of three members, up to so many
-///     simulate --members [--seed N] [--seeds N] [--seconds N]  managers and their disks, for so many seconds of faults
-///     simulate --cluster [--seed N] [--seeds N] [--seconds N]  daemons, for so many seconds of faults each
+///     simulate [--seed N] [--seeds N] [--steps N] [--trace]    consensus, for N events each
+///     simulate explore [--states N]                            every state of three members, up to N states
+///     simulate --members [--seed N] [--seeds N] [--seconds N]  managers and their disks, for N seconds of faults
+///     simulate --cluster [--seed N] [--seeds N] [--seconds N]  daemons, for N seconds of faults each
 ///     simulate --lost-node [--seed N] [--seeds N]              daemons, of which one is lost and returns
-///     simulate --absence [--seed N] [--seeds N]                one is away while all other managers are replaced
+///     simulate --absence [--seed N] [--seeds N]                a manager is away while all others are replaced
 ///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
 ///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
 ///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of duty, 1 to 6

@@ -1,6 +1,6 @@
 import Glibc
 
-/// How fast a simulation is, and whether all of it went well.
+/// The speed of a simulation, and the number of its failures.
 struct Pace {
     private let begin = clock()
     private var events = 0

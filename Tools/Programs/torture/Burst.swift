@@ -4,9 +4,9 @@ import Linux
 import Model
 import Wire
 
-/// Small updates of a few secrets, hundreds under way on one connection: as many in a second as a manager takes.
+/// Small updates of a few secrets, hundreds pending on one connection, as fast as a manager takes them.
 ///
-/// They are in no history, which could not be judged; but what was acknowledged must be there.
+/// The updates are not in the history, which would be too large to check; but acknowledged ones must not be lost.
 final class Burst {
     private static let keys = 20
     private static let width = 200
@@ -24,7 +24,7 @@ final class Burst {
         self.value = value
     }
 
-    /// Whether all is answered, or nobody is left who answers.
+    /// Whether every request has been answered or has failed.
     var isDone: Bool { waiting == 0 }
 
     func begin(_ count: Int, at socket: String) {
@@ -34,7 +34,7 @@ final class Burst {
         for _ in 0..<Self.width { next() }
     }
 
-    /// Nothing new is asked.
+    /// Stops sending new requests.
     func end() { rest = 0 }
 
     private func next() {
@@ -51,7 +51,7 @@ final class Burst {
 
     private func name(_ key: Int) -> String { "burst-\(key)" }
 
-    /// The first time it is made; a repeated creation is refused, and harms nobody.
+    /// Creates the secret the first time, then updates it; a repeated creation is refused and does no harm.
     private func update(_ key: Int) -> Operation {
         guard floors[key] > 0 else {
             var (put, spec) = (PutSecret(), SecretSpec())
@@ -77,7 +77,7 @@ final class Burst {
 
     private func isGone(_ key: Int) { fault = "\(name(key)) is gone; revision \(floors[key]) was acknowledged before" }
 
-    /// Holds what a manager has against what was acknowledged.
+    /// Checks a manager's secrets against the acknowledged revisions.
     func check(at manager: Manager) throws(Failure) {
         for key in 0..<Self.keys where floors[key] > 0 {
             guard let found = try manager.secret(name(key)) else { return isGone(key) }

@@ -1,6 +1,6 @@
 import Bytes
 
-/// All that is left to chance, from one seed.
+/// All random choices, from one seed.
 struct Chance {
     var random: SplitMix
 

@@ -1,12 +1,11 @@
 import Glibc
 import Model
 
-/// What a disk does to files that nobody has open.
+/// Disk corruption of files that are not open.
 enum Damage {
-    /// Flips a bit or clears a page of one file of a manager's log or snapshots, or of those that say who it is, where
-    /// something was written.
+    /// Flips a bit or clears a page in the written part of one of a manager's log, snapshot or identity files.
     ///
-    /// - Returns: what was done, for people.
+    /// - Returns: a description of the damage, for people.
     static func strike(
         _ state: String, mayHitIdentity: Bool, _ chance: inout Chance
     ) throws(Failure) -> String {
@@ -26,7 +25,7 @@ enum Damage {
         defer { close(file) }
         let used = usedBytes(of: file)
         guard used > 0 else { return "nothing, since \(path) is empty" }
-        // The end is where it hurts: it may have been acknowledged a moment ago.
+        // The end is the most sensitive part: it may have been acknowledged a moment ago.
         let place = chance.below(2) == 0 ? max(0, used - 1 - chance.below(min(used, 20_000))) : chance.below(used)
         if chance.below(3) == 0 {
             let start = place & ~4095
@@ -43,7 +42,7 @@ enum Damage {
         return "a flipped bit at \(place) of \(used) in \(path)"
     }
 
-    /// Their paths, sorted; of the log also its `tail`, not what is there to be written over.
+    /// The sorted paths of a folder's segments, snapshots and `tail`, without the spare files that wait for reuse.
     private static func files(in folder: String) -> [String] {
         guard let directory = unsafe opendir(folder) else { return [] }
         defer { unsafe closedir(directory) }

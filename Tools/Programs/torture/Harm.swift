@@ -7,20 +7,20 @@ import Seams
 import TestSupport
 import Wire
 
-/// What may happen to managers.
+/// The faults that managers may suffer.
 enum Harm: String, CaseIterable {
-    /// One process, or all at once, ends without a word.
+    /// One process, or all at once, is killed.
     case kill
     case killAll = "kill-all"
-    /// One process does nothing for a while.
+    /// One process is suspended for a while.
     case pause
-    /// A host is cut off from all others, or hears another one that does not hear it.
+    /// A host is cut off from all others, or its packets to one other host are dropped.
     case cut
     case deaf
-    /// A disk has no room; or it fails, is read-only for a while, and is itself again.
+    /// A disk is full; or it fails, is read-only for a while, and recovers.
     case fill
     case fail
-    /// A disk does nothing for moments, again and again.
+    /// A disk stalls briefly, again and again.
     case stall
     case restart
     case restartAll = "restart-all"
@@ -33,7 +33,7 @@ enum Harm: String, CaseIterable {
     /// A manager leaves, and a new one joins in its place.
     case replace
 
-    /// A manager loses what it had stored: only one at a time may, or nobody has it any more.
+    /// Whether a manager loses stored data: only one at a time may, or the last copy could be lost.
     var isLoss: Bool {
         switch self {
         case .damage, .oldCopy, .replace: true
@@ -42,19 +42,19 @@ enum Harm: String, CaseIterable {
     }
 }
 
-// MARK: - How it happens
+// MARK: - Injecting faults
 
 extension Torture {
-    /// Lets one thing happen. What it takes to mend it is planned, or done already.
+    /// Injects one fault, and either repairs it or plans its repair.
     func happen(_ harm: Harm) throws(Failure) {
-        // One that is being mended is spared, so that each harm is what it says.
+        // A manager that is being repaired is spared, so that faults do not mix.
         let free = managers.filter { manager in !busy.contains(manager.host) && manager.process != nil }
         guard !free.isEmpty else { return }
         let manager = chance.pick(free)
         if harm.isLoss {
             guard managers.count > 1, busy.isEmpty, isWhole() else { return }
         }
-        // Of a manager that never rested there is no old copy yet. It gets one.
+        // A manager that was never stopped cleanly has no old copy yet; a restart makes one.
         let harm = harm == .oldCopy && !copies.contains(manager.host) ? .restart : harm
         counts[harm, default: 0] += 1
         switch harm {
@@ -79,12 +79,12 @@ extension Torture {
         case .fail: try fail(manager)
         case .stall: try stall(manager)
         case .restart:
-            note("\(manager.name) restarts in good order")
+            note("\(manager.name) restarts cleanly")
             try manager.end(SIGTERM)
             try keepCopy(of: manager)
             manager.wake()
         case .restartAll:
-            note("all restart in good order")
+            note("all restart cleanly")
             for manager in free { manager.send(SIGTERM) }
             for manager in free { try manager.awaitEnd() }
             for manager in free { manager.wake() }
@@ -134,7 +134,7 @@ extension Torture {
         while size >= 4096 {
             if posix_fallocate(file, end, size) == 0 { end += size } else { size /= 2 }
         }
-        // The room must be there again also when the disk fails right after it was made.
+        // The space must be free again even if the disk fails right afterwards.
         mend(manager, after: 1000 + chance.below(8000)) { [loop] in
             ftruncate(file, 0)
             fsync(file)
@@ -144,7 +144,7 @@ extension Torture {
         }
     }
 
-    /// The disk answers every change with an error, the daemon ends, and finds a disk that can only be read.
+    /// Makes the disk fail every write; the daemon exits, and restarts on a read-only disk.
     private func fail(_ manager: Manager) throws(Failure) {
         note("the disk of \(manager.name) fails")
         manager.troubles += 1
@@ -163,7 +163,7 @@ extension Torture {
                     try manager.disk?.unmount()
                     try manager.disk?.mount()
                 }
-                note("the disk of \(manager.name) is itself again")
+                note("the disk of \(manager.name) works again")
                 manager.troubles -= 1
                 manager.wake()
             }
@@ -184,11 +184,11 @@ extension Torture {
     // MARK: - Losses
 
     private func damage(_ manager: Manager) throws(Failure) {
-        // What a killed process wrote is there, synchronised or not.
+        // A killed process's writes are all in the files, synchronised or not.
         try manager.end(chance.below(3) == 0 ? SIGTERM : SIGKILL)
         let times = chance.below(4) == 0 ? 3 : 1
         for turn in 0..<times {
-            // Of what says who it is there are two files, and no third.
+            // Each identity file has only two copies, so at most one is damaged.
             let what = try Damage.strike(manager.state, mayHitIdentity: turn == 0, &chance)
             note("\(manager.name) finds \(what)")
         }
@@ -196,7 +196,7 @@ extension Torture {
         manager.wake()
     }
 
-    /// Hundreds of megabytes, on a machine that does much else.
+    /// Runs a file command with a long limit: it handles hundreds of megabytes, perhaps on a busy machine.
     private func onFiles(_ words: [String]) throws(Failure) { try loop.runToEnd(words, limit: Self.patience) }
 
     /// Copies the files of a manager that does not run, for `putOldCopy`.
@@ -225,7 +225,7 @@ extension Torture {
         note("\(manager.name) leaves")
         let old = try manager.status().nodeID
         do throws(Failure) {
-            // It is refused while a majority is not heard; and who did not hear that it may go asks again.
+            // Leaving is refused while a majority is unreachable, and the permission may get lost, so this retries.
             try persist("it can't leave", for: .seconds(60)) { () throws(Failure) in
                 // The answer to the first try may have been lost.
                 guard try manager.status().role == .manager else { return }
@@ -234,7 +234,7 @@ extension Torture {
         } catch {
             return note("\(manager.name) stays: \(error.why)")
         }
-        // An older copy of another one might know none of the managers that there are now.
+        // An older copy of another manager might know none of the current managers.
         copies = []
         if chance.below(2) == 0 {
             try manager.end(SIGTERM)
@@ -250,7 +250,7 @@ extension Torture {
             }
         }
         try persist("\(manager.name) can't join again") { () throws(Failure) in try join(manager, through: other) }
-        note("\(manager.name) has joined anew")
+        note("\(manager.name) has rejoined")
         lossy = manager
     }
 }

@@ -9,16 +9,16 @@ import Wire
 
 /// Clients that create, change, remove and read secrets at any manager, one request each, as fast as they are answered.
 ///
-/// A request of unknown outcome is sent again with its ID, mostly until its outcome is known. All that is asked and
-/// answered is in `history`.
+/// A request of unknown outcome is sent again with its ID, usually until its outcome is known. All requests and answers
+/// are recorded in `history`.
 final class Load {
     private final class Client {
         let number: Int
         var connection: ControlConnection?
-        /// Requests that this connection still takes; then another manager is asked.
+        /// The requests left on this connection; then the client picks a manager again.
         var rest = 0
         var asked: Asked?
-        /// Counts what is sent, so that a late answer is known.
+        /// Counts attempts, so that a late answer is recognised.
         var attempts = 0
         init(_ number: Int) { self.number = number }
     }
@@ -27,15 +27,15 @@ final class Load {
         var key: Int
         var request: Request
         var ticket: History.Ticket
-        /// What was known of the secret when it was asked for.
+        /// The secret's known revision when the request was made.
         var floor: UInt64
         var isRead: Bool
         var sent: Moment
     }
 
-    /// A secret, as the last answers tell of it.
+    /// A secret's state according to the latest answers.
     private struct Known {
-        /// The highest revision that somebody was told.
+        /// The highest revision that any client was told.
         var revision: UInt64 = 0
     }
 
@@ -54,7 +54,7 @@ final class Load {
     private var ownFault: String?
     var fault: String? { ownFault ?? burst.fault }
     let burst: Burst
-    /// Whether secrets are removed, too. Without, each must be there for ever once it was.
+    /// Whether secrets are removed too. If not, a secret must exist for ever once it was created.
     var removes = true
     private var isEnding = true
 
@@ -88,10 +88,10 @@ final class Load {
         for client in clients where client.asked == nil { next(client) }
     }
 
-    /// Nothing new is asked; what was asked goes on until it is answered.
+    /// Stops new requests; pending ones continue until they are answered.
     func end() { isEnding = true }
 
-    /// Leaves managers that do not answer.
+    /// Closes the connections to managers that do not answer.
     func lookAfter() {
         for client in clients {
             guard let asked = client.asked, loop.now > asked.sent + Self.patience else { continue }
@@ -103,7 +103,7 @@ final class Load {
 
     private func next(_ client: Client) {
         guard !isEnding else { return }
-        // Half of all is about a few, where clients meet.
+        // Half of all requests go to a few secrets, so that clients collide.
         let key = chance.below(chance.below(2) == 0 ? 8 : Self.keys)
         let floor = known[key].revision
         var expected: UInt64 = 0
@@ -203,7 +203,7 @@ final class Load {
         next(client)
     }
 
-    /// What can be said at once; the rest is for the history's verdict.
+    /// Makes the checks that are possible at once; the rest is left to the history's verdict.
     private func check(_ answer: History.Answer, _ key: Int, floor: UInt64) {
         if let revision = answer.revision {
             if revision < floor {
@@ -218,7 +218,7 @@ final class Load {
 
     private func again(_ client: Client, _ asked: Asked) {
         client.rest = 0
-        // Some people give up. A removal that nobody waits for could explain any later loss.
+        // Some clients give up, but never on a removal: an abandoned removal could explain any later loss.
         var isRemoval = false
         if case .deleteSecret? = asked.request.operation { isRemoval = true }
         if !asked.isRead, !isRemoval, chance.below(40) == 0 {

@@ -5,7 +5,7 @@ import Model
 import Seams
 import TestSupport
 
-/// Real managers under full load and in bad weather: what was acknowledged must be there, whatever happened.
+/// Runs real managers under full load and faults: acknowledged changes must survive all of them.
 @main
 struct Main {
     static func main() {
@@ -34,8 +34,8 @@ struct Main {
         exit(torture.run() ? 0 : 1)
     }
 
-    /// Starts this program again with mounts of its own: the disks and names that it mounts go with it however it ends,
-    /// and other daemons of this host are told nothing of these.
+    /// Restarts this program in its own mount namespace: its mounts vanish with it however it ends, and other daemons
+    /// of this host do not see them.
     private static func enterOwnMounts() {
         let mark = "CONCLAVE_TORTURE_MOUNTS"
         guard unsafe getenv(mark) == nil else { return }
@@ -54,5 +54,5 @@ struct Main {
     }
 }
 
-/// Says a line at once, also into a file or a pipe.
+/// Prints a line unbuffered, even to a file or a pipe.
 func say(_ line: String) { try? StandardOutput.write(.init(utf8: line + "\n")) }

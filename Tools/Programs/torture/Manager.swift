@@ -15,14 +15,14 @@ final class Manager {
     let folder: String
     private(set) var disk: ScratchDisk?
     private(set) var process: (any ProcessHandle)?
-    /// It is to run: when it ends, that is by itself.
+    /// Whether the daemon should be running: if it exits then, it did so by itself.
     private(set) var isWanted = false
     private(set) var isPaused = false
-    /// How much its disk gives it reason to end: one trouble may begin while another one still passes.
+    /// The number of disk faults that give the daemon reason to exit: one may begin before another has passed.
     var troubles = 0
-    /// When it is started again, by the loop's clock; only while it is wanted and does not run.
+    /// The time of the next start, by the loop's clock; valid only while the daemon is wanted and not running.
     private var due = Moment(milliseconds: 0)
-    /// How it ended by itself, if that was no doing of ours.
+    /// The daemon's unexpected exit, if no injected fault explains it.
     private(set) var fault: String?
 
     private let loop: Loop
@@ -55,16 +55,16 @@ final class Manager {
         disk = try ScratchDisk(at: state)
     }
 
-    // MARK: - Its life
+    // MARK: - Life cycle
 
-    /// Starts it, now or when it is looked after next.
+    /// Starts the daemon, now or at the next `lookAfter`.
     func wake() {
         isWanted = true
         due = loop.now
         lookAfter()
     }
 
-    /// Starts it again when it has ended and its time has come.
+    /// Restarts the daemon if it has exited and its restart is due.
     func lookAfter() {
         guard isWanted, process == nil, loop.now >= due else { return }
         do throws(SystemError) {
@@ -86,19 +86,19 @@ final class Manager {
         connection?.close()
         connection = nil
         guard isWanted else { return }
-        // A second, as the unit says; it never has these started again, and for what is broken in a program, either.
+        // One second, as in the systemd unit. Crashes and exit codes 0, 2 and 9 are unexpected even with a disk fault.
         due = loop.now + .seconds(1)
         let isWeather = troubles > 0 && status.code.map { ![0, 2, 9].contains($0) && $0 < 128 } == true
         if !isWeather { fault = "\(name) ended by itself: \(status)" }
     }
 
-    /// Ends it, at once or in good order; it stays down until it is woken.
+    /// Kills the daemon or stops it cleanly; it stays down until `wake`.
     func end(_ signal: Int32 = SIGKILL) throws(Failure) {
         send(signal)
         try awaitEnd()
     }
 
-    /// Sends the signal that ends it, and does not wait.
+    /// Sends the signal that ends the daemon, and does not wait.
     func send(_ signal: Int32) {
         isWanted = false
         resume()
@@ -122,13 +122,13 @@ final class Manager {
         _ = try? process?.signal(SIGCONT)
     }
 
-    // MARK: - Its disk
+    // MARK: - Disk
 
     private var stallMark: String { "\(folder)/stalls" }
 
-    /// Lets the file system wait for `spell`, then work for a moment, until `resumeDisk`.
+    /// Freezes the file system for `spell`, then thaws it for a moment, repeatedly until `resumeDisk`.
     ///
-    /// The program that does it ends with this one, and never while the file system waits: that could not be undone.
+    /// The script ends with this program, but never while the file system is frozen: that could not be undone.
     func stallDisk(for spell: Duration) throws(Failure) {
         let script = """
             while [ -e "$1" ] && kill -0 $PPID; do fsfreeze -f "$0"; sleep "$2"; fsfreeze -u "$0"; done
@@ -152,7 +152,7 @@ final class Manager {
         _ = loop.run(until: { stalling == nil }, limit: .seconds(10))
     }
 
-    /// Its disk goes, with all that is on it, and what its daemon mounted.
+    /// Removes the disk with its contents, and the daemon's mounts.
     func removeMounts() {
         resumeDisk()
         disk = nil
@@ -182,12 +182,12 @@ final class Manager {
     func status() throws(Failure) -> ClusterStatus {
         guard !isPaused, process != nil else { throw Failure(.unavailable, "\(name) does not run") }
         guard case .status(let status)? = try ask(.getStatus(GetStatus()), timeout: .seconds(2)).result else {
-            throw Failure(.integrity, "\(name) tells no status")
+            throw Failure(.integrity, "\(name) reports no status")
         }
         return status
     }
 
-    /// A secret as this manager knows it; `nil`: it has none of that name.
+    /// A secret as this manager knows it; `nil` if it has no secret of that name.
     func secret(_ name: String) throws(Failure) -> (version: UInt64, revision: UInt64)? {
         var list = ListObjects()
         list.references = [name]

@@ -1,6 +1,6 @@
 import Glibc
 
-/// What is asked for on the command line.
+/// The command line options.
 struct Options {
     static let help = """
         Usage: Tools/torture [OPTIONS]
@@ -9,14 +9,14 @@ struct Options {
         off, restarted and replaced, and their disks fill up, fail and forget. In the end all is healed, all managers
         must agree, and every answer that a client got must hold. Needs root.
 
-          --minutes N     of bad weather (default 5)
-          --seed N        of the load and the weather (default: by chance)
+          --minutes N     of faults (default 5)
+          --seed N        of the load and the faults (default: random)
           --managers N    1 to 5 (default 3)
           --clients N     with one request under way each (default 32)
-          --kills N       instead of weather, kill all managers at once N times
-          --restarts N    instead of weather, restart all managers in good order N times, after many writes
+          --kills N       instead of faults, kill all managers at once N times
+          --restarts N    instead of faults, restart all managers cleanly N times, after many writes
           --writes N      before the first of these restarts (default 100000)
-          --only NAMES    of the weather only these, such as kill,damage
+          --only NAMES    only these faults, such as kill,damage
           --daemon PATH   another conclaved than the one beside this program
           --dir PATH      where the managers' folders are made (default /tmp)
           --help          this text
@@ -45,7 +45,7 @@ struct Options {
         return String(decoding: path.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }()
 
-    /// The words that do it again.
+    /// The arguments that repeat this run.
     var words: String {
         var words = "--seed \(seed) --managers \(managers) --clients \(clients)"
         switch mode {
@@ -57,7 +57,7 @@ struct Options {
         return words
     }
 
-    /// `nil`: the words are not understood, or ask for help.
+    /// Returns `nil` if the arguments are invalid, or ask for help.
     init?(_ words: [String]) {
         var rest = words[...]
         while let word = rest.popFirst() {

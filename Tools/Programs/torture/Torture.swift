@@ -9,7 +9,7 @@ import Seams
 import TestSupport
 import Wire
 
-/// One run: managers, load and weather; then peace, and the reckoning.
+/// One run: managers, load and faults; then healing, and the final checks.
 final class Torture {
     let loop = Loop()
     let options: Options
@@ -20,16 +20,16 @@ final class Torture {
     private let canary: [UInt8]
     private let began: Moment
 
-    // What the weather does.
+    // The state of fault injection.
     var chance: Chance
     var counts: [Harm: Int] = [:]
-    /// Hosts of managers to which something happens now.
+    /// Hosts of managers that have a fault now.
     var busy: Set<Int> = []
-    /// The last manager that lost something, until it has all again.
+    /// The last manager that lost data, until it has caught up.
     var lossy: Manager?
-    /// Hosts of managers of which there is an old copy.
+    /// Hosts of managers that have an old copy.
     var copies: Set<Int> = []
-    /// What was done has an end, each at its time.
+    /// The planned repairs, each with its time.
     private var plans: [(at: Moment, host: Int, body: () throws(Failure) -> Void)] = []
 
     init(_ options: Options) {
@@ -94,7 +94,7 @@ final class Torture {
 
     // MARK: - Time
 
-    /// Lets time pass: daemons are started again, and what was planned is done.
+    /// Lets time pass, restarting daemons and running planned repairs.
     func pass(_ duration: Duration) throws(Failure) {
         let end = loop.now + duration
         repeat {
@@ -123,7 +123,7 @@ final class Torture {
         }
     }
 
-    /// Tries until it works.
+    /// Retries `body` until it succeeds.
     func persist(
         _ complaint: String, for limit: Duration = Torture.patience, _ body: () throws(Failure) -> Void
     ) throws(Failure) {
@@ -136,7 +136,7 @@ final class Torture {
         }
     }
 
-    /// Does `body` after so many milliseconds; until then the manager is spared.
+    /// Runs `body` after `milliseconds`; until then the manager is spared.
     func mend(_ manager: Manager, after milliseconds: Int, _ body: @escaping () throws(Failure) -> Void) {
         busy.insert(manager.host)
         plans.append((loop.now + .milliseconds(Int64(milliseconds)), manager.host, body))
@@ -144,7 +144,7 @@ final class Torture {
 
     func wake(_ manager: Manager, after milliseconds: Int) { mend(manager, after: milliseconds) { manager.wake() } }
 
-    // MARK: - The beginning
+    // MARK: - Setup
 
     private func form() throws(Failure) {
         var template = Array("\(options.parent)/conclave-torture-XXXXXX".utf8CString)
@@ -194,14 +194,14 @@ final class Torture {
         try manager.ask(.joinCluster(join), timeout: .seconds(20))
     }
 
-    // MARK: - Weather
+    // MARK: - Faults
 
     private func weather(_ minutes: Int) throws(Failure) {
         let end = loop.now + .seconds(Int64(minutes * 60))
         while loop.now < end {
             try pass(.milliseconds(Int64(200 + chance.below(4000))))
             let harm = chance.pick(options.harms)
-            // A loss waits for the last one to be made good, and nothing else happens meanwhile.
+            // A loss waits until the previous one is repaired, and no other fault happens meanwhile.
             if harm.isLoss, managers.count > 1 {
                 let start = loop.now
                 var why = ""
@@ -236,15 +236,15 @@ final class Torture {
         }
     }
 
-    // MARK: - Whether all is well
+    // MARK: - Checks
 
-    /// Of which secret the answers are too many to be judged; `nil`: all were.
+    /// The secret whose answers were too many to check; `nil` if all were checked.
     private var undecided: String?
 
-    /// Why the managers are not whole; `nil`: they are.
+    /// Why the managers are not healthy; `nil` if they are.
     private(set) var unrest: String?
 
-    /// Whether all managers run, are heard, vote, and have what was committed, but for what is on its way.
+    /// Whether all managers run, are reachable, vote, and have the committed entries, except those in transit.
     func isWhole() -> Bool {
         do throws(Failure) {
             unrest = try shortcoming()
@@ -255,20 +255,20 @@ final class Torture {
         return unrest == nil
     }
 
-    /// Each manager tells of itself, and what the leader knows of all members.
+    /// The first problem in the managers' statuses, which include the leader's view of all members.
     private func shortcoming() throws(Failure) -> String? {
         var all: [(manager: Manager, status: ClusterStatus)] = []
         for manager in managers { all.append((manager, try manager.status())) }
         let commit = all.map(\.status.commit).max() ?? .zero
         for (manager, status) in all {
-            if status.role != .manager { return "\(manager.name) is no manager" }
+            if status.role != .manager { return "\(manager.name) is not a manager" }
             if status.recoveringThrough != .zero { return "\(manager.name) is recovering" }
-            // Some thousand entries may be on their way, unless it lost something.
+            // A few thousand entries may be in transit; fewer are allowed for a manager that lost data.
             if status.applied + (lossy === manager ? 500 : 5000) < commit {
                 return "\(manager.name) is at \(status.applied) of \(commit)"
             }
             guard let member = status.members.first(where: { $0.nodeID == status.nodeID }) else {
-                return "\(manager.name) is no member"
+                return "\(manager.name) is not a member"
             }
             if !member.voter { return "\(manager.name) does not vote" }
             if member.recovering || member.full || !member.reachable {
@@ -278,10 +278,10 @@ final class Torture {
         return nil
     }
 
-    /// Seconds on a quiet machine; what matters is that it ends, also on one that does something else.
+    /// A generous limit: seconds suffice on a quiet machine, but the waits must succeed on a busy one too.
     static let patience = Duration.seconds(300)
 
-    /// Ends the weather and the load, and holds what there is against what was promised.
+    /// Ends the faults and the load, and checks the managers' state against the answers that clients got.
     private func reckon() throws(Failure) {
         guard let load else { return }
         while !plans.isEmpty { try pass(.milliseconds(100)) }
@@ -303,13 +303,13 @@ final class Torture {
         }
         try pass(.zero)
         note("\(load.history.count) requests were judged in \((loop.now - start).milliseconds) ms")
-        // Files that come and go would end the search.
+        // Files that appear and vanish would make the search fail.
         for manager in managers { manager.send(SIGTERM) }
         for manager in managers { try manager.awaitEnd() }
         try searchForValues()
     }
 
-    /// What every value begins with is in no file of the managers.
+    /// Checks that the canary, with which every value begins, is in no file of the managers.
     private func searchForValues() throws(Failure) {
         let pattern = "\(base)/canary"
         do throws(SystemError) {
@@ -321,7 +321,7 @@ final class Torture {
         } catch {
             throw Failure(.unspecified, "the search for values can't begin", why: "\(error)")
         }
-        // It ends with 1 when it finds nothing, and names the files that it finds.
+        // grep exits with 1 when it finds nothing, and otherwise names the files.
         let search = """
             grep -rlF --exclude=canary -f "$0" "$1" && echo "a secret's value is in these files"
             [ $? -eq 1 ]
@@ -338,7 +338,7 @@ final class Torture {
         return indexes.count == 1
     }
 
-    // MARK: - The end
+    // MARK: - Teardown
 
     /// Ends the daemons, and removes their disks, their network and, unless they are kept, their files.
     func tearDown(keepsFiles: Bool) {

@@ -4,14 +4,14 @@ import Foundation
 import struct Model.Failure
 import struct Model.FailureCode
 
-/// Tools for who runs mixed versions of Conclave, or writes a client of it: `Tools/wire --help`.
+/// Tools for people who run mixed versions of Conclave, or write a client for it: `Tools/wire --help`.
 @main
 struct Main {
     static func main() {
         exit(run(Array(Swift.CommandLine.arguments.dropFirst())))
     }
 
-    /// Carries out one command line and returns the exit code: those of `conclave`.
+    /// Runs one command line and returns its exit code; the codes are those of `conclave`.
     private static func run(_ words: [String]) -> Int32 {
         do throws(UsageError) {
             switch try Tree.program.parse(words) {
@@ -40,7 +40,7 @@ struct Main {
     }
 
     static func show(_ text: String, to handle: FileHandle = .standardOutput) {
-        // Whoever reads may have gone: there is nothing to be done about it.
+        // The reader may be gone: nothing can be done about that.
         try? handle.write(contentsOf: Data(text.utf8))
     }
 }

@@ -3,18 +3,18 @@ import CommandLine
 /// The commands, for parsing and for help.
 enum Tree {
     static let program = Command<Verb>(
-        "wire", "What the protocol is, what a change of it breaks, and what was said",
+        "wire", "Check the protocol, find breaking changes, and dump captured traffic",
         discussion: """
-            Tools for who runs mixed versions of Conclave, or writes a client of it. The protocol is the folder proto/.
+            Tools for running mixed versions of Conclave, or writing a client for it. The protocol is the folder proto/.
             Exit codes are those of conclave: 0 done, 1 something is wrong, 2 usage, 3 not found, 9 damaged bytes, 10 a \
-            change breaks somebody.
+            change breaks compatibility.
             """,
         commands: [check, breaking, accept, dump, vectors])
 
     private static let check = Command<Verb>(
-        "check", "Hold the code against proto/, both ways",
+        "check", "Compare the code with proto/, both ways",
         discussion: """
-            Compares what the messages of the code say of themselves with what proto/ declares: names, numbers, types, \
+            Compares the schemas of the messages in the code with the declarations in proto/: names, numbers, types, \
             labels, enums; the table of frame types in the code, in link.proto, in proto/README.md and in the comments; \
             numbers and names that are reserved; and proto/ with its baseline. Prints each difference and exits with 1 if \
             there is one. Needs protoc.
@@ -25,7 +25,7 @@ enum Tree {
         "breaking", "Say what a change of the protocol breaks, for whom and why",
         discussion: """
             OLD and NEW are each a descriptor set (as protoc --descriptor_set_out writes it), a folder of .proto files, or \
-            a commit, of which proto/ is taken. Exits with 10 if something breaks, else with 0. Remarks break nobody.
+            a commit, of which proto/ is taken. Exits with 10 if something breaks, else with 0. Remarks break nothing.
             """,
         examples: [
             Example("Tools/wire breaking proto/baseline.binpb proto", "What the working tree breaks"),
@@ -36,10 +36,10 @@ enum Tree {
     private static let accept = Command<Verb>(
         "accept", "Make the present protocol the baseline",
         discussion: """
-            Writes proto/baseline.binpb. What breaks somebody is accepted with a reason only, which goes into \
-            proto/baseline.md; both belong into the commit that changes proto/.
+            Writes proto/baseline.binpb. A breaking change is accepted only with a reason, which goes into \
+            proto/baseline.md; both belong in the commit that changes proto/.
             """,
-        flags: [.text("reason", nil, "text", "Why what breaks has to")], action: .accept)
+        flags: [.text("reason", nil, "text", "Why the breaking change is needed")], action: .accept)
 
     private static let dump = Command<Verb>(
         "dump", "Show a captured stream or a file as readable text",
@@ -51,7 +51,7 @@ enum Tree {
             """,
         examples: [
             Example("Tools/wire dump --message SealedKeyring /var/lib/conclave/keyring", "One message"),
-            Example("Tools/wire dump --keys link.keys link.dialler", "What a client said on its link"),
+            Example("Tools/wire dump --keys link.keys link.dialler", "The frames that a client sent on its link"),
         ],
         flags: [
             .text("keys", nil, "file", "Key log of the link that was captured"),
@@ -62,7 +62,7 @@ enum Tree {
     private static let vectors = Command<Verb>(
         "vectors", "Verify the frozen bytes of every message",
         discussion: """
-            Holds the vectors in Tests/WireToolsTests/Golden against the code, then against Python's own protobuf (which is \
+            Checks the vectors in Tests/WireToolsTests/Golden against the code, then against Python protobuf (which is \
             installed into .build from PyPI). With --accept vectors for new messages and fields are added, and those that \
             no longer hold are dropped.
             """,

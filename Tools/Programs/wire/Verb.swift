@@ -5,7 +5,7 @@ import WireTools
 
 import struct Model.Failure
 
-/// What a command does.
+/// The action of a command.
 enum Verb {
     case check, breaking, accept, dump, vectors
 
@@ -59,7 +59,7 @@ enum Verb {
         }
         for each in changes.remarks { Main.show("remark: \(each.element): \(each.what)\n") }
         let count = changes.breaks.count
-        let sum = count == 0 ? "nothing breaks" : "\(count) \(count == 1 ? "change breaks" : "changes break") somebody"
+        let sum = count == 0 ? "nothing breaks" : "\(count) \(count == 1 ? "change breaks" : "changes break") peers"
         Main.show("wire: \(sum)\n", to: .standardError)
     }
 

@@ -1,6 +1,6 @@
 import Bytes
 
-/// A request of HTTP/1.1 (RFC 9112) to the engine, written as a whole: the body is short and all there.
+/// An HTTP/1.1 request (RFC 9112) to the engine, written in one piece: the body is short and fully in memory.
 package struct HTTPRequest {
     package enum Method: String {
         case get = "GET"
@@ -10,12 +10,12 @@ package struct HTTPRequest {
     }
 
     var method: Method
-    /// Without the query; made of `path`, so that no name in it can end it.
+    /// The path without the query. Each component is percent-encoded, so that no name can end the path.
     var target: String
     /// Names and values; written in this order.
     var query: [(name: String, value: String)] = []
     var body: Bytes?
-    /// Asks for the connection itself, for a program's input and output.
+    /// Whether to request a connection upgrade, for a program's input and output.
     var wantsUpgrade = false
 
     package init(_ method: Method, _ parts: String..., query: [(name: String, value: String)] = [], body: Bytes? = nil)
@@ -26,7 +26,7 @@ package struct HTTPRequest {
         self.body = body
     }
 
-    /// All up to the end of the headers but one, then the rest: between them goes a header with a credential in it.
+    /// The request split after its headers, so that a header with credentials can be written between the two parts.
     func pieces(prefix: String) -> (head: Bytes, rest: Bytes) {
         var line = "\(method.rawValue) \(prefix)\(target)"
         for (place, pair) in query.enumerated() {
@@ -44,7 +44,7 @@ package struct HTTPRequest {
         return (Bytes(utf8: line), Bytes(rest))
     }
 
-    /// Percent-encodes all but what RFC 3986 calls unreserved.
+    /// Percent-encodes everything except the unreserved characters of RFC 3986.
     static func encoded(_ text: String) -> String {
         var result = ""
         for byte in text.utf8 {

@@ -1,6 +1,6 @@
 import Bytes
 
-/// What is wrong with an answer's bytes.
+/// A syntax error in a response.
 struct HTTPError: Error, Equatable {
     var reason: String
     init(_ reason: String) { self.reason = reason }
@@ -8,9 +8,9 @@ struct HTTPError: Error, Equatable {
 
 /// The status line and the headers of an answer.
 struct HTTPHead: Equatable {
-    /// 0: there is none.
+    /// 0: no status has been received.
     var status = 0
-    /// Names in small letters, in the order in which they came.
+    /// The headers in the order received, with lowercase names.
     var headers: [Header] = []
 
     struct Header: Equatable {
@@ -18,20 +18,20 @@ struct HTTPHead: Equatable {
         var value: String
     }
 
-    /// The values of a header, by its name in small letters.
+    /// The values of a header, by its lowercase name.
     subscript(name: String) -> [String] { headers.filter { $0.name == name }.map(\.value) }
 
-    /// Whether what was asked for was done, or was so already.
+    /// Whether the request succeeded or had nothing to change.
     var isGood: Bool { (200..<300).contains(status) || status == 304 }
 }
 
-/// Reads one answer of HTTP/1.1 from bytes as they come, in whatever pieces. It has no I/O of its own.
+/// Parses one HTTP/1.1 response incrementally, however its bytes are split. Does no I/O.
 ///
 ///     head ──▶ counted | chunk line ⟲ chunk | until the end | upgraded ──▶ done
 ///
-/// An answer of 100 to 199 but 101 announces another and is passed over. After 101, which only a request for the
-/// connection may have as its answer, all that comes is the body, until the connection ends. What follows a whole answer
-/// on a connection is ignored: each has one request.
+/// An interim response (100 to 199, except 101) is skipped. After 101, which is valid only for an upgrade request,
+/// everything until the connection ends is the body. Bytes after a complete response are ignored: each connection
+/// carries one request.
 struct HTTPResponseParser {
     enum Event: Equatable {
         case head(HTTPHead)
@@ -52,26 +52,26 @@ struct HTTPResponseParser {
 
     private let mayUpgrade: Bool
     private var state = State.head
-    /// The beginning of a line that is not whole yet.
+    /// The beginning of an incomplete line.
     private var held: [UInt8] = []
-    /// Those of the head so far.
+    /// The lines of the head so far.
     private var lines: [[UInt8]] = []
     private var headCount = 0
 
-    /// Of a head with those that announced it, and of the trailers: far more than an engine says.
+    /// The maximum size of a head with its interim responses, and of the trailers: far more than an engine sends.
     static let headBytes = 64 << 10
-    /// Of a line that tells a chunk's size.
+    /// The maximum length of a chunk-size line.
     static let lineBytes = 1 << 10
 
-    /// Whether the connection ended within an answer that made sense so far.
+    /// Whether the connection ended in the middle of a response that was valid so far.
     private(set) var wasCutOff = false
 
-    /// - Parameter mayUpgrade: whether the connection itself was asked for.
+    /// - Parameter mayUpgrade: whether the request asked for a connection upgrade.
     init(mayUpgrade: Bool = false) { self.mayUpgrade = mayUpgrade }
 
-    /// Takes what came.
+    /// Parses received bytes.
     ///
-    /// - Throws: for bytes that are no answer, and past the bounds; nothing may be given to it then.
+    /// - Throws: for an invalid response or an exceeded limit; the parser must not be used after that.
     mutating func take(_ bytes: Bytes) throws(HTTPError) -> [Event] {
         var events: [Event] = []
         var rest = bytes
@@ -107,7 +107,7 @@ struct HTTPResponseParser {
 
     /// The connection has ended.
     ///
-    /// - Throws: when more was announced.
+    /// - Throws: if the response is incomplete.
     mutating func finish() throws(HTTPError) -> [Event] {
         switch state {
         case .done: return []
@@ -133,7 +133,7 @@ struct HTTPResponseParser {
 
     // MARK: - Lines
 
-    /// The next line without its end; `nil`: it is not whole yet, and what there is of it is held.
+    /// The next line without its terminator; `nil`: the line is incomplete, and its beginning is buffered.
     private mutating func takeLine(_ rest: inout Bytes, most: Int) throws(HTTPError) -> [UInt8]? {
         let end = rest.firstIndex(of: 10)
         held += Self.cut(&rest, end.map { $0 + 1 } ?? rest.count)
@@ -145,7 +145,7 @@ struct HTTPResponseParser {
         return held
     }
 
-    /// One of the head or of the trailers, which count together.
+    /// The next line of the head or the trailers, counted against `headBytes`.
     private mutating func takeHeadLine(_ rest: inout Bytes) throws(HTTPError) -> [UInt8]? {
         guard let line = try takeLine(&rest, most: Self.headBytes) else { return nil }
         headCount += line.count + 2

@@ -4,7 +4,7 @@ import Raft
 extension Exploration {
     func fail(_ what: String) -> Failure { Failure(what: what, path: path(to: next)) }
 
-    /// Holds what has just changed against the invariants that need all members; the core looks at the others itself.
+    /// Checks the changed member against the invariants that span all members; the core checks the rest itself.
     mutating func check(_ state: inout State, at place: Int, before: State) throws(Failure) {
         let member = Int(state[place])
         if let halt = members[member].halt { throw fail("\(place + 1) halts: \(halt)") }
@@ -14,7 +14,7 @@ extension Exploration {
         for other in 0..<3 where other != place { try checkLogs(member, Int(state[other])) }
     }
 
-    /// R1 and R5: nobody else leads the term, and all that is committed is in the new leader's log.
+    /// Checks R1 and R5: no other member leads the term, and the new leader's log has every committed entry.
     private func checkLeader(_ state: inout State, at place: Int) throws(Failure) {
         let leader = members[Int(state[place])]
         let shift = UInt32(leader.core.term.rawValue - 1) * 2
@@ -29,7 +29,7 @@ extension Exploration {
         }
     }
 
-    /// R4 to R7: what a leader commits is of its term and on the disks of a majority; what others commit a leader has.
+    /// Checks R4 to R7: a leader commits entries of its term that a majority stored; others only follow a leader.
     private mutating func checkCommit(_ state: inout State, at place: Int, mayBeFirst: Bool) throws(Failure) {
         let core = members[Int(state[place])].core
         let commit = Int(core.commit.rawValue)
@@ -81,7 +81,7 @@ extension Exploration {
         }
     }
 
-    /// All that was ever said is in the network.
+    /// Checks the votes in `network`, which holds every message ever sent.
     func checkVotes(in network: UInt32) throws(Failure) {
         var votes = Votes()
         for number in sets[Int(network)] {

@@ -14,9 +14,9 @@ extension Exploration {
         return after
     }
 
-    // MARK: - Each thing once
+    // MARK: - Interning
 
-    /// The number of a member's step: looked up, or made now.
+    /// The number of a member's step: looked up, or computed now.
     mutating func step(of member: UInt32, _ action: UInt32) -> Int {
         var key = Fingerprint()
         key.mix(UInt64(member) << 32 | UInt64(action))
@@ -41,7 +41,7 @@ extension Exploration {
             member.crash()
             return []
         case Action.propose:
-            // Commands of one leader differ by their place, those of two by their term.
+            // Commands of one leader differ by their index, those of two leaders by their term.
             return member.take(.propose(Offer(context: 1, body: [1])), isDiskSlow: isSlow)
         case let action where action < Action.messages:
             let change = changes[Int(action - Action.change)]
@@ -92,9 +92,9 @@ extension Exploration {
         return all
     }
 
-    // MARK: - The way to a state
+    // MARK: - The path to a state
 
-    /// What happened on the way to the state of that number.
+    /// The actions that led to the state with this number.
     package func path(to number: Int) -> [String] {
         var path: [String] = []
         var number = number

@@ -2,15 +2,15 @@ import Bytes
 import Model
 import Raft
 
-/// Every state that a small cluster can come to, breadth first, by the real core.
+/// A breadth-first search of every state that a small cluster can reach, using the real core.
 ///
-/// Three members begin under a leader of term 1. From there anything may happen in any order: messages are delivered, late,
-/// often or never; timers fire; two commands and one change of the members are proposed; disks are slow; a member crashes.
-/// Time is no more than that a timer fires.
+/// Three members begin under a leader of term 1. From there anything may happen in any order: messages are delivered,
+/// late, repeatedly or never; timers fire; two commands and one membership change are proposed; disks are slow; a
+/// member crashes. Time is modelled only by timers firing.
 ///
-/// What is sent stays in the network for good, so that a loss is a message that is never delivered, and a repetition one
-/// that is delivered again. A member's step depends on nothing but itself, so each is made once and then looked up:
-/// a state is a few numbers, that of each member, of the network, and of what happened so far.
+/// A sent message stays in the network for good, so a loss is a message that is never delivered, and a duplicate is one
+/// that is delivered again. A member's step depends only on that member, so each step is computed once and then looked
+/// up. A state is a few numbers: one for each member, one for the network, and some for the history so far.
 package struct Exploration {
     package struct Failure: Error, CustomStringConvertible {
         package let what: String
@@ -18,7 +18,7 @@ package struct Exploration {
         package var description: String { "\(what)\n" + path.map { "    \($0)\n" }.joined() }
     }
 
-    /// How often what nobody needs may happen; without a bound there would be no end of states.
+    /// How often each optional action may happen; without bounds there would be infinitely many states.
     package struct Bounds {
         package var terms: UInt64 = 2
         package var proposals: UInt32 = 2
@@ -29,7 +29,7 @@ package struct Exploration {
 
         package init() {}
 
-        /// Searches that each leave something out, and so come deeper: who leads, what disks forget, who is a member.
+        /// Searches that each omit some actions, and so go deeper into elections, disk losses or membership.
         package static let all: [(name: String, bounds: Bounds)] = [
             ("all at once", Bounds()),
             ("elections", make { ($0.changes, $0.crashes, $0.slowWrites, $0.heartbeats) = (0, 0, 0, 0) }),
@@ -44,17 +44,17 @@ package struct Exploration {
         }
     }
 
-    /// A state, and how it was come to.
+    /// A state, and how it was reached.
     struct State {
         var members: (UInt32, UInt32, UInt32)
         var network: UInt32
         /// The last committed entry that was ever seen, in `committed`.
         var committed: UInt32
-        /// Who led each term, in two bits each.
+        /// The leader of each term, in two bits each.
         var leaders: UInt32
         var spent: Spent
         var parent: UInt32 = 0
-        /// What led here, and to which member it happened.
+        /// The action that led here, and the member to which it happened.
         var action: UInt32 = 0
         var place: UInt8 = 0
 
@@ -79,7 +79,7 @@ package struct Exploration {
         }
     }
 
-    /// Counts of what is bounded, four bits each.
+    /// Counts of the bounded actions, four bits each.
     struct Spent {
         var rawValue: UInt32 = 0
         static let proposals: UInt32 = 0
@@ -91,7 +91,7 @@ package struct Exploration {
         mutating func add(_ place: UInt32) { rawValue += 1 << place }
     }
 
-    /// What happens to one member. Numbers from `messages` on are deliveries.
+    /// An action at one member. Numbers from `messages` on are deliveries.
     enum Action {
         static let timeOut: UInt32 = 0
         static let beat: UInt32 = 1
@@ -100,18 +100,18 @@ package struct Exploration {
         static let propose: UInt32 = 4
         static let change: UInt32 = 5
         static let messages: UInt32 = 16
-        /// The disk does not get to it at once.
+        /// A flag: the disk does not complete the write at once.
         static let slow: UInt32 = 1 << 31
     }
 
-    /// What a member's step leads to; `member` is `pruned` where the search ends.
+    /// The result of a member's step; `member` is `pruned` where the search ends.
     struct Step {
         var member: UInt32
         var said: UInt32
         static let pruned = UInt32.max
     }
 
-    /// Where a committed entry is, and the one before it.
+    /// A committed entry, with a link to its predecessor.
     struct Commit {
         let index: Int
         let hash: UInt64
@@ -122,25 +122,25 @@ package struct Exploration {
     let changes: [[MemberChange]]
     var states: [State] = []
     private var seen = NumberTable()
-    /// The state that is looked at; those before it are done.
+    /// The state being expanded; earlier states are done.
     var next = 0
 
-    // All that states refer to by number, each once.
+    // The values that states refer to by number, each stored once.
     var members: [ExploredMember] = []
     var memberNumbers = NumberTable()
     var steps: [Step] = []
     var stepNumbers = NumberTable()
     var messages: [RaftMessage] = []
     var messageNumbers = NumberTable()
-    /// Sets of messages, ascending: those in the network, and those that one step says. The first is empty.
+    /// Sets of messages, ascending: those in the network, and those that one step sends. The first set is empty.
     var sets: [[UInt32]] = [[]]
     var setNumbers = NumberTable()
     var unions = NumberTable()
     var committed = [Commit(index: 0, hash: Fingerprint().value, previous: 0)]
     var commitNumbers = NumberTable()
 
-    /// Called with the number of a state before a member makes a step there that it never made: if the process stops at
-    /// it, `path(to:)` tells how it came there.
+    /// Called with a state's number before a member takes a new step there: if the process traps in that step,
+    /// `path(to:)` shows how the state was reached.
     package var willStep: ((Int) -> Void)?
 
     package var stateCount: Int { states.count }
@@ -166,7 +166,7 @@ package struct Exploration {
         try begin(from: first)
     }
 
-    /// Elects the first member and delivers everything once; then nothing is on its way.
+    /// Elects the first member and delivers every message once, which leaves the network empty.
     private mutating func begin(from first: State) throws(Failure) {
         var state = first
         var waiting: [UInt32] = []
@@ -185,7 +185,7 @@ package struct Exploration {
         _ = seen.value(of: state.print, or: 0)
     }
 
-    /// Goes on until `limit` states are known, or there are no more.
+    /// Searches until `limit` states are known, or there are no more.
     package mutating func run(states limit: Int) throws(Failure) {
         while next < states.count, states.count < limit {
             try expand()
@@ -221,7 +221,7 @@ package struct Exploration {
         }
     }
 
-    /// Notes the state that an action leads to, and the one where the disk is slow about it, unless they are known.
+    /// Records the state that an action leads to, and its variant with a slow disk, unless they are known.
     private mutating func visit(
         _ state: State, at place: Int, _ action: UInt32, spending: UInt32? = nil
     ) throws(Failure) {

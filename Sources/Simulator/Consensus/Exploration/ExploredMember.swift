@@ -2,7 +2,7 @@ import Bytes
 import Model
 import Raft
 
-/// One member in one state: the core, its disk, and what the checks look at.
+/// One member in one state: the core, its disk, and the data for the checks.
 struct ExploredMember {
     var core: Consensus
     var disk: SimulatedLog
@@ -11,7 +11,7 @@ struct ExploredMember {
     private(set) var print: UInt64 = 0
     private(set) var halt: Consensus.Halt?
 
-    /// Timers are events of their own here: one that fires has run for longer than any is drawn.
+    /// Timeouts are separate events here: a timer that fires has run for longer than any random timeout.
     static let settings = {
         var settings = Consensus.Settings()
         settings.electionTicks = 8
@@ -31,7 +31,7 @@ struct ExploredMember {
             life: disk.life, seed: id.rawValue)
     }
 
-    /// Takes an event, applies what is committed, and returns what is said; a slow disk keeps what it was given.
+    /// Steps an event, applies committed entries, and returns the messages sent; a slow disk leaves its writes queued.
     mutating func take(_ event: Consensus.Event, isDiskSlow: Bool) -> [RaftMessage] {
         var said: [RaftMessage] = []
         run([event], &said, isDiskSlow: isDiskSlow)
@@ -39,7 +39,7 @@ struct ExploredMember {
         return said
     }
 
-    /// The timer fires: a follower stands, a leader finds that its quorum is silent.
+    /// Fires the timer: a follower campaigns, a leader finds that its quorum is silent.
     mutating func timeOut() -> [RaftMessage] {
         var effects: [Consensus.Effect] = []
         let role = core.role
@@ -47,7 +47,7 @@ struct ExploredMember {
             core.step(.tick, effects: &effects)
             if core.role != role || effects.contains(where: Self.isCandidacy) { break }
         }
-        // What a leader said meanwhile nobody heard.
+        // A leader's messages during those ticks are lost.
         var said: [RaftMessage] = []
         if role != .leader { carryOut(effects, &said) }
         run([], &said, isDiskSlow: false)
@@ -59,7 +59,7 @@ struct ExploredMember {
         if case .send(let message) = effect { message.kind == .preVote } else { false }
     }
 
-    /// What is on its way to the disk gets there.
+    /// Completes all queued writes.
     mutating func synchronise() -> [RaftMessage] {
         var said: [RaftMessage] = []
         run([], &said, isDiskSlow: false)
@@ -67,7 +67,7 @@ struct ExploredMember {
         return said
     }
 
-    /// Power is lost, with what was on its way to the disk, and comes back.
+    /// Cuts the power, which loses the queued writes, and restarts the member.
     mutating func crash() {
         disk = disk.copy
         disk.start()

@@ -1,6 +1,6 @@
-/// From numbers to smaller ones, for tens of millions of them: open addressing, nothing is ever taken out.
+/// A map from 64-bit to 32-bit numbers, for tens of millions of keys: open addressing, without removal.
 ///
-/// The numbers are hashes already: their low bits choose the place.
+/// The keys are hashes already: their low bits choose the slot.
 struct NumberTable {
     private var keys: [UInt64]
     private var values: [UInt32]
@@ -14,7 +14,7 @@ struct NumberTable {
     /// The value of `key`, which becomes `new` if there is none yet.
     mutating func value(of key: UInt64, or new: UInt32) -> UInt32 {
         if count * 4 > keys.count * 3 { grow() }
-        // An empty place has the key 0.
+        // An empty slot has the key 0.
         let key = key == 0 ? 1 : key
         let place = place(of: key)
         if keys[place] == key { return values[place] }
@@ -24,7 +24,7 @@ struct NumberTable {
         return new
     }
 
-    /// Gives a key that is there another value.
+    /// Changes the value of an existing key.
     mutating func set(_ key: UInt64, _ value: UInt32) { values[place(of: key == 0 ? 1 : key)] = value }
 
     private func place(of key: UInt64) -> Int {
