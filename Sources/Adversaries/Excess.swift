@@ -18,7 +18,7 @@ extension Generator {
 
     /// A sensible message with some numbers at their extremes, often grown to just below a bound.
     mutating func excessive<M: Message>(_ message: M) -> M {
-        let odd = withEnds(message, odds: pick([0, 6, 24]))
+        let odd = withExtremeNumbers(message, odds: pick([0, 6, 24]))
         return below(3) == 0 ? odd : stretched(odd, to: pick(Self.bounds) - pick([0, 16, 512]))
     }
 

@@ -18,7 +18,7 @@ package struct GreedyUser {
     package init(_ chance: Generator) { self.chance = chance }
 
     /// The next request, of at most `Limits.messageBytes`. The first requests create the objects that later ones use.
-    package mutating func request(node: String) -> Request {
+    package mutating func nextRequest(node: String) -> Request {
         asked += 1
         var request = Request()
         switch asked {
@@ -30,14 +30,14 @@ package struct GreedyUser {
         case _ where chance.below(4) == 3:
             request.operation = .replaceService(make { ($0.reference, $0.spec) = (Self.prefix + "0", utmostService()) })
         default:
-            request.operation = operation(node)
+            request.operation = randomOperation(node)
             return chance.excessive(request)
         }
         return request
     }
 
     /// The first frame of a stream to one of this user's tasks.
-    package mutating func opening() -> (type: FrameType, body: Bytes) {
+    package mutating func nextStreamOpening() -> (type: FrameType, body: Bytes) {
         let task = "\(name()).1"
         let exec: ExecStart = make { ($0.task, $0.command, $0.environment) = (task, ["/bin/true"], ["A=b"]) }
         var logs: LogsStart = make { ($0.reference, $0.tail) = (name(), 1) }
@@ -53,7 +53,7 @@ package struct GreedyUser {
         }
     }
 
-    private mutating func operation(_ node: String) -> Operation {
+    private mutating func randomOperation(_ node: String) -> Operation {
         let name = name()
         let list: ListObjects = make { $0.references = chance.pick([[], [name]]) }
         switch chance.below(24) {
@@ -116,9 +116,9 @@ package struct GreedyUser {
         var spec = service(Self.prefix + "0")
         guard var task = spec.task, var program = task.program else { return spec }
         switch chance.below(8) {
-        case 0, 1: program.health = chance.withEnds(make { $0.test = ["CMD", "true"] }, odds: 2)
-        case 2: task.restart = task.restart.map { chance.withEnds($0, odds: 3) }
-        case 3: spec.update = spec.update.map { chance.withEnds($0, odds: 3) }
+        case 0, 1: program.health = chance.withExtremeNumbers(make { $0.test = ["CMD", "true"] }, odds: 2)
+        case 2: task.restart = task.restart.map { chance.withExtremeNumbers($0, odds: 3) }
+        case 3: spec.update = spec.update.map { chance.withExtremeNumbers($0, odds: 3) }
         default:
             let room = StoreLimits.specBytes - spec.encodedSize - 512
             program.environment.append("B=" + String(repeating: "b", count: room))

@@ -10,7 +10,9 @@ package struct HostileWorker {
     package init(_ chance: Generator) { self.chance = chance }
 
     /// A session message about the worker's own tasks.
-    package mutating func message(in session: SessionID, about tasks: [StoredTask]) -> (type: FrameType, body: Bytes) {
+    package mutating func sessionMessage(in session: SessionID, about tasks: [StoredTask]) -> (
+        type: FrameType, body: Bytes
+    ) {
         var reports: [TaskReport] = []
         var held: [HeldVersion] = []
         for task in tasks {
@@ -38,7 +40,7 @@ package struct HostileWorker {
     }
 
     /// The last frame of a stream that the leader opened with a frame of `type`.
-    package mutating func answer(to type: FrameType) -> (type: FrameType, body: Bytes) {
+    package mutating func streamAnswer(to type: FrameType) -> (type: FrameType, body: Bytes) {
         let failure = Failure(.unavailable, "no")
         return switch type {
         case .execStart: (.execExit, chance.brimming(make { $0.failure = failure } as ExecExit).encoded())

@@ -17,7 +17,7 @@ public enum Hex {
         var bytes: [UInt8] = []
         var high: UInt8?
         for unit in text.utf8 {
-            guard let digit = value(unit) else { return nil }
+            guard let digit = digitValue(unit) else { return nil }
             if let first = high {
                 bytes.append(first << 4 | digit)
                 high = nil
@@ -28,7 +28,7 @@ public enum Hex {
         return bytes
     }
 
-    private static func value(_ unit: UInt8) -> UInt8? {
+    private static func digitValue(_ unit: UInt8) -> UInt8? {
         switch unit {
         case UInt8(ascii: "0")...UInt8(ascii: "9"): unit - UInt8(ascii: "0")
         case UInt8(ascii: "a")...UInt8(ascii: "f"): unit - UInt8(ascii: "a") + 10

@@ -32,11 +32,11 @@ public final class SecretArena: Sendable {
     /// Whether every piece so far could be locked (`RLIMIT_MEMLOCK`) and left out of core files.
     public var isLocked: Bool { marks.withLock { $0.isLocked && $0.isExcludedFromCore } }
 
-    func take(_ count: Int) -> Slot {
-        guard let kind = Self.sizes.firstIndex(where: { count <= $0 }) else { return map(count) }
+    func allocateSlot(_ count: Int) -> Slot {
+        guard let kind = Self.sizes.firstIndex(where: { count <= $0 }) else { return mapLockedPages(count) }
         return free.withLock { free in
             if let slot = free[kind].popLast() { return slot }
-            let region = map(Self.regionBytes)
+            let region = mapLockedPages(Self.regionBytes)
             let size = Self.sizes[kind]
             for offset in stride(from: 0, to: Self.regionBytes, by: size) {
                 unsafe free[kind].append(Slot(base: region.base + offset, capacity: size))
@@ -45,7 +45,7 @@ public final class SecretArena: Sendable {
         }
     }
 
-    func release(_ slot: Slot) {
+    func releaseSlot(_ slot: Slot) {
         unsafe explicit_bzero(slot.base, slot.capacity)
         guard let kind = Self.sizes.firstIndex(of: slot.capacity) else {
             unsafe munmap(slot.base, slot.capacity)
@@ -54,7 +54,7 @@ public final class SecretArena: Sendable {
         free.withLock { $0[kind].append(slot) }
     }
 
-    private func map(_ count: Int) -> Slot {
+    private func mapLockedPages(_ count: Int) -> Slot {
         let page = 4096
         let capacity = (count + page - 1) / page * page
         let base = unsafe mmap(nil, capacity, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)

@@ -17,7 +17,7 @@ public struct SecretBytes: ~Copyable, Sendable {
         count: Int, initializing body: (UnsafeMutableRawBufferPointer) throws(E) -> Void
     ) throws(E) {
         self.count = count
-        slot = SecretArena.shared.take(count)
+        slot = SecretArena.shared.allocateSlot(count)
         try unsafe body(UnsafeMutableRawBufferPointer(start: slot.base, count: count))
     }
 
@@ -32,7 +32,7 @@ public struct SecretBytes: ~Copyable, Sendable {
     }
 
     deinit {
-        SecretArena.shared.release(slot)
+        SecretArena.shared.releaseSlot(slot)
     }
 
     /// Lends the bytes to `body`.

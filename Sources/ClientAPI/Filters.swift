@@ -24,7 +24,8 @@ struct Filters {
     }
 
     /// Whether an object passes; `values` gives the object's text for any other key.
-    func accept(id: String, name: String, labels: StringMap?, _ values: (String) -> String? = { _ in nil }) -> Bool {
+    func matchObject(id: String, name: String, labels: StringMap?, _ values: (String) -> String? = { _ in nil }) -> Bool
+    {
         let labels = Labels(labels)
         for filter in filters {
             let isMatch = filter.values.contains { wanted in

@@ -9,15 +9,15 @@ extension Gateway {
     /// The page of a list that `request.page` asks for.
     ///
     /// - Throws: `Failure` for an object that is not found, or an unknown filter.
-    package func read(_ request: Request, _ observed: Observations, asked: NodeID) throws(Failure) -> Reply {
+    package func readList(_ request: Request, _ observed: Observations, asked: NodeID) throws(Failure) -> Reply {
         var page = Page(request.page)
         var reply = Reply()
         switch request.operation {
-        case .listNodes(let list): reply.result = .nodes(try nodes(list, &page, observed, asked: asked))
-        case .listSecrets(let list): reply.result = .secrets(try secrets(list, &page, observed))
-        case .listConfigs(let list): reply.result = .configs(try configs(list, &page))
-        case .listServices(let list): reply.result = .services(try services(list, &page, observed))
-        case .listTasks(let list): reply.result = .tasks(try tasks(list, &page, observed))
+        case .listNodes(let list): reply.result = .nodes(try listNodes(list, &page, observed, asked: asked))
+        case .listSecrets(let list): reply.result = .secrets(try listSecrets(list, &page, observed))
+        case .listConfigs(let list): reply.result = .configs(try listConfigs(list, &page))
+        case .listServices(let list): reply.result = .services(try listServices(list, &page, observed))
+        case .listTasks(let list): reply.result = .tasks(try listTasks(list, &page, observed))
         case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .changeNode, .deleteNode,
             .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig, .putService, .replaceService,
             .deleteService, .putPiece, .deployStack, .watchEvents, .createBackup, .restoreCluster, .noteBackup, nil:
@@ -35,7 +35,8 @@ extension Gateway {
         users.count <= mostUsers ? users : users.prefix(mostUsers) + ["and \(users.count - mostUsers) more"]
     }
 
-    private func nodes(_ list: ListObjects, _ page: inout Page, _ observed: Observations, asked: NodeID) throws(Failure)
+    private func listNodes(_ list: ListObjects, _ page: inout Page, _ observed: Observations, asked: NodeID)
+        throws(Failure)
         -> NodeList
     {
         let filters = try Filters(
@@ -44,7 +45,7 @@ extension Gateway {
         var answer = NodeList()
         answer.asked = asked
         answer.nodes = try page.rows(of: store.nodes, named: list.references, find: store.findNode) { node in
-            filters.accept(
+            filters.matchObject(
                 id: node.id.description, name: node.name, labels: node.spec?.labels
             ) { key in
                 switch key {
@@ -63,13 +64,13 @@ extension Gateway {
         return answer
     }
 
-    private func secrets(_ list: ListObjects, _ page: inout Page, _ observed: Observations) throws(Failure)
+    private func listSecrets(_ list: ListObjects, _ page: inout Page, _ observed: Observations) throws(Failure)
         -> SecretList
     {
         let filters = try Filters(list.filters, known: ["id", "label", "name"])
         var answer = SecretList()
         answer.secrets = try page.rows(of: store.secrets, named: list.references, find: store.findSecret) { secret in
-            filters.accept(
+            filters.matchObject(
                 id: secret.id.description, name: secret.name, labels: secret.spec?.labels)
         } row: { secret in
             var shown = ShownSecret()
@@ -91,11 +92,11 @@ extension Gateway {
         return answer
     }
 
-    private func configs(_ list: ListObjects, _ page: inout Page) throws(Failure) -> ConfigList {
+    private func listConfigs(_ list: ListObjects, _ page: inout Page) throws(Failure) -> ConfigList {
         let filters = try Filters(list.filters, known: ["id", "label", "name"])
         var answer = ConfigList()
         answer.configs = try page.rows(of: store.configs, named: list.references, find: store.findConfig) { config in
-            filters.accept(
+            filters.matchObject(
                 id: config.id.description, name: config.name, labels: config.spec?.labels)
         } row: { config in
             var shown = ShownConfig()
@@ -108,7 +109,7 @@ extension Gateway {
         return answer
     }
 
-    private func services(_ list: ListObjects, _ page: inout Page, _ observed: Observations) throws(Failure)
+    private func listServices(_ list: ListObjects, _ page: inout Page, _ observed: Observations) throws(Failure)
         -> ServiceList
     {
         let filters = try Filters(
@@ -116,14 +117,14 @@ extension Gateway {
         var answer = ServiceList()
         answer.services = try page.rows(of: store.services, named: list.references, find: store.findService) {
             service in
-            filters.accept(
+            filters.matchObject(
                 id: service.id.description, name: service.name, labels: service.spec?.labels
             ) { $0 == "mode" ? service.spec?.global == nil ? "replicated" : "global" : nil }
         } row: { service in
             var shown = ShownService()
             shown.service = service
             let tasks = store.tasks(of: service.id).filter { $0.desired == .running && !$0.hasEnded }
-            shown.desired = desired(service, tasks)
+            shown.desired = desiredTaskCount(service, tasks)
             shown.running = UInt64(tasks.count { observed.status(of: $0).state == .running })
             // One service with two huge specs must not keep all others from being listed.
             if shown.encodedSize > Page.rowBytes { shown.service?.previousSpec = nil }
@@ -133,7 +134,7 @@ extension Gateway {
     }
 
     /// How many tasks the service should have now.
-    private func desired(_ service: Service, _ tasks: [StoredTask]) -> UInt64 {
+    private func desiredTaskCount(_ service: Service, _ tasks: [StoredTask]) -> UInt64 {
         guard service.spec?.global != nil, let spec = service.spec?.task else {
             return service.spec?.replicated?.replicas ?? 0
         }
@@ -142,7 +143,8 @@ extension Gateway {
         return UInt64(store.allNodes.count { GlobalNodes.includes($0, spec, constraints, task: byNode[$0.id]) })
     }
 
-    private func tasks(_ list: ListTasks, _ page: inout Page, _ observed: Observations) throws(Failure) -> TaskList {
+    private func listTasks(_ list: ListTasks, _ page: inout Page, _ observed: Observations) throws(Failure) -> TaskList
+    {
         let selection = try TaskSelection(list, store)
         var answer = TaskList()
         answer.tasks = page.rows(of: store.tasks, accept: selection.includes) { task in

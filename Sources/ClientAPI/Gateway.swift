@@ -94,7 +94,7 @@ extension Gateway {
     /// The answer to a request that was executed before, whatever the current state; `nil`: it must be planned.
     ///
     /// Called before any lookup: planning again would miss the names that the request itself removed.
-    package func remembered(_ request: Request) -> Outcome? { store.remembered(Proposal(of: request)) }
+    package func rememberedOutcome(_ request: Request) -> Outcome? { store.rememberedOutcome(Proposal(of: request)) }
 
     /// The command that a request asks for; IDs are drawn from `generator`.
     ///
@@ -131,8 +131,8 @@ extension Gateway {
         case .putService(let put):
             var command = CreateService()
             command.id = ServiceID(random: &generator)
-            try put.spec?.admit()
-            command.spec = try store.resolved(put.spec)
+            try put.spec?.checkAdmissible()
+            command.spec = try store.resolvingReferences(put.spec)
             return Planned(command: .createService(command))
         case .replaceService(let replace): return try plan(replace)
         case .deleteService(let delete):
@@ -175,7 +175,7 @@ extension Gateway {
         command.expected = replace.expected
         if !replace.labelsAdded.pairs.isEmpty || !replace.labelsRemoved.isEmpty {
             var spec = secret.spec ?? SecretSpec()
-            try change(&spec.labels, replace.labelsAdded, replace.labelsRemoved)
+            try changeLabels(&spec.labels, replace.labelsAdded, replace.labelsRemoved)
             command.spec = spec
             // The labels were computed from the current spec: a concurrent change must not be undone.
             if command.expected == .zero { command.expected = secret.meta?.specRevision ?? .zero }
@@ -203,8 +203,8 @@ extension Gateway {
             command.spec = spec
             if command.expected == .zero { command.expected = service.meta?.specRevision ?? .zero }
         } else {
-            try replace.spec?.admit()
-            command.spec = try store.resolved(replace.spec)
+            try replace.spec?.checkAdmissible()
+            command.spec = try store.resolvingReferences(replace.spec)
         }
         return Planned(command: .updateService(command))
     }
@@ -234,7 +234,7 @@ extension Gateway {
             staged.data = config.data
             command.piece = .config(staged)
         case .service(let service):
-            try service.spec?.admit()
+            try service.spec?.checkAdmissible()
             var staged = StagedService()
             staged.id = ServiceID(random: &generator)
             staged.spec = service.spec
@@ -256,7 +256,7 @@ extension Gateway {
                 try: (isLast ? "join another manager first; then " : "")
                     + "conclave swarm leave on that node, and join it again with the other role's token")
         }
-        try self.change(&spec.labels, change.labelsAdded, change.labelsRemoved, of: "node")
+        try self.changeLabels(&spec.labels, change.labelsAdded, change.labelsRemoved, of: "node")
         var command = UpdateNode()
         command.id = node.id
         command.expected = change.expected == .zero ? node.meta?.specRevision ?? .zero : change.expected
@@ -265,7 +265,7 @@ extension Gateway {
         return Planned(command: .updateNode(command))
     }
 
-    private func change(
+    private func changeLabels(
         _ labels: inout StringMap, _ added: StringMap, _ removed: [String], of kind: String = "secret"
     ) throws(Failure) {
         for key in removed {

@@ -32,7 +32,7 @@ struct Page {
         guard !references.isEmpty else { return rows(of: shelf, accept: accept, row: row) }
         var rows: [Row] = []
         for (number, reference) in zip(UInt64(1)..., references) where number >= start.low {
-            guard add(row(try find(reference)), at: PageID(high: 0, low: number), to: &rows) else { break }
+            guard addRow(row(try find(reference)), at: PageID(high: 0, low: number), to: &rows) else { break }
         }
         return rows
     }
@@ -43,13 +43,13 @@ struct Page {
     ) -> [Row] {
         var rows: [Row] = []
         shelf.scan(from: ID(high: start.high, low: start.low)) { id, object in
-            !accept(object) || add(row(object), at: PageID(high: id.high, low: id.low), to: &rows)
+            !accept(object) || addRow(row(object), at: PageID(high: id.high, low: id.low), to: &rows)
         }
         return rows
     }
 
     /// `false`: the row begins the next page.
-    private mutating func add<Row: Message>(_ row: Row, at place: PageID, to rows: inout [Row]) -> Bool {
+    private mutating func addRow<Row: Message>(_ row: Row, at place: PageID, to rows: inout [Row]) -> Bool {
         room -= row.fieldBytes
         guard room >= 0 || rows.isEmpty else {
             next = place

@@ -43,7 +43,7 @@ struct TaskSelection {
         guard services.isEmpty || services.contains(task.serviceID), nodes.isEmpty || nodes.contains(task.nodeID),
             tasks.isEmpty || tasks.contains(task.id), filteredNodes?.contains(task.nodeID) != false
         else { return false }
-        return filters.accept(id: task.id.description, name: task.name, labels: nil) { key in
+        return filters.matchObject(id: task.id.description, name: task.name, labels: nil) { key in
             switch key {
             case "service": task.serviceName
             case "desired-state": Self.text(task.desired)

@@ -44,18 +44,18 @@ extension Command {
     ) -> Completion {
         let typed = words.last ?? ""
         var parser = Parser(program: self, words: words.dropLast())
-        do { try parser.walk() } catch { if parser.unfinished == nil { return Completion() } }
+        do { try parser.parseWords() } catch { if parser.unfinished == nil { return Completion() } }
         let said = parser.said
         func lookUp(_ kind: String) -> [String] { names(kind, said) }
         var completion = Completion()
         if let flag = parser.unfinished {
-            completion.add(flag.offers, for: typed[...], names: lookUp)
+            completion.addCandidates(flag.offers, for: typed[...], names: lookUp)
         } else if typed.hasPrefix("-"), !parser.isPastOptions {
-            completion.add(options: parser.known, for: typed, names: lookUp)
+            completion.addOptionCandidates(options: parser.known, for: typed, names: lookUp)
         } else if !parser.command.commands.isEmpty {
             completion.candidates = parser.command.commands.map { .init(word: $0.name, help: $0.summary) }
         } else {
-            completion.add(parser.nextArgument?.offers ?? [], for: typed[...], names: lookUp)
+            completion.addCandidates(parser.nextArgument?.offers ?? [], for: typed[...], names: lookUp)
             completion.candidates.removeAll { parser.arguments.contains($0.word) }
         }
         completion.candidates.removeAll { !$0.word.hasPrefix(typed) }
@@ -64,17 +64,18 @@ extension Command {
 }
 
 extension Completion {
-    fileprivate mutating func add(options flags: [Flag], for typed: String, names: (String) -> [String]) {
+    fileprivate mutating func addOptionCandidates(options flags: [Flag], for typed: String, names: (String) -> [String])
+    {
         guard let equals = typed.firstIndex(of: "=") else {
             candidates = flags.sorted { $0.name < $1.name }.map { Candidate(word: "--" + $0.name, help: $0.help) }
             return candidates.append(Candidate(word: "--help", help: "Show help"))
         }
         let flag = flags.first { $0.answers(to: String(typed[..<equals].dropFirst(2))) }
-        add(flag?.offers ?? [], for: typed[typed.index(after: equals)...], names: names)
+        addCandidates(flag?.offers ?? [], for: typed[typed.index(after: equals)...], names: names)
     }
 
     /// - Parameter typed: the end of the word at the cursor; the part of the word before it is kept.
-    fileprivate mutating func add(_ offers: [Offer], for typed: Substring, names: (String) -> [String]) {
+    fileprivate mutating func addCandidates(_ offers: [Offer], for typed: Substring, names: (String) -> [String]) {
         let head = String(typed.base[..<typed.startIndex])
         for offer in offers {
             switch offer {
@@ -86,12 +87,13 @@ extension Completion {
             case .fields(let fields):
                 let field = typed[(typed.lastIndex(of: ",").map(typed.index(after:)) ?? typed.startIndex)...]
                 if let equals = field.firstIndex(of: "=") {
-                    add(fields[String(field[..<equals])] ?? [], for: field[field.index(after: equals)...], names: names)
+                    addCandidates(
+                        fields[String(field[..<equals])] ?? [], for: field[field.index(after: equals)...], names: names)
                 } else if field.startIndex != typed.startIndex
                     || !candidates.contains(where: { $0.word.hasPrefix(typed.base) })
                 {
                     // Keys are offered only if they would not crowd out matching names.
-                    add([.words(fields.keys.sorted().map { $0 + "=" })], for: field, names: names)
+                    addCandidates([.words(fields.keys.sorted().map { $0 + "=" })], for: field, names: names)
                 }
             }
         }

@@ -26,7 +26,7 @@ package struct Parsed<Action> {
     package func number(_ name: String) -> UInt64? { text(name).flatMap { UInt64($0) } }
 
     /// Whether the option was given on the line itself.
-    package func isSaid(_ name: String) -> Bool { said[name] != nil }
+    package func isGiven(_ name: String) -> Bool { said[name] != nil }
 
     /// The error for an argument or option whose meaning is wrong.
     package func failure(_ message: String, try advice: String = "") -> UsageError {

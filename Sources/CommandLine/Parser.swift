@@ -40,7 +40,7 @@ struct Parser<Action> {
     mutating func parse(
         _ environment: (String) -> String?, width: Int
     ) throws(UsageError) -> Outcome<Action> {
-        try walk()
+        try parseWords()
         if command.action == nil, let first = arguments.first { throw unknownCommand(first) }
         // A group of commands without a subcommand shows its help.
         if wantsHelp || command.action == nil {
@@ -51,22 +51,22 @@ struct Parser<Action> {
             Parsed(
                 command: command, path: path, arguments: arguments,
                 beforeDashes: beforeDashes ?? arguments.count, said: said,
-                standards: try standards(environment)))
+                standards: try defaultValues(environment)))
     }
 
     /// Reads all words.
-    mutating func walk() throws(UsageError) {
+    mutating func parseWords() throws(UsageError) {
         while let word = words.popFirst() {
             if word == "--" {
                 beforeDashes = arguments.count
                 return takeRest()
             }
             if word.hasPrefix("--") {
-                try long(String(word.dropFirst(2)))
+                try parseLongOption(String(word.dropFirst(2)))
             } else if word.hasPrefix("-"), word != "-" {
-                try group(word)
+                try parseShortOptions(word)
             } else if !command.commands.isEmpty {
-                try descend(word)
+                try enterSubcommand(word)
             } else {
                 arguments.append(word)
                 if command.endsOptionsEarly {
@@ -92,7 +92,7 @@ struct Parser<Action> {
         return arguments.count < declared.count ? declared[arguments.count] : declared.last { $0.most == nil }
     }
 
-    private mutating func descend(_ word: String) throws(UsageError) {
+    private mutating func enterSubcommand(_ word: String) throws(UsageError) {
         // `conclave help secret ls` is `conclave secret ls --help`.
         if word == "help", path == program.name, command.command(named: word) == nil {
             wantsHelp = true
@@ -130,7 +130,7 @@ struct Parser<Action> {
 
     var known: [Flag] { command.flags + (path == program.name || !program.sharesFlags ? [] : program.flags) }
 
-    private mutating func long(_ word: String) throws(UsageError) {
+    private mutating func parseLongOption(_ word: String) throws(UsageError) {
         let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         if parts[0] == "help" {
             wantsHelp = true
@@ -141,8 +141,8 @@ struct Parser<Action> {
             let near = NearestName.find(parts[0], in: known.map(\.name) + ["help"])
             throw failure("unknown flag: --\(parts[0])", try: near.map { "--\($0)" } ?? "")
         }
-        if parts.count == 2 { return try take(flag, parts[1]) }
-        guard flag.takesValue else { return try take(flag, "true") }
+        if parts.count == 2 { return try recordOption(flag, parts[1]) }
+        guard flag.takesValue else { return try recordOption(flag, "true") }
         try takeValue(of: flag, named: "--\(parts[0])")
     }
 
@@ -151,7 +151,7 @@ struct Parser<Action> {
             unfinished = flag
             throw failure("flag needs an argument: \(said)")
         }
-        try take(flag, value)
+        try recordOption(flag, value)
     }
 
     /// The error for an option that is declared as unsupported.
@@ -159,7 +159,7 @@ struct Parser<Action> {
         command.refused[name].map { failure("\(said) is not supported: \($0)") }
     }
 
-    private mutating func group(_ word: String) throws(UsageError) {
+    private mutating func parseShortOptions(_ word: String) throws(UsageError) {
         var letters = word.dropFirst()
         while let letter = letters.popFirst() {
             if letter == "h", !known.contains(where: { $0.short == "h" }) {
@@ -171,22 +171,22 @@ struct Parser<Action> {
                 throw failure("unknown shorthand flag: '\(letter)' in \(word)")
             }
             if letters.first == "=" {
-                try take(flag, String(letters.dropFirst()))
+                try recordOption(flag, String(letters.dropFirst()))
                 return
             }
             guard flag.takesValue else {
-                try take(flag, "true")
+                try recordOption(flag, "true")
                 continue
             }
             if !letters.isEmpty {
-                try take(flag, String(letters))
+                try recordOption(flag, String(letters))
                 return
             }
             try takeValue(of: flag, named: "'\(letter)' in \(word)")
         }
     }
 
-    private mutating func take(_ flag: Flag, _ value: String) throws(UsageError) {
+    private mutating func recordOption(_ flag: Flag, _ value: String) throws(UsageError) {
         if let complaint = flag.complaint(about: value) { throw invalid(value, flag, complaint) }
         if flag.isRepeatable {
             said[flag.name, default: []].append(value)
@@ -195,7 +195,7 @@ struct Parser<Action> {
         }
     }
 
-    private func standards(_ environment: (String) -> String?) throws(UsageError) -> [String: String] {
+    private func defaultValues(_ environment: (String) -> String?) throws(UsageError) -> [String: String] {
         var standards: [String: String] = [:]
         for flag in known {
             if !flag.variable.isEmpty, let value = environment(flag.variable), !value.isEmpty {

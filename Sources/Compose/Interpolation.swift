@@ -27,7 +27,7 @@ struct Interpolation {
     }
 
     /// Substitutes variables in every scalar of a tree; keys are unchanged.
-    mutating func apply(to node: YAMLNode) throws(ComposeError) -> YAMLNode {
+    mutating func substituteVariables(to node: YAMLNode) throws(ComposeError) -> YAMLNode {
         var node = node
         switch node.content {
         case .scalar(let scalar):
@@ -36,10 +36,10 @@ struct Interpolation {
             node.content = .scalar(Scalar(try expand(scalar.text, at: node.mark), isPlain: false))
         case .sequence(let items):
             var result: [YAMLNode] = []
-            for item in items { result.append(try apply(to: item)) }
+            for item in items { result.append(try substituteVariables(to: item)) }
             node.content = .sequence(result)
         case .mapping(var mapping):
-            for pair in mapping.pairs { mapping.set(pair.key, try apply(to: pair.value), at: pair.mark) }
+            for pair in mapping.pairs { mapping.set(pair.key, try substituteVariables(to: pair.value), at: pair.mark) }
             node.content = .mapping(mapping)
         }
         return node
@@ -51,7 +51,7 @@ struct Interpolation {
     mutating func expand(_ text: String, at mark: Mark) throws(ComposeError) -> String {
         var rest = Substring(text).unicodeScalars
         let result = try expand(&rest, mark)
-        try count(result, mark)
+        try countExpandedBytes(result, mark)
         return result
     }
 
@@ -76,10 +76,10 @@ struct Interpolation {
                 result.append("$")
             case "{":
                 rest.removeFirst()
-                result += try braced(&rest, depth: depth, isUsed: isUsed, mark)
+                result += try expandBraced(&rest, depth: depth, isUsed: isUsed, mark)
             default:
-                guard let name = name(&rest) else { throw invalid("a '$' without a name", mark) }
-                if isUsed { result += value(name, mark) }
+                guard let name = readName(&rest) else { throw invalid("a '$' without a name", mark) }
+                if isUsed { result += lookUpVariable(name, mark) }
             }
             guard result.utf8.count <= YAMLLimits.text else { throw Self.tooLong(mark) }
         }
@@ -88,13 +88,13 @@ struct Interpolation {
     }
 
     /// Expands the expression after `${`.
-    private mutating func braced(
+    private mutating func expandBraced(
         _ rest: inout Substring.UnicodeScalarView, depth: Int, isUsed: Bool, _ mark: Mark
     ) throws(ComposeError) -> String {
-        guard let name = name(&rest) else { throw invalid("a '${' without a name", mark) }
+        guard let name = readName(&rest) else { throw invalid("a '${' without a name", mark) }
         if rest.first == "}" {
             rest.removeFirst()
-            return isUsed ? value(name, mark) : ""
+            return isUsed ? lookUpVariable(name, mark) : ""
         }
         let countsEmpty = rest.first == ":"
         if countsEmpty { rest.removeFirst() }
@@ -111,14 +111,14 @@ struct Interpolation {
         throw ComposeError(mark, "required variable \(name) is missing a value: \(reason)")
     }
 
-    private func name(_ rest: inout Substring.UnicodeScalarView) -> String? {
+    private func readName(_ rest: inout Substring.UnicodeScalarView) -> String? {
         let name = rest.prefix { $0.isASCII && ($0.properties.isAlphabetic || ("0"..."9").contains($0) || $0 == "_") }
         guard let first = name.first, !("0"..."9").contains(first) else { return nil }
         rest.removeFirst(name.count)
         return String(name)
     }
 
-    private mutating func value(_ name: String, _ mark: Mark) -> String {
+    private mutating func lookUpVariable(_ name: String, _ mark: Mark) -> String {
         guard let value = variables[name] else {
             if missing[name] == nil { missing[name] = mark }
             return ""
@@ -126,7 +126,7 @@ struct Interpolation {
         return value
     }
 
-    private mutating func count(_ text: String, _ mark: Mark) throws(ComposeError) {
+    private mutating func countExpandedBytes(_ text: String, _ mark: Mark) throws(ComposeError) {
         bytes += text.utf8.count
         guard bytes <= YAMLLimits.text else { throw Self.tooLong(mark) }
     }

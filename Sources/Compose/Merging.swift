@@ -7,8 +7,8 @@ enum Merging {
     static func merge(_ base: YAMLNode, _ over: YAMLNode, path: [String] = []) -> YAMLNode {
         let rule = rule(path)
         guard over.tag != "!override", rule != .replace else { return cleared(over) }
-        let base = rule.normal(base)
-        switch (base.content, rule.normal(over).content) {
+        let base = rule.normalized(base)
+        switch (base.content, rule.normalized(over).content) {
         case (.mapping(let left), .mapping(let right)):
             return YAMLNode(.mapping(merge(left, right, path)), base.mark)
         case (.sequence(let left), .sequence(let right)):
@@ -71,7 +71,7 @@ enum Merging {
         case keyed([String])
 
         /// Converts a value to the form in which it can be merged.
-        func normal(_ node: YAMLNode) -> YAMLNode {
+        func normalized(_ node: YAMLNode) -> YAMLNode {
             switch (self, node.content) {
             case (.pairs, .sequence(let items)) where items.allSatisfy(\.isScalar):
                 YAMLNode(.mapping(Merging.pairs(Merging.cleared(items))), node.mark)

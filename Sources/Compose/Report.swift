@@ -19,9 +19,9 @@ final class Report {
     private(set) var problems: [Problem] = []
     private var known: Set<Problem> = []
 
-    func error(_ mark: Mark, _ message: String) { add(.error, mark, message) }
-    func unsupported(_ mark: Mark, _ message: String) { add(.unsupported, mark, message) }
-    func warning(_ mark: Mark, _ message: String) { add(.warning, mark, message) }
+    func error(_ mark: Mark, _ message: String) { addProblem(.error, mark, message) }
+    func unsupported(_ mark: Mark, _ message: String) { addProblem(.unsupported, mark, message) }
+    func warning(_ mark: Mark, _ message: String) { addProblem(.warning, mark, message) }
 
     /// Warns about variables that are used but not set.
     func warn(of missing: [String: Mark]) {
@@ -30,7 +30,7 @@ final class Report {
         }
     }
 
-    private func add(_ kind: Problem.Kind, _ mark: Mark, _ message: String) {
+    private func addProblem(_ kind: Problem.Kind, _ mark: Mark, _ message: String) {
         // An error in an anchor that is used twice is reported once.
         let problem = Problem(kind: kind, mark: mark, message: message)
         if known.insert(problem).inserted { problems.append(problem) }

@@ -59,7 +59,7 @@ struct Section {
         return scalar.text
     }
 
-    mutating func truth(_ key: String) -> Bool? {
+    mutating func boolean(_ key: String) -> Bool? {
         guard let node = node(key) else { return nil }
         if case .scalar(let scalar) = node.content {
             // A substituted variable is a string, but may still spell a Boolean.
@@ -70,17 +70,17 @@ struct Section {
     }
 
     mutating func number(_ key: String) -> UInt64? {
-        read(key, "a whole number") { UInt64($0) }
+        readScalar(key, "a whole number") { UInt64($0) }
     }
 
     /// A size such as `50M`, in bytes.
     mutating func bytes(_ key: String) -> UInt64? {
-        read(key, "a size such as 50M") { (try? Quantities.read(bytes: $0)).flatMap { UInt64(exactly: $0) } }
+        readScalar(key, "a size such as 50M") { (try? Quantities.read(bytes: $0)).flatMap { UInt64(exactly: $0) } }
     }
 
     /// A duration such as `1m30s`, in milliseconds.
     mutating func milliseconds(_ key: String) -> UInt64? {
-        read(key, "a duration such as 1m30s, not below 1ms") { text in
+        readScalar(key, "a duration such as 1m30s, not below 1ms") { text in
             // Only zero may omit the unit.
             guard text != "0" else { return 0 }
             guard let time = (try? Moments.read(duration: text)).flatMap({ UInt64(exactly: $0) }) else { return nil }
@@ -90,26 +90,26 @@ struct Section {
 
     /// A number of CPUs such as `0.5`, in billionths.
     mutating func processors(_ key: String) -> UInt64? {
-        read(key, "a number of CPUs such as 0.5") { text in
+        readScalar(key, "a number of CPUs such as 0.5") { text in
             Double(text).flatMap { (0...1_000_000).contains($0) ? UInt64(($0 * 1_000_000_000).rounded()) : nil }
         }
     }
 
     mutating func ratio(_ key: String) -> Double? {
-        read(key, "a number from 0 to 1") { text in Double(text).flatMap { (0...1).contains($0) ? $0 : nil } }
+        readScalar(key, "a number from 0 to 1") { text in Double(text).flatMap { (0...1).contains($0) ? $0 : nil } }
     }
 
     /// Permission bits such as `0440`.
     mutating func mode(_ key: String) -> UInt32? {
-        read(key, "permission bits such as 0440") { try? Quantities.read(mode: $0) }
+        readScalar(key, "permission bits such as 0440") { try? Quantities.read(mode: $0) }
     }
 
     mutating func choice<Value>(_ key: String, _ choices: KeyValuePairs<String, Value>) -> Value? {
         let names = choices.map(\.key).joined(separator: ", ")
-        return read(key, "one of \(names)") { text in choices.first { $0.key == text }?.value }
+        return readScalar(key, "one of \(names)") { text in choices.first { $0.key == text }?.value }
     }
 
-    private mutating func read<Value>(_ key: String, _ what: String, _ convert: (String) -> Value?) -> Value? {
+    private mutating func readScalar<Value>(_ key: String, _ what: String, _ convert: (String) -> Value?) -> Value? {
         guard let node = node(key) else { return nil }
         if case .scalar(let scalar) = node.content, let value = convert(scalar.text) { return value }
         report.error(node.mark, "\(name(key)) must be \(what)")
@@ -231,7 +231,7 @@ struct Section {
     // MARK: Remaining keys
 
     /// Reports the listed compose keys as unsupported, unless their value is null, empty or false.
-    mutating func unsupported(_ reasons: KeyValuePairs<String, String>) {
+    mutating func reportUnsupportedKeys(_ reasons: KeyValuePairs<String, String>) {
         for (key, reason) in reasons {
             taken.insert(key)
             guard let value = mapping[key], !value.asksNothing else { continue }
@@ -240,7 +240,7 @@ struct Section {
     }
 
     /// Reports each key that was not read. Keys that begin with `x-` are the user's own.
-    func end() {
+    func reportUnknownKeys() {
         for pair in mapping.pairs where !taken.contains(pair.key) {
             if pair.key.hasPrefix("x-"), !pair.key.hasPrefix("x-conclave-") { continue }
             report.error(pair.mark, "\(path.isEmpty ? "the file" : path) has an unknown key '\(pair.key.printable)'")

@@ -11,15 +11,15 @@ extension ServiceReader {
         guard var deploy = section.section("deploy") else { return }
         for (key, value) in deploy.pairs("labels") { spec.labels[key] = value ?? "" }
         readMode(&deploy, &spec)
-        spec.update = deploy.section("update_config").map { update($0, isRollback: false) }
-        spec.rollback = deploy.section("rollback_config").map { update($0, isRollback: true) }
-        if let restart = deploy.section("restart_policy") { task.restart = policy(restart) }
+        spec.update = deploy.section("update_config").map { readUpdateConfig($0, isRollback: false) }
+        spec.rollback = deploy.section("rollback_config").map { readUpdateConfig($0, isRollback: true) }
+        if let restart = deploy.section("restart_policy") { task.restart = readRestartPolicy(restart) }
         if let placement = deploy.section("placement") { task.placement = self.placement(placement) }
         if var resources = deploy.section("resources") {
             task.limits = resources.section("limits").map(limits)
             task.reservations = resources.section("reservations").map(reservations)
-            resources.unsupported(["memory_swap": Self.oneEngine, "memory_swappiness": Self.oneEngine])
-            resources.end()
+            resources.reportUnsupportedKeys(["memory_swap": Self.oneEngine, "memory_swappiness": Self.oneEngine])
+            resources.reportUnknownKeys()
         }
         if let mode = deploy.text("endpoint_mode") {
             deploy.report.unsupported(
@@ -27,7 +27,7 @@ extension ServiceReader {
                 "\(deploy.name("endpoint_mode")) \(mode.printable) is not supported: services have no address of their "
                     + "own")
         }
-        deploy.end()
+        deploy.reportUnknownKeys()
     }
 
     private func readMode(_ deploy: inout Section, _ spec: inout ServiceSpec) {
@@ -50,7 +50,7 @@ extension ServiceReader {
         }
     }
 
-    private func update(_ given: Section, isRollback: Bool) -> UpdateConfig {
+    private func readUpdateConfig(_ given: Section, isRollback: Bool) -> UpdateConfig {
         var inner = given
         var config = UpdateConfig()
         config.parallelism = inner.number("parallelism")
@@ -64,11 +64,11 @@ extension ServiceReader {
         config.maxFailureRatio = inner.ratio("max_failure_ratio") ?? 0
         config.order =
             inner.choice("order", ["stop-first": UpdateOrder.stopFirst, "start-first": .startFirst]) ?? .unspecified
-        inner.end()
+        inner.reportUnknownKeys()
         return config
     }
 
-    private func policy(_ given: Section) -> RestartPolicy {
+    private func readRestartPolicy(_ given: Section) -> RestartPolicy {
         var inner = given
         var policy = RestartPolicy()
         policy.condition =
@@ -77,7 +77,7 @@ extension ServiceReader {
         policy.delayMilliseconds = inner.milliseconds("delay")
         policy.maxAttempts = UInt32(clamping: inner.number("max_attempts") ?? 0)
         policy.windowMilliseconds = inner.milliseconds("window") ?? 0
-        inner.end()
+        inner.reportUnknownKeys()
         return policy
     }
 
@@ -112,31 +112,31 @@ extension ServiceReader {
                 var preference = Section(item, path: inner.name("preferences[\(place)]"), report: report)
             else { continue }
             if let spread = preference.text("spread") { placement.spread.append(spread) }
-            preference.end()
+            preference.reportUnknownKeys()
         }
         placement.maxReplicas = inner.number("max_replicas_per_node") ?? 0
-        inner.end()
+        inner.reportUnknownKeys()
         return placement
     }
 
     private func limits(_ given: Section) -> Resources {
         var inner = given
-        var resources = amount(&inner)
+        var resources = readResources(&inner)
         resources.pids = inner.number("pids") ?? 0
-        inner.end()
+        inner.reportUnknownKeys()
         return resources
     }
 
     private func reservations(_ given: Section) -> Resources {
         var inner = given
-        let resources = amount(&inner)
+        let resources = readResources(&inner)
         let devices = "nodes do not track devices"
-        inner.unsupported(["devices": devices, "generic_resources": devices])
-        inner.end()
+        inner.reportUnsupportedKeys(["devices": devices, "generic_resources": devices])
+        inner.reportUnknownKeys()
         return resources
     }
 
-    private func amount(_ inner: inout Section) -> Resources {
+    private func readResources(_ inner: inout Section) -> Resources {
         var resources = Resources()
         resources.cpuNano = inner.processors("cpus") ?? 0
         resources.memoryBytes = inner.bytes("memory") ?? 0
@@ -146,10 +146,10 @@ extension ServiceReader {
     private static let oneEngine = "it is for standalone containers; use deploy.resources"
 
     /// Reports the compose keys that are not supported, each with the reason.
-    mutating func refuse() {
+    mutating func reportUnsupportedKeys() {
         let engine = Self.oneEngine
         let isolation = "a task's isolation can't be changed"
-        section.unsupported([
+        section.reportUnsupportedKeys([
             "build": "images are not built here; build and push the image, then set image",
             "ports": "there is no ingress network; use network_mode: host and let the program listen",
             "expose": "tasks on the same network can already reach each other's ports",

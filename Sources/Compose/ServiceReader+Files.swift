@@ -33,7 +33,7 @@ extension ServiceReader {
                 target.uid = inner.text("uid") ?? ""
                 target.gid = inner.text("gid") ?? ""
                 target.mode = inner.mode("mode") ?? 0
-                inner.end()
+                inner.reportUnknownKeys()
             } else {
                 source = Section.text(item, section.name("\(key)[\(place)]"), report)
                 target.name = source ?? ""
@@ -68,7 +68,9 @@ extension ServiceReader {
             }
         }
         for item in section.oneOrMore("tmpfs") {
-            if let text = Section.text(item, section.name("tmpfs"), report) { mounts.append(memory(text, item.mark)) }
+            if let text = Section.text(item, section.name("tmpfs"), report) {
+                mounts.append(tmpfsMount(text, item.mark))
+            }
         }
         return mounts
     }
@@ -83,30 +85,30 @@ extension ServiceReader {
             ])
         mount.type = type ?? .volume
         mount.target = inner.text("target") ?? ""
-        mount.readOnly = inner.truth("read_only") ?? false
+        mount.readOnly = inner.boolean("read_only") ?? false
         let source = inner.text("source") ?? ""
-        inner.unsupported(["consistency": "it has no effect on Linux", "image": "images can't be mounted"])
+        inner.reportUnsupportedKeys(["consistency": "it has no effect on Linux", "image": "images can't be mounted"])
         if var bind = inner.section("bind") {
             mount.propagation = bind.text("propagation") ?? ""
-            bind.unsupported([
+            bind.reportUnsupportedKeys([
                 "create_host_path": "the host path must already exist", "selinux": "set SELinux labels on the host",
                 "recursive": "submounts are always included",
             ])
-            bind.end()
+            bind.reportUnknownKeys()
         }
         if var volume = inner.section("volume") {
-            mount.noCopy = volume.truth("nocopy") ?? false
-            volume.unsupported([
+            mount.noCopy = volume.boolean("nocopy") ?? false
+            volume.reportUnsupportedKeys([
                 "subpath": "only a whole volume can be mounted", "labels": "set them where the volume is declared",
             ])
-            volume.end()
+            volume.reportUnknownKeys()
         }
         if var tmpfs = inner.section("tmpfs") {
             mount.sizeBytes = tmpfs.bytes("size") ?? 0
             mount.mode = tmpfs.mode("mode") ?? 0
-            tmpfs.end()
+            tmpfs.reportUnknownKeys()
         }
-        inner.end()
+        inner.reportUnknownKeys()
         if type == .unspecified {
             report.unsupported(
                 inner.mark(of: "type"),
@@ -117,7 +119,7 @@ extension ServiceReader {
             report.error(inner.mark, "\(inner.path) needs a target")
             return nil
         }
-        place(source, in: &mount, inner.mark)
+        resolveSource(source, in: &mount, inner.mark)
         return mount
     }
 
@@ -142,11 +144,11 @@ extension ServiceReader {
             default: report.unsupported(mark, "\(path): the option '\(String(option).printable)' is not supported")
             }
         }
-        place(source, in: &mount, mark)
+        resolveSource(source, in: &mount, mark)
         return mount
     }
 
-    private func place(_ source: String, in mount: inout Mount, _ mark: Mark) {
+    private func resolveSource(_ source: String, in mount: inout Mount, _ mark: Mark) {
         switch mount.type {
         case .bind:
             if source.isEmpty {
@@ -176,7 +178,7 @@ extension ServiceReader {
     }
 
     /// `PATH[:size=…,mode=…]`.
-    private func memory(_ text: String, _ mark: Mark) -> Mount {
+    private func tmpfsMount(_ text: String, _ mark: Mark) -> Mount {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         func wrong(_ option: String) {
             report.error(

@@ -19,13 +19,13 @@ struct ServiceReader {
         self.context = context
     }
 
-    mutating func read() -> ServiceSpec {
+    mutating func readService() -> ServiceSpec {
         var spec = ServiceSpec()
         spec.name = "\(context.stack)_\(name)"
         if name.contains(".") { report.error(mark, "\(section.path): a service name can't contain '.'") }
         var task = TaskSpec()
         var program = ProgramSpec()
-        let isProcess = section.truth("x-conclave-process") ?? false
+        let isProcess = section.boolean("x-conclave-process") ?? false
         if isProcess {
             readProcess(&program)
         } else {
@@ -41,8 +41,8 @@ struct ServiceReader {
         readDeploy(&spec, &task)
         spec.labels[StackLabel.namespace] = context.stack
         spec.task = task
-        refuse()
-        section.end()
+        reportUnsupportedKeys()
+        section.reportUnknownKeys()
         return spec
     }
 
@@ -62,7 +62,9 @@ struct ServiceReader {
             report.unsupported(
                 section.mark(of: key), "\(section.name(key)) is not supported: a process uses its host's network")
         }
-        section.unsupported(["labels": "they apply only to containers; use deploy.labels to label the service"])
+        section.reportUnsupportedKeys([
+            "labels": "they apply only to containers; use deploy.labels to label the service"
+        ])
     }
 
     private mutating func readContainer(_ program: inout ProgramSpec) -> ContainerSpec {
@@ -99,10 +101,10 @@ struct ServiceReader {
         program.user = section.text("user") ?? ""
         program.groups = section.texts("group_add")
         program.hostname = section.text("hostname") ?? ""
-        program.terminal = section.truth("tty") ?? false
-        program.openInput = section.truth("stdin_open") ?? false
-        program.readOnly = section.truth("read_only") ?? false
-        program.usesInit = section.truth("init")
+        program.terminal = section.boolean("tty") ?? false
+        program.openInput = section.boolean("stdin_open") ?? false
+        program.readOnly = section.boolean("read_only") ?? false
+        program.usesInit = section.boolean("init")
         program.stopSignal = section.text("stop_signal") ?? ""
         program.stopGraceMilliseconds = section.milliseconds("stop_grace_period")
         program.capabilitiesAdded = section.texts("cap_add")
@@ -138,10 +140,10 @@ struct ServiceReader {
         if case .mapping(let mapping) = item.content {
             var inner = Section(mapping, path: section.name("env_file"), mark: item.mark, report: report)
             path = inner.text("path")
-            isRequired = inner.truth("required") ?? true
+            isRequired = inner.boolean("required") ?? true
             format = inner.choice("format", ["raw": "raw"])
             if path == nil { report.error(item.mark, "\(section.name("env_file")) needs a path") }
-            inner.end()
+            inner.reportUnknownKeys()
         } else {
             path = Section.text(item, section.name("env_file"), report)
         }
@@ -183,7 +185,7 @@ struct ServiceReader {
             }
             var inner = Section(mapping, path: path, mark: pair.value.mark, report: report)
             let (soft, hard) = (inner.text("soft").flatMap { Int64($0) }, inner.text("hard").flatMap { Int64($0) })
-            inner.end()
+            inner.reportUnknownKeys()
             guard let soft, let hard else {
                 report.error(pair.value.mark, "\(path) needs the numbers soft and hard")
                 return nil
@@ -223,13 +225,13 @@ struct ServiceReader {
                 }
             }
         }
-        if inner.truth("disable") == true { health.test = ["NONE"] }
+        if inner.boolean("disable") == true { health.test = ["NONE"] }
         health.intervalMilliseconds = inner.milliseconds("interval") ?? 0
         health.timeoutMilliseconds = inner.milliseconds("timeout") ?? 0
         health.retries = UInt32(clamping: inner.number("retries") ?? 0)
         health.startPeriodMilliseconds = inner.milliseconds("start_period") ?? 0
         health.startIntervalMilliseconds = inner.milliseconds("start_interval") ?? 0
-        inner.end()
+        inner.reportUnknownKeys()
         return health
     }
 
@@ -267,11 +269,11 @@ struct ServiceReader {
             guard var inner = Section(pair.value, path: path, report: report) else { return nil }
             let aliases = inner.texts("aliases")
             let own = "a network is a plain bridge on each node"
-            inner.unsupported([
+            inner.reportUnsupportedKeys([
                 "ipv4_address": own, "ipv6_address": own, "link_local_ips": own, "mac_address": own, "priority": own,
                 "driver_opts": own, "gw_priority": own, "interface_name": own,
             ])
-            inner.end()
+            inner.reportUnknownKeys()
             return network(pair.key, at: pair.mark, aliases)
         }
     }

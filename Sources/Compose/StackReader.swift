@@ -53,7 +53,7 @@ package struct StackReader {
                 guard case .mapping = read.content else {
                     throw ComposeError(read.mark, "a stack file must be a mapping")
                 }
-                let node = interpolates ? try interpolation.apply(to: read) : read
+                let node = interpolates ? try interpolation.substituteVariables(to: read) : read
                 merged = merged.map { Merging.merge($0, node) } ?? Merging.cleared(node)
             } catch {
                 throw StackProblems(error)
@@ -64,37 +64,37 @@ package struct StackReader {
     }
 
     /// The merged files as one file that means the same wherever it is read; `stack config` prints it.
-    package func whole(_ merged: YAMLNode) -> YAMLNode { WholeFile(context: context).rewritten(merged) }
+    package func selfContained(_ merged: YAMLNode) -> YAMLNode { WholeFile(context: context).rewritten(merged) }
 
     /// Merges the files and returns the stack's definition.
-    package mutating func read(_ files: [File]) throws(StackProblems) -> StackDefinition {
-        try define(try merged(files), files)
+    package mutating func readStack(_ files: [File]) throws(StackProblems) -> StackDefinition {
+        try defineStack(try merged(files), files)
     }
 
     /// Builds the stack's definition from the merged files.
-    package mutating func define(_ merged: YAMLNode, _ files: [File]) throws(StackProblems) -> StackDefinition {
+    package mutating func defineStack(_ merged: YAMLNode, _ files: [File]) throws(StackProblems) -> StackDefinition {
         var definition = StackDefinition()
         guard var top = Section(merged, path: "", report: report) else {
             throw StackProblems(problems: report.problems)
         }
         report.warn(of: interpolation.missing)
         readVersion(&top)
-        top.unsupported([
+        top.reportUnsupportedKeys([
             "include": "pass each file with -c",
             "models": "language models are not run here",
         ])
         var names = StackNames(stack: context.stack)
-        definition.secrets = items(&top, "secrets", &names.secrets)
-        definition.configs = items(&top, "configs", &names.configs)
+        definition.secrets = readItems(&top, "secrets", &names.secrets)
+        definition.configs = readItems(&top, "configs", &names.configs)
         names.networks = networks(&top)
         names.volumes = volumes(&top)
         let services = top.sections("services")
         if services.isEmpty { report.error(merged.mark, "the file has no services") }
         for (name, mark, section) in services {
             var reader = ServiceReader(section, name: name, mark: mark, names: names, context: context)
-            definition.services.append(reader.read())
+            definition.services.append(reader.readService())
         }
-        top.end()
+        top.reportUnknownKeys()
         let refused = report.problems.filter { problem in
             problem.kind == .error || problem.kind == .unsupported && !context.ignoresUnsupported
         }
@@ -126,7 +126,7 @@ package struct StackReader {
     // MARK: Top-level declarations
 
     /// Secrets or configs, which are declared alike.
-    private func items(
+    private func readItems(
         _ top: inout Section, _ kind: String, _ names: inout [String: String]
     ) -> [StackDefinition.Item] {
         var items: [StackDefinition.Item] = []
@@ -143,10 +143,10 @@ package struct StackReader {
                 section.text("environment").map { .environment($0) },
                 section.text("content").map { .content($0) },
             ].compactMap { $0 }
-            section.unsupported(["template_driver": "values can't be templates"])
+            section.reportUnsupportedKeys(["template_driver": "values can't be templates"])
             if kind == "secrets" {
                 let cluster = "values are stored in the cluster itself"
-                section.unsupported(["driver": cluster, "driver_opts": cluster])
+                section.reportUnsupportedKeys(["driver": cluster, "driver_opts": cluster])
             }
             if isExternal {
                 if !sources.isEmpty || !item.labels.isEmpty {
@@ -168,7 +168,7 @@ package struct StackReader {
                     )
                 }
             }
-            section.end()
+            section.reportUnknownKeys()
             names[key] = item.name
             items.append(item)
         }
@@ -181,10 +181,10 @@ package struct StackReader {
         if case .mapping(let mapping) = node.content {
             var inner = Section(mapping, path: section.name("external"), mark: node.mark, report: report)
             let name = inner.text("name")
-            inner.end()
+            inner.reportUnknownKeys()
             return (true, name)
         }
-        return (section.truth("external") ?? false, nil)
+        return (section.boolean("external") ?? false, nil)
     }
 
     private func networks(_ top: inout Section) -> [String: String] {
@@ -199,15 +199,15 @@ package struct StackReader {
                     "networks.\(key.printable).driver \(driver.printable) is not supported: a network is a bridge on "
                         + "each node; services on different nodes can't reach each other through it")
             }
-            if section.truth("enable_ipv4") == false {
+            if section.boolean("enable_ipv4") == false {
                 report.unsupported(
                     section.mark(of: "enable_ipv4"), "\(section.name("enable_ipv4")) is not supported: \(Self.bridge)")
             }
-            section.unsupported([
+            section.reportUnsupportedKeys([
                 "driver_opts": Self.bridge, "ipam": Self.bridge, "attachable": Self.bridge, "internal": Self.bridge,
                 "labels": Self.bridge, "enable_ipv6": Self.bridge,
             ])
-            section.end()
+            section.reportUnknownKeys()
             names[key] = name
         }
         return names
@@ -230,8 +230,8 @@ package struct StackReader {
             } else if !(volume.driver.isEmpty && volume.options.isEmpty && volume.labels.isEmpty) {
                 report.error(section.mark, "volumes.\(key.printable) is external; it can only have a name")
             }
-            section.unsupported(["x-cluster-spec": "volumes are local to each node"])
-            section.end()
+            section.reportUnsupportedKeys(["x-cluster-spec": "volumes are local to each node"])
+            section.reportUnknownKeys()
             volumes[key] = volume
         }
         return volumes

@@ -36,19 +36,19 @@ struct VariableFile {
             throw ComposeError(mark, "the text is not UTF-8")
         }
         rest = Substring(text).unicodeScalars
-        try read()
+        try readLines()
     }
 
     private var place: Mark { Mark(mark.file, line: line, column: 1) }
 
-    private mutating func read() throws(ComposeError) {
+    private mutating func readLines() throws(ComposeError) {
         while !rest.isEmpty {
             skipBlanks()
             switch rest.first {
             case nil: return
-            case "\n": next()
+            case "\n": skipCharacter()
             // Some editors begin a file with a byte order mark, and such files get concatenated.
-            case "\u{feff}": next()
+            case "\u{feff}": skipCharacter()
             case "#": _ = restOfLine()
             default: try readVariable()
             }
@@ -57,14 +57,14 @@ struct VariableFile {
 
     private mutating func readVariable() throws(ComposeError) {
         let place = place
-        var name = take { $0 != "=" && $0 != "\n" }
+        var name = readCharacters { $0 != "=" && $0 != "\n" }
         if !isRaw, name.hasPrefix("export ") { name = String(name.dropFirst("export ".count)) }
         name = name.trimmed
         guard !name.isEmpty, !name.unicodeScalars.contains(where: \.properties.isWhitespace) else {
             throw ComposeError(place, "a line must be NAME=value, with no spaces in the name")
         }
         guard rest.first == "=" else { return variables.append(Variable(name: name, value: nil)) }
-        next()
+        skipCharacter()
         let value = isRaw ? restOfLine() : try readValue(place)
         guard !value.unicodeScalars.contains("\0") else {
             throw ComposeError(place, "the value of \(name.printable) contains a zero byte")
@@ -76,9 +76,9 @@ struct VariableFile {
     private mutating func readValue(_ place: Mark) throws(ComposeError) -> String {
         skipBlanks()
         guard let quote = rest.first, quote == "\"" || quote == "'" else {
-            return try interpolation.expand(Self.withoutRemark(restOfLine()), at: place)
+            return try interpolation.expand(Self.withoutComment(restOfLine()), at: place)
         }
-        next()
+        skipCharacter()
         let value = try quoted(quote, place)
         let behind = restOfLine().trimmed
         guard behind.isEmpty || behind.hasPrefix("#") else {
@@ -91,20 +91,20 @@ struct VariableFile {
     private mutating func quoted(_ quote: Unicode.Scalar, _ place: Mark) throws(ComposeError) -> String {
         var value = String.UnicodeScalarView()
         while let scalar = rest.first {
-            next()
+            skipCharacter()
             if scalar == quote { return String(value) }
-            guard scalar == "\\", let escaped = rest.first, let meant = Self.meant(escaped, in: quote) else {
+            guard scalar == "\\", let escaped = rest.first, let meant = Self.unescaped(escaped, in: quote) else {
                 value.append(scalar)
                 continue
             }
-            next()
+            skipCharacter()
             value.append(contentsOf: meant.unicodeScalars)
         }
         throw ComposeError(place, "a quote is not closed")
     }
 
     /// The meaning of a backslash followed by `escaped`; `nil`: both characters are literal.
-    private static func meant(_ escaped: Unicode.Scalar, in quote: Unicode.Scalar) -> String? {
+    private static func unescaped(_ escaped: Unicode.Scalar, in quote: Unicode.Scalar) -> String? {
         guard quote == "\"" else { return escaped == quote ? "'" : nil }
         switch escaped {
         case "n": return "\n"
@@ -118,7 +118,7 @@ struct VariableFile {
     }
 
     /// Removes a trailing comment, which begins at a `#` after a blank.
-    private static func withoutRemark(_ text: String) -> String {
+    private static func withoutComment(_ text: String) -> String {
         var isBehindBlank = true
         var kept = String.UnicodeScalarView()
         for scalar in text.unicodeScalars {
@@ -131,22 +131,22 @@ struct VariableFile {
 
     // MARK: - Characters
 
-    private mutating func next() {
+    private mutating func skipCharacter() {
         if rest.removeFirst() == "\n" { line += 1 }
     }
 
-    private mutating func take(while isWanted: (Unicode.Scalar) -> Bool) -> String {
+    private mutating func readCharacters(while isWanted: (Unicode.Scalar) -> Bool) -> String {
         let taken = rest.prefix(while: isWanted)
         rest = rest[taken.endIndex...]
         return String(taken)
     }
 
-    private mutating func skipBlanks() { _ = take { $0 == " " || $0 == "\t" || $0 == "\r" } }
+    private mutating func skipBlanks() { _ = readCharacters { $0 == " " || $0 == "\t" || $0 == "\r" } }
 
     /// Reads the rest of the line and consumes the newline.
     private mutating func restOfLine() -> String {
-        var text = take { $0 != "\n" }
-        if !rest.isEmpty { next() }
+        var text = readCharacters { $0 != "\n" }
+        if !rest.isEmpty { skipCharacter() }
         if text.unicodeScalars.last == "\r" { text.unicodeScalars.removeLast() }
         return text
     }

@@ -77,27 +77,27 @@ package final class SimulatedDisk: SegmentFiles {
     package func crash(_ generator: inout some RandomNumberGenerator) {
         // Names first: a prefix of the changes.
         for change in changes.prefix(Int.random(in: 0...changes.count, using: &generator)) {
-            Self.apply(change, to: &storedNames)
+            Self.applyNameChange(change, to: &storedNames)
         }
         changes = []
         names = storedNames
         for name in names.keys.sorted() {
             guard let file = names[name] else { continue }
-            land(file, &generator)
+            tearPendingWrites(file, &generator)
         }
         usedBytes = names.values.reduce(0) { $0 + $1.content.count }
-        mend()
+        clearFailures()
         failsSync = false
     }
 
     /// Cancels current and scheduled failures of calls; nothing else changes.
-    package func mend() {
+    package func clearFailures() {
         failsAt = nil
         failsAtSync = nil
         forgetsUnsynced = false
     }
 
-    private func land(_ file: File, _ generator: inout some RandomNumberGenerator) {
+    private func tearPendingWrites(_ file: File, _ generator: inout some RandomNumberGenerator) {
         defer { file.content = file.stored }
         guard !file.pending.isEmpty else { return }
         // Keeps nothing, everything, a random mixture, a prefix or a suffix, so that of several records some are often
@@ -119,13 +119,13 @@ package final class SimulatedDisk: SegmentFiles {
                 place += 1
                 guard isKept else { continue }
                 let end = min(written.count, start + Self.sectorBytes)
-                Self.store(written, start..<end, file)
+                Self.storeSectors(written, start..<end, file)
             }
         }
         file.pending = []
     }
 
-    private static func store(_ written: Written, _ range: Range<Int>, _ file: File) {
+    private static func storeSectors(_ written: Written, _ range: Range<Int>, _ file: File) {
         let bytes = written.content ?? [UInt8](repeating: 0, count: written.count)
         unsafe bytes.withUnsafeBytes { bytes in
             unsafe file.stored.write(
@@ -146,7 +146,7 @@ package final class SimulatedDisk: SegmentFiles {
     }
 
     /// Makes this part of the file unreadable until it is rewritten, or until `reads` reads have failed.
-    package func spoil(_ name: String, _ range: Range<Int>, reads: Int = .max) {
+    package func makeUnreadable(_ name: String, _ range: Range<Int>, reads: Int = .max) {
         names[name]?.unreadable = range
         names[name]?.refusals = reads
     }
@@ -183,8 +183,8 @@ package final class SimulatedDisk: SegmentFiles {
         return file
     }
 
-    package func make(_ name: String) throws(FileError) -> File {
-        try operate()
+    package func createEmptyFile(_ name: String) throws(FileError) -> File {
+        try countOperation()
         if let refused, name.contains(refused) { throw .full }
         precondition(names[name] == nil, "\(name) exists")
         let file = File()
@@ -204,22 +204,22 @@ package final class SimulatedDisk: SegmentFiles {
     }
 
     package func write(_ file: File, at offset: Int, _ data: UnsafeRawBufferPointer) throws(FileError) {
-        try operate()
+        try countOperation()
         let end = offset + data.count
         if let unreadable = file.unreadable, unreadable.overlaps(offset..<end) {
             // To write only part of the range, the rest would have to be read.
             guard offset <= unreadable.lowerBound, end >= unreadable.upperBound else { throw .unreadable }
             file.unreadable = nil
         }
-        try reserve(max(0, end - file.content.count))
+        try reserveSpace(max(0, end - file.content.count))
         unsafe file.content.write(data, at: offset)
         writtenBytes += data.count
-        note(file, offset..<end, isZero: unsafe SparseContent.isZero(data))
+        recordPendingWrite(file, offset..<end, isZero: unsafe SparseContent.isZero(data))
     }
 
     package func sync(_ file: File) throws(FileError) {
         do throws(FileError) {
-            try synchronise()
+            try countSync()
             if failsSync {
                 failsSync = false
                 throw .failed(code: 5)
@@ -228,16 +228,16 @@ package final class SimulatedDisk: SegmentFiles {
             if forgetsUnsynced { file.pending = [] }
             throw error
         }
-        for written in file.pending { Self.store(written, 0..<written.count, file) }
+        for written in file.pending { Self.storeSectors(written, 0..<written.count, file) }
         file.pending = []
     }
 
     package func resize(_ file: File, _ bytes: Int) throws(FileError) {
-        try operate()
+        try countOperation()
         let old = file.content.count
-        try reserve(max(0, bytes - old))
+        try reserveSpace(max(0, bytes - old))
         file.content.resize(bytes)
-        guard bytes < old else { return note(file, old..<bytes, isZero: true) }
+        guard bytes < old else { return recordPendingWrite(file, old..<bytes, isZero: true) }
         // A truncation is durable at once: no caller depends on a finer model.
         file.stored = file.content
         file.pending = []
@@ -245,13 +245,13 @@ package final class SimulatedDisk: SegmentFiles {
 
     /// Synchronises the names in one folder of a disk of paths.
     package func syncNames(in folder: String) throws(FileError) {
-        try synchronise()
+        try countSync()
         storeNames(in: folder)
     }
 
     /// Makes a folder's names durable as a side effect of something else, such as the folder's own removal.
     package func storeNames(in folder: String) {
-        for change in changes where change.folder == folder { Self.apply(change, to: &storedNames) }
+        for change in changes where change.folder == folder { Self.applyNameChange(change, to: &storedNames) }
         changes.removeAll { $0.folder == folder }
     }
 
@@ -262,15 +262,15 @@ package final class SimulatedDisk: SegmentFiles {
     package func size(_ name: String) throws(FileError) -> Int { try file(name).content.count }
 
     package func create(_ name: String, bytes: Int) throws(FileError) {
-        try operate()
+        try countOperation()
         if let refused, name.contains(refused) { throw .full }
         precondition(names[name] == nil, "\(name) exists")
-        try reserve(bytes)
+        try reserveSpace(bytes)
         let file = File()
         names[name] = file
         changes.append(.create(name, file))
         file.content.resize(bytes)
-        note(file, 0..<bytes, isZero: true)
+        recordPendingWrite(file, 0..<bytes, isZero: true)
     }
 
     package func read(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes {
@@ -284,51 +284,51 @@ package final class SimulatedDisk: SegmentFiles {
     package func sync(_ name: String) throws(FileError) { try sync(try file(name)) }
 
     package func rename(_ name: String, to other: String) throws(FileError) {
-        try operate()
+        try countOperation()
         _ = try file(name)
         if let old = names[other] { usedBytes -= old.content.count }
         let change = Change.rename(name, other)
-        Self.apply(change, to: &names)
+        Self.applyNameChange(change, to: &names)
         changes.append(change)
     }
 
     package func remove(_ name: String) throws(FileError) {
-        try operate()
+        try countOperation()
         usedBytes -= try file(name).content.count
         let change = Change.remove(name)
-        Self.apply(change, to: &names)
+        Self.applyNameChange(change, to: &names)
         changes.append(change)
     }
 
     package func syncFolder() throws(FileError) {
-        try synchronise()
+        try countSync()
         storedNames = names
         changes = []
     }
 
     // MARK: - Helpers
 
-    private func operate() throws(FileError) {
+    private func countOperation() throws(FileError) {
         if hasFailed { throw .failed(code: 5) }
         operations += 1
     }
 
-    private func synchronise() throws(FileError) {
+    private func countSync() throws(FileError) {
         if let failsAtSync, syncs >= failsAtSync { failsAt = min(failsAt ?? operations, operations) }
-        try operate()
+        try countOperation()
         syncs += 1
     }
 
     /// Free bytes.
     package var freeBytes: Int { max(0, capacity - usedBytes) }
 
-    private func reserve(_ bytes: Int) throws(FileError) {
+    private func reserveSpace(_ bytes: Int) throws(FileError) {
         if bytes > 0, bytes > freeBytes { throw .full }
         usedBytes += bytes
     }
 
     /// Remembers the sectors that `range` touches as they are now.
-    private func note(_ file: File, _ range: Range<Int>, isZero: Bool) {
+    private func recordPendingWrite(_ file: File, _ range: Range<Int>, isZero: Bool) {
         guard !range.isEmpty else { return }
         let size = Self.sectorBytes
         let first = range.lowerBound / size
@@ -344,7 +344,7 @@ package final class SimulatedDisk: SegmentFiles {
         name.lastIndex(of: "/").map { name[..<$0] } ?? ""
     }
 
-    private static func apply(_ change: Change, to names: inout [String: File]) {
+    private static func applyNameChange(_ change: Change, to names: inout [String: File]) {
         switch change {
         case .create(let name, let file): names[name] = file
         case .rename(let name, let other):

@@ -47,7 +47,7 @@ struct AssignmentPlan {
         func isThere(_ task: TaskID) -> Bool { observed[task] != nil || session.sent.tasks[task] != nil }
         let memory = store.node(node)?.description?.memoryBytes ?? 0
         let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
-        let surplus = store.surplus(of: live, room: room, isThere)
+        let surplus = store.tasksOverMemory(of: live, room: room, isThere)
         for task in live.inTurns(after: isThere) {
             let duty = Duty(.assigning, task)
             if caution.omits(duty) {
@@ -57,13 +57,15 @@ struct AssignmentPlan {
                     task, isThere(task.id),
                     "the secrets and configs of the node's tasks would take more than \(room) bytes of its memory")
             } else {
-                caution.during(duty) { if isThere(task.id) || !task.needsValues { keep(task) } else { admit(task) } }
+                caution.during(duty) {
+                    if isThere(task.id) || !task.needsValues { keepTask(task) } else { admitTask(task) }
+                }
             }
         }
     }
 
     /// Adds a task that is new to its node, with its placeholders filled in.
-    private mutating func admit(_ task: StoredTask) {
+    private mutating func admitTask(_ task: StoredTask) {
         guard allowance > 0 else { return isPartial = true }
         allowance -= task.encodedSize
         do throws(Failure) {
@@ -76,7 +78,7 @@ struct AssignmentPlan {
     }
 
     /// Adds a task that its node already has, or will never start.
-    private mutating func keep(_ task: StoredTask) {
+    private mutating func keepTask(_ task: StoredTask) {
         // A task that is being stopped keeps its values until it ends: they are never taken from a live task.
         if task.needsValues { addFiles(of: task) }
         add(task.withoutSpec)
@@ -88,7 +90,7 @@ struct AssignmentPlan {
     }
 
     private mutating func addFiles(of task: StoredTask) {
-        for reference in task.spec?.secrets ?? [] { add(reference, of: task) }
+        for reference in task.spec?.secrets ?? [] { addValue(reference, of: task) }
         for reference in task.spec?.program?.configs ?? [] { add(reference) }
     }
 
@@ -107,7 +109,7 @@ struct AssignmentPlan {
         }
     }
 
-    private mutating func add(_ reference: SecretReference, of task: StoredTask) {
+    private mutating func addValue(_ reference: SecretReference, of task: StoredTask) {
         guard let version = store.version(of: reference) else { return }
         let key = WorkerSession.ValueKey(task: task.id, secret: reference.secretID)
         guard content.values[key] == nil else { return }
@@ -184,7 +186,7 @@ extension ReplicatedStore {
     /// The tasks whose files do not fit into `room` bytes: new tasks before those on the node, and the largest first.
     ///
     /// The scheduler can't decide this: a secret may grow after its tasks were placed.
-    fileprivate func surplus(of tasks: [StoredTask], room: Int, _ isThere: (TaskID) -> Bool) -> Set<TaskID> {
+    fileprivate func tasksOverMemory(of tasks: [StoredTask], room: Int, _ isThere: (TaskID) -> Bool) -> Set<TaskID> {
         let needs = tasks.filter(\.needsValues).map { task in
             let values = (task.spec?.secrets ?? []).reduce(0) { $0 + (version(of: $1)?.sealed.count ?? 0) }
             let bytes = task.spec.configIDs.reduce(values) { $0 + (config($1)?.data.count ?? 0) }

@@ -13,9 +13,9 @@ extension Dispatcher {
     /// Sends the due assignments. Nodes whose new tasks were postponed go first, so that no node starves the others.
     mutating func flushAll(_ store: ReplicatedStore, _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]) {
         func flushDue(_ node: NodeID) {
-            while sessions[node]?.isDue == true, !isDown(node, store) { flush(node, store, time, &effects) }
+            while sessions[node]?.isDue == true, !isDown(node, store) { flushAssignment(node, store, time, &effects) }
         }
-        pacing.advance(to: now)
+        pacing.advanceTurn(to: now)
         while let node = pacing.resumeNext() {
             sessions[node]?.isDirty = true
             flushDue(node)
@@ -24,12 +24,12 @@ extension Dispatcher {
     }
 
     /// Begins a node's next assignment if one is due, or continues the one that is under way.
-    private mutating func flush(
+    private mutating func flushAssignment(
         _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]
     ) {
         guard var session = sessions[node], session.channel != nil else { return }
         if session.outgoing == nil { session.duty = store.duty(sendingTo: node) }
-        caution.perform(session.duty) {
+        caution.performUnlessOmitted(session.duty) {
             if session.outgoing == nil { beginAssignment(&session, node, store, time, &effects) }
             sendPart(&session, node, store, &effects)
         }
@@ -43,8 +43,8 @@ extension Dispatcher {
     ) {
         let plan = AssignmentPlan(for: node, session, store, observed: observed, allowance: pacing.allowance, caution)
         pacing.allowance = plan.allowance
-        reject(plan.refused, of: node, session.id, time, &effects)
-        hold(plan.withheld.filter { !isShown($0) }, of: node, store)
+        rejectTasks(plan.refused, of: node, session.id, time, &effects)
+        recordHeldVersions(plan.withheld.filter { !isShown($0) }, of: node, store)
         let steps = plan.steps
         // A plan with only refusals is not postponed, or it would repeat endlessly: their commit triggers the next
         // plan.
@@ -114,14 +114,14 @@ extension Dispatcher {
             guard case .value(let request) = step else { continue }
             session.sealed.removeValue(forKey: request.key)
             if change != nil {
-                trace.add(node: node, task: request.task, secret: request.secret, version: request.version)
+                trace.recordDelivery(node: node, task: request.task, secret: request.secret, version: request.version)
             }
         }
         return changes
     }
 
     /// Accepts the sealed values that `seal` asked for. A task whose value is missing is rejected, with the reason.
-    mutating func sealed(
+    mutating func valuesSealed(
         _ node: NodeID, _ id: SessionID, _ values: [AssignedValue], _ store: ReplicatedStore,
         _ time: Timestamp, _ effects: inout [Effect]
     ) {
@@ -136,15 +136,16 @@ extension Dispatcher {
         let refused = failed.map {
             ($0.task, "the value of secret \(store.secret($0.secret)?.name ?? "") could not be opened")
         }
-        reject(refused, of: node, id, time, &effects)
+        rejectTasks(refused, of: node, id, time, &effects)
     }
 
-    private func reject(
+    private func rejectTasks(
         _ refused: [(task: TaskID, reason: String)], of node: NodeID, _ session: SessionID, _ time: Timestamp,
         _ effects: inout [Effect]
     ) {
         guard !refused.isEmpty else { return }
-        commit(refused.map { Self.rejection($0.task, $0.reason, time) }, of: node, session, report: 0, &effects)
+        commitTaskChanges(
+            refused.map { Self.rejection($0.task, $0.reason, time) }, of: node, session, report: 0, &effects)
         effects.append(.replan)
     }
 

@@ -5,20 +5,20 @@ import Wire
 // MARK: - Reports
 
 extension Dispatcher {
-    mutating func report(
+    mutating func reportReceived(
         _ node: NodeID, _ channel: ChannelID, _ report: ReportTasks, _ store: ReplicatedStore,
         _ time: Timestamp, _ effects: inout [Effect]
     ) {
-        guard session(node, channel, report.session, &effects) != nil else { return }
-        hold(report.held, of: node, store)
-        take(report.tasks, of: node, report.session, report: report.number, store, time, &effects)
+        guard requireSession(node, channel, report.session, &effects) != nil else { return }
+        recordHeldVersions(report.held, of: node, store)
+        recordTaskReports(report.tasks, of: node, report.session, report: report.number, store, time, &effects)
         effects.append(.replan)
     }
 
     /// Records an agent's reports of its own tasks; reports of other nodes' tasks are ignored.
     ///
     /// - Parameter number: the report's number; 0: a registration, whose states may have begun at any earlier time.
-    mutating func take(
+    mutating func recordTaskReports(
         _ reports: [TaskReport], of node: NodeID, _ session: SessionID, report number: UInt64,
         _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]
     ) {
@@ -32,7 +32,7 @@ extension Dispatcher {
             let known = observed[task.id]
             // Within a session a task's state only advances.
             if let known, status.state < known.state { continue }
-            stamp(&status, task, known, isNew: number != 0, time)
+            stampStatus(&status, task, known, isNew: number != 0, time)
             if status.state.hasEnded || task.hasEnded {
                 observed[task.id] = nil
                 held[task.id] = nil
@@ -48,11 +48,11 @@ extension Dispatcher {
             }
         }
         guard !changes.isEmpty else { return answerReport(node, session, number, &effects) }
-        commit(changes, of: node, session, report: number, &effects)
+        commitTaskChanges(changes, of: node, session, report: number, &effects)
     }
 
     /// Commits changes in order, in as many entries as needed: once the last entry is applied, all are.
-    func commit(
+    func commitTaskChanges(
         _ changes: [TaskChange], of node: NodeID, _ session: SessionID, report: UInt64, _ effects: inout [Effect]
     ) {
         var rest = changes
@@ -67,7 +67,7 @@ extension Dispatcher {
     ///
     /// A state in a report begins now. A running or ended state in a registration began when the agent says, but not
     /// before the task was assigned and not in the future. The duration of a run is right by any clock.
-    private func stamp(
+    private func stampStatus(
         _ status: inout TaskStatus, _ task: StoredTask, _ known: TaskStatus?, isNew: Bool, _ time: Timestamp
     ) {
         let told = status
@@ -100,7 +100,7 @@ extension Dispatcher {
 
     /// Records which versions a node's tasks see. Only secrets that those tasks use are accepted, so that a node can't
     /// grow the table without bound.
-    mutating func hold(_ versions: [HeldVersion], of node: NodeID, _ store: ReplicatedStore) {
+    mutating func recordHeldVersions(_ versions: [HeldVersion], of node: NodeID, _ store: ReplicatedStore) {
         for version in versions {
             guard let task = store.task(version.taskID), task.nodeID == node,
                 task.spec?.secrets.contains(where: { $0.secretID == version.secretID }) == true

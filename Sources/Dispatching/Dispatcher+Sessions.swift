@@ -6,18 +6,20 @@ import Wire
 // MARK: - Sessions
 
 extension Dispatcher {
-    mutating func register(
+    mutating func registerNode(
         _ node: NodeID, _ channel: ChannelID, _ address: String, _ register: Register, _ store: ReplicatedStore,
         _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]
     ) {
         let restedAt = max(sessions[node]?.restedAt ?? resting[node] ?? now, now) + Self.registrationPause
         guard let row = store.node(node), register.sealKey.count == 32 else {
-            return close(channel, of: node, nil, &effects)
+            return closeChannel(channel, of: node, nil, &effects)
         }
         // The node's tasks are about to move to other nodes, which may start them at once: it must not start them too
         // (D2).
-        guard !falling.contains(node) else { return close(channel, of: node, nil, &effects) }
-        if let failure = refusal(register, restedAt - now) { return close(channel, of: node, failure, &effects) }
+        guard !falling.contains(node) else { return closeChannel(channel, of: node, nil, &effects) }
+        if let failure = registrationRefusal(register, restedAt - now) {
+            return closeChannel(channel, of: node, failure, &effects)
+        }
         if let old = sessions[node]?.channel, old != channel { effects.append(.close(old)) }
         forgetObserved(of: node, store, but: Set(register.tasks.map(\.taskID)))
         var session = WorkerSession(
@@ -53,15 +55,15 @@ extension Dispatcher {
             row.status?.state != .ready || row.status?.address != address || row.description != register.description
         if isNews || isChanged { effects.append(.observe([observation])) }
 
-        take(register.tasks, of: node, session.id, report: 0, store, time, &effects)
-        hold(register.held, of: node, store)
+        recordTaskReports(register.tasks, of: node, session.id, report: 0, store, time, &effects)
+        recordHeldVersions(register.held, of: node, store)
         effects.append(.replan)
     }
 
     /// The reason to refuse a session to a node, which may be hostile.
     ///
     /// - Parameter debt: how long the node should wait before it registers again.
-    private func refusal(_ register: Register, _ debt: Duration) -> Failure? {
+    private func registrationRefusal(_ register: Register, _ debt: Duration) -> Failure? {
         guard debt <= Self.registrationPause * Self.registrationsAtOnce else {
             return Failure(.unavailable, "the node registers too often")
         }
@@ -82,18 +84,18 @@ extension Dispatcher {
     package func awaitsNode(_ store: ReplicatedStore) -> Bool { order.contains { isDown($0, store) } }
 
     /// Closes a channel but keeps the session: the node may come back on another channel.
-    mutating func close(
+    mutating func closeChannel(
         _ channel: ChannelID, of node: NodeID, _ failure: Failure?, _ effects: inout [Effect]
     ) {
         if sessions[node]?.channel == channel { sessions[node]?.channel = nil }
         effects.append(.close(channel, failure))
     }
 
-    mutating func beat(
+    mutating func heartbeatReceived(
         _ node: NodeID, _ channel: ChannelID, _ heartbeat: Heartbeat, _ store: ReplicatedStore, _ now: Moment,
         _ effects: inout [Effect]
     ) {
-        guard session(node, channel, heartbeat.session, &effects) != nil else { return }
+        guard requireSession(node, channel, heartbeat.session, &effects) != nil else { return }
         let lapse = now + lease + Self.leaseMargin
         sessions[node]?.lapse = lapse
         var answer = HeartbeatAnswer()
@@ -104,7 +106,7 @@ extension Dispatcher {
     }
 
     /// The session that the message claims; if there is none, `nil`, and the agent is told to register again.
-    func session(
+    func requireSession(
         _ node: NodeID, _ channel: ChannelID, _ id: SessionID, _ effects: inout [Effect]
     ) -> WorkerSession? {
         if let session = sessions[node], session.id == id, session.channel == channel { return session }
@@ -116,13 +118,13 @@ extension Dispatcher {
 
     /// Gives all nodes two leases from `now`, as after a change of leader, because the leader was not listening until
     /// then.
-    package mutating func excuse(at now: Moment) {
+    package mutating func extendAllLeases(at now: Moment) {
         let end = now + lease * 2
         for node in order { sessions[node]?.lapse = end }
         awaited = awaited.mapValues { max($0, end) }
     }
 
-    mutating func lapse(
+    mutating func expireSessions(
         _ store: ReplicatedStore, _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]
     ) {
         var down: [NodeID] = []
@@ -166,7 +168,7 @@ extension Dispatcher {
     }
 
     /// Tasks whose observation changed since the last call.
-    package mutating func takeNews() -> Set<TaskID> {
+    package mutating func takeChangedTasks() -> Set<TaskID> {
         defer { news = [] }
         return news
     }

@@ -136,16 +136,16 @@ package struct Dispatcher {
         var effects: [Effect] = []
         switch event {
         case .registered(let node, let channel, let address, let register):
-            self.register(node, channel, address, register, store, now, time, &effects)
+            self.registerNode(node, channel, address, register, store, now, time, &effects)
         case .heartbeat(let node, let channel, let heartbeat):
-            beat(node, channel, heartbeat, store, now, &effects)
+            heartbeatReceived(node, channel, heartbeat, store, now, &effects)
             // A heartbeat leaves nothing to send and shortens no lease, and is too frequent for a scan of all nodes.
             return effects
         case .applied(let node, let channel, let applied):
-            guard session(node, channel, applied.session, &effects) != nil else { break }
-            hold(applied.held, of: node, store)
+            guard requireSession(node, channel, applied.session, &effects) != nil else { break }
+            recordHeldVersions(applied.held, of: node, store)
         case .reported(let node, let channel, let report):
-            self.report(node, channel, report, store, time, &effects)
+            self.reportReceived(node, channel, report, store, time, &effects)
         case .channelLost(let node, let channel):
             // The session goes on until its lease ends: a restarted connection stops no task.
             if sessions[node]?.channel == channel { sessions[node]?.channel = nil }
@@ -154,7 +154,7 @@ package struct Dispatcher {
         case .secretChanged(let secret):
             for task in store.tasks(using: secret) { sessions[task.nodeID]?.isDirty = true }
         case .sealed(let node, let id, let values):
-            sealed(node, id, values, store, time, &effects)
+            valuesSealed(node, id, values, store, time, &effects)
         case .drained(let node, let id):
             if sessions[node]?.id == id { sessions[node]?.isWaiting = false }
         case .committed(let node, let id, let number):
@@ -162,7 +162,7 @@ package struct Dispatcher {
         case .notCommitted(let node, let id):
             // The agent awaits an answer to its report; in a new session it reports everything again.
             guard let session = sessions[node], session.id == id, let channel = session.channel else { break }
-            close(channel, of: node, nil, &effects)
+            closeChannel(channel, of: node, nil, &effects)
         case .observed(let nodes):
             for node in nodes where falling.remove(node) != nil { forgetObserved(of: node, store) }
         case .notObserved(let nodes):
@@ -179,7 +179,7 @@ package struct Dispatcher {
                 }
             }
         case .flush: break
-        case .wake: lapse(store, now, time, &effects)
+        case .wake: expireSessions(store, now, time, &effects)
         }
         flushAll(store, now, time, &effects)
         if let next = nextWake() { effects.append(.wakeAt(next)) }

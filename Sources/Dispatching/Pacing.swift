@@ -21,7 +21,7 @@ struct Pacing {
     private var queue: [NodeID] = []
     private var queued: Set<NodeID> = []
 
-    mutating func advance(to now: Moment) {
+    mutating func advanceTurn(to now: Moment) {
         guard now > turn else { return }
         turn = now
         if allowance <= 0, restEnds == nil { restEnds = now + Self.rest }

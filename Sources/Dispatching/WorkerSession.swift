@@ -74,7 +74,7 @@ package struct DeliveryTrace: Sendable {
     static let capacity = 65_536
     package private(set) var deliveries: [Delivery] = []
 
-    mutating func add(node: NodeID, task: TaskID, secret: SecretID, version: UInt64) {
+    mutating func recordDelivery(node: NodeID, task: TaskID, secret: SecretID, version: UInt64) {
         if deliveries.count == Self.capacity { deliveries.removeFirst(Self.capacity / 4) }
         deliveries.append(Delivery(node: node, task: task, secret: secret, version: version))
     }

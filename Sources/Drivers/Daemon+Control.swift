@@ -7,7 +7,7 @@ import Wire
 // MARK: - The control socket
 
 extension Daemon {
-    func accept(_ connection: any Connection) {
+    func acceptClient(_ connection: any Connection) {
         var parameters = LinkParameters()
         parameters.version = 1
         parameters.maxFrame = UInt32(Limits.frameBytes)
@@ -22,7 +22,7 @@ extension Daemon {
         peer.onClosed = { [weak self, weak peer] in
             guard let self, let peer else { return }
             clients[peer.number] = nil
-            restoring?.closed(peer)
+            restoring?.senderClosed(peer)
             if case .inside(let node) = phase { node.manager?.closed(peer) }
         }
     }
@@ -33,21 +33,21 @@ extension Daemon {
             // The frame may hold a value or a token in the clear.
             let decoded = try? Request.decode(wiping: message.body)
             guard let request = decoded else {
-                return peer.fail(Failure(.invalid, "the request is malformed"), stream: message.stream)
+                return peer.failStream(Failure(.invalid, "the request is malformed"), stream: message.stream)
             }
             take(request, from: peer, stream: message.stream)
         case .execStart: start(.exec, message, from: peer)
         case .logsStart: start(.logs, message, from: peer)
         case .getUsage: start(.usage, message, from: peer)
-        case .backupChunk: restoring?.take(message, from: peer)
+        case .backupChunk: restoring?.receiveBackupChunk(message, from: peer)
         case .execInput, .execResize, .execSignal, .logsEnd: _ = currentManager?.relays.relay(message, from: peer)
         default:
             if message.stream != 0 {
-                peer.fail(
+                peer.failStream(
                     Failure(.unimplemented, "this daemon does not support that kind of request"), stream: message.stream
                 )
             } else {
-                peer.close(Failure(.invalid, "an unknown message on stream 0"))
+                peer.closeChannel(Failure(.invalid, "an unknown message on stream 0"))
             }
         }
     }
@@ -63,7 +63,7 @@ extension Daemon {
             failure = notManager
         }
         let (type, body) = kind.refusal(failure)
-        peer.send(type, stream: message.stream, flags: [.end, .response], body)
+        peer.sendFrame(type, stream: message.stream, flags: [.end, .response], body)
     }
 
     private var notManager: Failure {
@@ -80,29 +80,31 @@ extension Daemon {
 
     private func take(_ request: Request, from peer: Peer, stream: UInt32) {
         switch request.operation {
-        case .initCluster(let wish): found(wish) { [weak self] in self?.answer($0, peer, stream) }
+        case .initCluster(let wish): foundCluster(wish) { [weak self] in self?.answerClient($0, peer, stream) }
         case .joinCluster(let wish):
-            join(wish, within: Requests.timeout(of: request)) { [weak self] in self?.answer($0, peer, stream) }
-        case .leaveCluster(let wish): leave(wish) { [weak self] in self?.answer($0, peer, stream) }
+            joinCluster(wish, within: Requests.timeout(of: request)) { [weak self] in
+                self?.answerClient($0, peer, stream)
+            }
+        case .leaveCluster(let wish): leaveCluster(wish) { [weak self] in self?.answerClient($0, peer, stream) }
         case .restoreCluster(let wish):
-            restore(wish, from: peer, stream: stream) { [weak self] in self?.answer($0, peer, stream) }
+            restoreCluster(wish, from: peer, stream: stream) { [weak self] in self?.answerClient($0, peer, stream) }
         case .getStatus(let get) where get.local || currentManager == nil:
             var reply = Reply()
             reply.result = .status(localStatus())
-            answer(.success(reply), peer, stream)
+            answerClient(.success(reply), peer, stream)
         default:
-            guard let manager = currentManager else { return answer(.failure(notManager), peer, stream) }
+            guard let manager = currentManager else { return answerClient(.failure(notManager), peer, stream) }
             manager.requests.take(request, from: peer, stream: stream, manager)
         }
     }
 
-    private func answer(_ result: Result<Reply, Failure>, _ peer: Peer, _ stream: UInt32) {
+    private func answerClient(_ result: Result<Reply, Failure>, _ peer: Peer, _ stream: UInt32) {
         var reply = Reply()
         switch result {
         case .success(let done): reply = done
         case .failure(let failure): reply.failure = failure.bounded
         }
-        peer.send(.reply, stream: stream, flags: [.end, .response], reply.encoded())
+        peer.sendFrame(.reply, stream: stream, flags: [.end, .response], reply.encoded())
     }
 
     private func localStatus() -> ClusterStatus {

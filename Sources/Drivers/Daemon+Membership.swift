@@ -39,7 +39,7 @@ extension Daemon {
     /// What this node is called: as asked, or as flagged.
     private func nodeName(_ wish: String) throws(Failure) -> String {
         let name = wish.isEmpty ? settings.name : wish
-        try Admission.check(name: name)
+        try Admission.checkNodeName(name: name)
         return name
     }
 
@@ -56,8 +56,9 @@ extension Daemon {
         let advertising = Advertising(
             listenHost: listenHost, listenPort: listenPort, own: environment.network.addresses(),
             routed: places.compactMap(environment.network.source).first)
-        var choice = try advertising.choose(wish.isEmpty ? settings.advertise : wish)
-        if !settings.advertise.isEmpty, (try? advertising.choose(settings.advertise))?.address != choice.address {
+        var choice = try advertising.chooseAddress(wish.isEmpty ? settings.advertise : wish)
+        if !settings.advertise.isEmpty, (try? advertising.chooseAddress(settings.advertise))?.address != choice.address
+        {
             choice.warning =
                 "conclaved runs with --advertise \(settings.advertise), and the only manager of a cluster moves to that "
                 + "address at its next start; remove that option to stay at \(choice.address)"
@@ -87,7 +88,7 @@ extension Daemon {
         return moved
     }
 
-    func found(_ wish: InitCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+    func foundCluster(_ wish: InitCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         guard case .outside = phase else { return done(.failure(obstacle)) }
         do throws(Failure) {
             let choice = try advertised(wish.advertise)
@@ -95,16 +96,16 @@ extension Daemon {
             let (identity, keyring) = Joining.found(
                 name: try nodeName(wish.name), address: choice.address, at: environment.time.wallClock,
                 from: &generator)
-            try state.begin(identity, keyring)
-            try enter(identity, keyring)
+            try state.createNode(identity, keyring)
+            try enterCluster(identity, keyring)
             currentManager?.foundingAvailability = wish.availability == .unspecified ? .active : wish.availability
-            awaitCluster(until: environment.time.now + .seconds(10), Self.adding(choice.warning, to: done))
+            awaitCluster(until: environment.time.now + .seconds(10), Self.addingWarning(choice.warning, to: done))
         } catch {
             stayOutside(error, done)
         }
     }
 
-    private static func adding(
+    private static func addingWarning(
         _ warning: String, to done: @escaping (Result<Reply, Failure>) -> Void
     ) -> (Result<Reply, Failure>) -> Void {
         { result in
@@ -140,7 +141,7 @@ extension Daemon {
     }
 
     /// Begins a cluster from the backup that follows on the same stream.
-    func restore(
+    func restoreCluster(
         _ wish: RestoreCluster, from port: Port, stream: UInt32, _ done: @escaping (Result<Reply, Failure>) -> Void
     ) {
         guard case .outside = phase else {
@@ -163,19 +164,19 @@ extension Daemon {
                 availability: wish.availability == .unspecified ? .active : wish.availability, state: state.path)
             phase = .entering
             restoring = Restoring(key, place, from: port, stream: stream, environment: environment) {
-                [weak self] outcome in self?.restored(outcome, Self.adding(choice.warning, to: done))
+                [weak self] outcome in self?.restoreEnded(outcome, Self.addingWarning(choice.warning, to: done))
             }
         } catch {
             done(.failure(error))
         }
     }
 
-    private func restored(_ outcome: Restoring.Outcome, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+    private func restoreEnded(_ outcome: Restoring.Outcome, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         restoring = nil
         do throws(Failure) {
             let (identity, keyring) = try outcome.get()
-            try state.begin(identity, keyring)
-            try enter(identity, keyring)
+            try state.createNode(identity, keyring)
+            try enterCluster(identity, keyring)
             logger.info("the cluster was restored from a backup", ["cluster": identity.clusterID.description])
             awaitCluster(until: environment.time.now + .seconds(30), done)
         } catch {
@@ -186,11 +187,12 @@ extension Daemon {
     /// Whoever was told that it failed must not find the node in a cluster after its next start.
     private func stayOutside(_ failure: Failure, _ done: (Result<Reply, Failure>) -> Void) {
         phase = .outside
-        try? state.discard()
+        try? state.discardNode()
         done(.failure(failure))
     }
 
-    func join(_ wish: JoinCluster, within timeout: Duration, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+    func joinCluster(_ wish: JoinCluster, within timeout: Duration, _ done: @escaping (Result<Reply, Failure>) -> Void)
+    {
         guard case .outside = phase else { return done(.failure(obstacle)) }
         do throws(Failure) {
             guard let text = wish.token else { throw Failure(.invalid, "a join token is needed", try: "--token") }
@@ -206,7 +208,7 @@ extension Daemon {
             }
             let choice = try advertised(wish.advertise, toward: wish.managers[0])
             // Nobody dials a worker, so its address can't be wrong.
-            let done = Self.adding(token.role == .manager ? choice.warning : "", to: done)
+            let done = Self.addingWarning(token.role == .manager ? choice.warning : "", to: done)
             let deadline = environment.time.now + timeout
             let name = try nodeName(wish.name)
             let parts = makeParts()
@@ -219,7 +221,7 @@ extension Daemon {
                 description: NodeFacts.describe(
                     files: environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: version),
                 timeout: timeout
-            ) { [weak self] outcome in self?.joined(outcome, until: deadline, done) }
+            ) { [weak self] outcome in self?.joinEnded(outcome, until: deadline, done) }
             self.joining = joining
             joining.start()
         } catch {
@@ -227,14 +229,14 @@ extension Daemon {
         }
     }
 
-    private func joined(
+    private func joinEnded(
         _ outcome: Joining.Outcome, until deadline: Moment, _ done: @escaping (Result<Reply, Failure>) -> Void
     ) {
         joining = nil
         do throws(Failure) {
             let (identity, keyring) = try outcome.get()
-            try state.begin(identity, keyring)
-            try enter(identity, keyring)
+            try state.createNode(identity, keyring)
+            try enterCluster(identity, keyring)
             awaitSession(since: environment.time.now, until: deadline, done)
         } catch {
             stayOutside(error, done)
@@ -274,12 +276,12 @@ extension Daemon {
         }
     }
 
-    func leave(_ wish: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+    func leaveCluster(_ wish: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         if case .leaving = phase { return done(.failure(alreadyLeaving)) }
         guard case .inside(let node) = phase else {
             return done(.failure(Failure(.denied, "This node is not part of a swarm")))
         }
-        guard let manager = node.manager else { return goOut(node, done) }
+        guard let manager = node.manager else { return stopAndDiscard(node, done) }
         guard manager.resignation == nil else {
             return done(.failure(Failure(.conflict, "This node is leaving its swarm already")))
         }
@@ -288,7 +290,7 @@ extension Daemon {
                 return done(
                     .failure(attemptsToLeave("Removing the last manager erases all current state of the swarm.")))
             }
-            return goOut(node, done)
+            return stopAndDiscard(node, done)
         }
         manager.resign(within: wish.force ? Self.resignForced : Self.resign) { [weak self] failure in
             guard let self, case .inside(let node) = phase else { return }
@@ -310,7 +312,7 @@ extension Daemon {
                 logger.warning(
                     "this manager leaves while the others still count it in the quorum", ["why": failure.message])
             }
-            goOut(node, done)
+            stopAndDiscard(node, done)
         }
     }
 
@@ -325,13 +327,13 @@ extension Daemon {
                 + "Use `--force` to ignore this message.")
     }
 
-    private func goOut(_ node: LocalNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+    private func stopAndDiscard(_ node: LocalNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         phase = .leaving
-        node.leave { [weak self] in
+        node.leaveCluster { [weak self] in
             guard let self else { return }
             phase = .outside
             do throws(SystemError) {
-                try state.discard()
+                try state.discardNode()
             } catch {
                 logger.error("the node's state can't be removed: \(error)")
                 return done(

@@ -52,16 +52,16 @@ package final class Daemon {
     }
 
     /// Takes the state directory's lock; before anything else is touched.
-    package func lock() throws(Failure) { try state.open() }
+    package func lockState() throws(Failure) { try state.openAndLock() }
 
     /// Listens, and starts the node that lives here, if one does.
-    package func start() throws(Failure) {
+    package func startDaemon() throws(Failure) {
         let (identity, keyring): (NodeIdentity?, Keyring?)
-        if let loaded = try state.load() { (identity, keyring) = loaded } else { (identity, keyring) = (nil, nil) }
+        if let loaded = try state.loadNode() { (identity, keyring) = loaded } else { (identity, keyring) = (nil, nil) }
         do throws(SystemError) {
             port = try environment.network.listen(settings.listen, ListenOptions()) { [weak self] connection in
                 guard let self, case .inside(let node) = phase else { return connection.abort() }
-                node.links.accept(connection)
+                node.links.acceptConnection(connection)
             }
         } catch {
             throw Failure(
@@ -71,7 +71,7 @@ package final class Daemon {
         do throws(SystemError) {
             let options = ListenOptions(mode: settings.socketGroup == nil ? 0o600 : 0o660, group: settings.socketGroup)
             control = try environment.network.listen(.unix(path: settings.socket), options) { [weak self] connection in
-                self?.accept(connection)
+                self?.acceptClient(connection)
             }
         } catch {
             throw Failure(
@@ -81,7 +81,7 @@ package final class Daemon {
             for notice in environment.caution.notices(of: identity.name, nil) {
                 logger.error("starting careful; please report this: \(notice)")
             }
-            try enter(try readdressed(identity), keyring)
+            try enterCluster(try readdressed(identity), keyring)
         } else if !settings.advertise.isEmpty {
             // A wrong option is refused now, not at the first command.
             _ = try advertised("")
@@ -92,13 +92,13 @@ package final class Daemon {
     }
 
     /// Ends in good order; tasks go on.
-    package func stop(_ done: @escaping () -> Void) {
+    package func stopDaemon(_ done: @escaping () -> Void) {
         control?.close()
         port?.close()
-        for number in clients.keys.sorted() { clients[number]?.close() }
+        for number in clients.keys.sorted() { clients[number]?.closeChannel() }
         guard case .inside(let node) = phase else { return done() }
         phase = .leaving
-        node.stop(done)
+        node.stopNode(done)
     }
 
     /// The node that lives here; `nil` outside of a cluster.
@@ -109,10 +109,10 @@ package final class Daemon {
 
     var currentManager: Manager? { node?.manager }
 
-    func enter(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
+    func enterCluster(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
         let node = try LocalNode(makeParts(), identity: identity, keyring: keyring, state: state, fatal: fatal)
         phase = .inside(node)
-        node.start()
+        node.startNode()
         logger.info(
             "node \(identity.name) runs as \(identity.member == .none ? "a worker" : "a manager")",
             ["node": identity.nodeID.description, "cluster": identity.clusterID.description])

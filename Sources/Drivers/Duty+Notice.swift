@@ -31,6 +31,6 @@ extension Duty {
 extension Caution {
     /// A sentence for each duty that is left out and, as far as `store` tells, still called for.
     func notices(of daemon: String, _ store: ReplicatedStore?) -> [String] {
-        omitted.filter { store?.calls(for: $0) ?? true }.map { $0.notice(of: daemon, store) }
+        omitted.filter { store?.hasWork(for: $0) ?? true }.map { $0.notice(of: daemon, store) }
     }
 }

@@ -57,7 +57,7 @@ package struct History {
     package var count: Int { operations.count }
 
     /// Records that a client sends a request about the secret `key`.
-    package mutating func begin(_ key: String, client: Int, _ request: Request) -> Ticket {
+    package mutating func recordRequest(_ key: String, client: Int, _ request: Request) -> Ticket {
         let place = keys[key] ?? names.count
         if place == names.count {
             keys[key] = place
@@ -69,7 +69,7 @@ package struct History {
     }
 
     /// Records the answer to a request, once. An unanswered request needs no call.
-    package mutating func end(_ ticket: Ticket, _ answer: Answer) {
+    package mutating func recordAnswer(_ ticket: Ticket, _ answer: Answer) {
         events += 1
         precondition(operations[ticket.number].operation.end == .max, "a request is answered once")
         operations[ticket.number].operation.answer = answer
@@ -92,7 +92,7 @@ package struct History {
         var undecided: Verdict?
         for (name, operations) in zip(names, parts) {
             var search = Search(name, operations)
-            switch search.run() {
+            switch search.findOrder() {
             case .linearizable: continue
             case .undecided(let why): undecided = undecided ?? .undecided(why)
             case .contradiction(let what): return .contradiction(what)

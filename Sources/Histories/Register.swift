@@ -21,7 +21,7 @@ struct Register: Hashable {
     /// The register after a request with this answer; `nil` if the register would have answered differently.
     ///
     /// An unanswered write counts as executed: an unexecuted write is simply left out of the order.
-    func after(_ request: History.Request, _ answer: History.Answer) -> Register? {
+    func applying(_ request: History.Request, _ answer: History.Answer) -> Register? {
         let isPresent = version > 0
         switch (request, answer) {
         case (.read, .present(let version, let revision)):

@@ -69,7 +69,7 @@ struct Search {
         _ = ways.insert((Place(), Spent()))
     }
 
-    mutating func run() -> History.Verdict {
+    mutating func findOrder() -> History.Verdict {
         // Sorted by the time of the answer; the operations are already sorted by the time of the request.
         let answered = operations.indices.filter { operations[$0].end != .max }
             .sorted { operations[$0].end < operations[$1].end }
@@ -78,20 +78,20 @@ struct Search {
         for place in answered {
             let operation = operations[place]
             while next < operations.count, operations[next].begin < operation.end {
-                if let bit = begin(operations[next]) { bits[next] = bit }
+                if let bit = beginOperation(operations[next]) { bits[next] = bit }
                 next += 1
             }
             let before = ways.all.keys.map(\.register)
-            guard let bit = bits.removeValue(forKey: place), end(bit) else {
+            guard let bit = bits.removeValue(forKey: place), endOperation(bit) else {
                 return .undecided("\(name): \(followed) ways, with \(creates + updates + removes) writes unanswered")
             }
-            if ways.all.isEmpty { return .contradiction(complaint(place, before)) }
+            if ways.all.isEmpty { return .contradiction(describeContradiction(place, before)) }
         }
         return .linearizable
     }
 
     /// Returns the bit of a request that will be answered.
-    private mutating func begin(_ operation: History.Operation) -> Int? {
+    private mutating func beginOperation(_ operation: History.Operation) -> Int? {
         guard operation.end == .max else {
             let bit = (~inUse).trailingZeroBitCount
             precondition(bit < UInt128.bitWidth, "at most \(UInt128.bitWidth) requests about a secret at once")
@@ -115,7 +115,7 @@ struct Search {
     /// Handles the answer to the request at `bit`: keeps only the ways in which that request was executed.
     ///
     /// - Returns: whether the search continues.
-    private mutating func end(_ bit: Int) -> Bool {
+    private mutating func endOperation(_ bit: Int) -> Bool {
         let mark: UInt128 = 1 << UInt128(bit)
         limit += Self.share
         var seen = ways
@@ -155,7 +155,7 @@ struct Search {
             let bit = rest.trailingZeroBitCount
             rest &= rest - 1
             guard let operation = waiting[bit] else { continue }
-            guard let after = register.after(operation.request, operation.answer) else {
+            guard let after = register.applying(operation.request, operation.answer) else {
                 isStuck = true
                 needsUpdate = needsUpdate || register.isBehind(operation.request, operation.answer)
                 continue
@@ -163,7 +163,7 @@ struct Search {
             all.append((settled(Place(register: after, placed: way.place.placed | 1 << UInt128(bit))), way.spent))
         }
         func add(_ request: History.Request, _ spend: (inout Spent) -> Void) {
-            guard let after = register.after(request, .unknown) else { return }
+            guard let after = register.applying(request, .unknown) else { return }
             var spent = way.spent
             spend(&spent)
             all.append((settled(Place(register: after, placed: way.place.placed)), spent))
@@ -185,14 +185,14 @@ struct Search {
             let bit = rest.trailingZeroBitCount
             rest &= rest - 1
             guard let operation = waiting[bit],
-                place.register.after(operation.request, operation.answer) == place.register
+                place.register.applying(operation.request, operation.answer) == place.register
             else { continue }
             place.placed |= 1 << UInt128(bit)
         }
         return place
     }
 
-    private func complaint(_ place: Int, _ before: [Register]) -> String {
+    private func describeContradiction(_ place: Int, _ before: [Register]) -> String {
         let registers = Set(before).map { register in
             let revision = "\(register.isExact ? "at" : "above") revision \(register.revision)"
             return register.version == 0 ? "there is none, \(revision)" : "version \(register.version) \(revision)"

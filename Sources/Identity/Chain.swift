@@ -39,14 +39,14 @@ package struct Anchor: Equatable, Sendable {
     /// Expiry is reported in `isExpired`, not thrown. The node table decides on admission (`check(against:)`).
     ///
     /// - Throws: `IdentityError.certificate` naming the check.
-    package func check(
+    package func checkChain(
         certificate: Bytes, issuer: Bytes, at now: Timestamp
     ) throws(IdentityError) -> CertifiedNode {
-        let issuing = try body(of: issuer, signer: rootKey, "issuing", at: now)
+        let issuing = try verifiedBody(of: issuer, signer: rootKey, "issuing", at: now)
         guard issuing.usage == CertificateBody.issuingUsage, issuing.role == .manager, issuing.key.isEmpty,
             let signer = VerifyingKey(issuing.signingKey), signer != .zero
         else { throw .certificate("the issuing certificate is for a different purpose") }
-        let node = try body(of: certificate, signer: signer, "node", at: now)
+        let node = try verifiedBody(of: certificate, signer: signer, "node", at: now)
         guard node.usage == CertificateBody.linkUsage, node.signingKey.isEmpty, let key = PublicKey(node.key),
             key != .zero
         else { throw .certificate("the node certificate is for a different purpose") }
@@ -58,7 +58,7 @@ package struct Anchor: Equatable, Sendable {
     }
 
     /// The body of the encoded certificate, after its signature is verified over the received bytes.
-    private func body(
+    private func verifiedBody(
         of encoded: Bytes, signer: VerifyingKey, _ which: String, at now: Timestamp
     ) throws(IdentityError) -> CertificateBody {
         guard encoded.count <= Certificate.maxBytes else { throw .certificate("the \(which) certificate is too long") }
@@ -106,7 +106,7 @@ extension CertifiedNode {
     /// renewal needs no pause.
     ///
     /// - Throws: `IdentityError.notListed` naming the field that differs.
-    package func check(against row: Node?, handle: Handle, at now: Timestamp) throws(IdentityError) {
+    package func checkListed(against row: Node?, handle: Handle, at now: Timestamp) throws(IdentityError) {
         guard let row, row.id == nodeID else { throw .notListed("node") }
         guard row.key == key.bytes else { throw .notListed("key") }
         guard row.ticket == handle, handle != .none else { throw .notListed("ticket") }

@@ -52,7 +52,7 @@ package struct JoinSecret: Sendable, CustomStringConvertible {
             unsafe rootDigest.withUnsafeBytes { unsafe content.copyMemory(from: $0) }
             unsafe handle.withUnsafeBytes { unsafe Self.part(content, 32..<48).copyMemory(from: $0) }
             unsafe secret.borrow { unsafe Self.part(content, 48..<80).copyMemory(from: $0) }
-            let check = unsafe Self.check(UnsafeRawBufferPointer(rebasing: content[..<80]))
+            let check = unsafe Self.checksum(UnsafeRawBufferPointer(rebasing: content[..<80]))
             unsafe check.withUnsafeBytes { unsafe Self.part(content, 80..<84).copyMemory(from: $0) }
         }
         return unsafe SecretBytes(count: Self.textBytes) { text in
@@ -93,7 +93,7 @@ package struct JoinSecret: Sendable, CustomStringConvertible {
             throw .token("the token contains an invalid character")
         }
         let fields: (Digest, Handle, SecretBox)? = unsafe content.borrow { content in
-            let check = unsafe Self.check(UnsafeRawBufferPointer(rebasing: content[..<80]))
+            let check = unsafe Self.checksum(UnsafeRawBufferPointer(rebasing: content[..<80]))
             let isRight = unsafe check.withUnsafeBytes {
                 unsafe ConstantTime.equal($0, UnsafeRawBufferPointer(rebasing: content[80...]))
             }
@@ -116,7 +116,7 @@ package struct JoinSecret: Sendable, CustomStringConvertible {
     }
 
     /// The checksum: four bytes of a hash.
-    private static func check(_ content: UnsafeRawBufferPointer) -> Bytes {
+    private static func checksum(_ content: UnsafeRawBufferPointer) -> Bytes {
         unsafe BLAKE2b.digest(content, personal: "cnclt-check").bytes.slice(0..<4)
     }
 
@@ -137,7 +137,7 @@ extension Enrol {
     }
 
     /// - Throws: `IdentityError.token` unless the token whose public half is `key` signed these keys.
-    package func check(tokenKey key: Bytes) throws(IdentityError) {
+    package func checkTokenSignature(tokenKey key: Bytes) throws(IdentityError) {
         guard let key = VerifyingKey(key) else { throw .token("no such token") }
         do throws(PrimitivesError) {
             try key.verify(tokenSignature, of: signed, prefix: Self.prefix)

@@ -16,14 +16,14 @@ import Wire
 package struct LinkHandshake: Sendable {
     /// A question that the driver must answer before the handshake continues.
     package enum Question: Sendable {
-        /// Which pre-shared key the handle names: answered by `provide`.
+        /// Which pre-shared key the handle names: answered by `provideKey`.
         case key(LinkHello)
-        /// Whether this ephemeral key is new: answered by `admit`. A replayed opening costs the attacker nothing, but
+        /// Whether this ephemeral key is new: answered by `admitOpening`. A replayed opening costs the attacker nothing, but
         /// costs this end two key agreements.
         case opening(Bytes)
-        /// Whether the responder is the expected node: answered by `answer`.
+        /// Whether the responder is the expected node: answered by `acceptResponder`.
         case responder(ResponderPayload, PublicKey)
-        /// Whether the initiator is admitted: answered by `finish`.
+        /// Whether the initiator is admitted: answered by `acceptInitiator`.
         case initiator(InitiatorPayload, PublicKey)
     }
 
@@ -71,7 +71,7 @@ package struct LinkHandshake: Sendable {
             .link, as: .initiator, prologue: hello.prologue, local: local,
             ephemeral: AgreementKey(random: &generator), sharedKey: key)
         output.append(hello.encoded())
-        try write(Bytes())
+        try writeNoiseMessage(Bytes())
     }
 
     /// The acceptor's end.
@@ -89,10 +89,10 @@ package struct LinkHandshake: Sendable {
     /// Accepts received bytes and returns the next question, or `nil` while more bytes are needed.
     ///
     /// - Throws: `LinkError`: close the connection and send the peer nothing.
-    package mutating func receive(_ bytes: Bytes) throws(LinkError) -> Question? {
+    package mutating func receiveHandshakeBytes(_ bytes: Bytes) throws(LinkError) -> Question? {
         guard buffer.count + bytes.count <= mostBytes else { throw .tooLarge }
         buffer.append(contentsOf: bytes)
-        return try proceed()
+        return try nextQuestion()
     }
 
     /// The most bytes that may be buffered, given what the peer has proven and may send at this stage.
@@ -104,7 +104,7 @@ package struct LinkHandshake: Sendable {
         }
     }
 
-    private mutating func proceed() throws(LinkError) -> Question? {
+    private mutating func nextQuestion() throws(LinkError) -> Question? {
         switch stage {
         case .hello:
             guard buffer.count >= LinkHello.byteCount else {
@@ -120,17 +120,17 @@ package struct LinkHandshake: Sendable {
         case .key, .opened, .judged: return nil
         case .first:
             guard let message = try takeMessage(Self.firstBytes) else { return nil }
-            _ = try read(message)
+            _ = try readNoiseMessage(message)
             stage = .opened
             return .opening(message.slice(0..<32).copied())
         case .second:
             guard let message = try takeMessage(Self.laterBytes) else { return nil }
-            let payload: ResponderPayload = try decode(try read(message))
+            let payload: ResponderPayload = try decodePadded(try readNoiseMessage(message))
             stage = .judged
             return .responder(payload, try remoteKey())
         case .third:
             guard let message = try takeMessage(Self.laterBytes) else { return nil }
-            let payload: InitiatorPayload = try decode(try read(message))
+            let payload: InitiatorPayload = try decodePadded(try readNoiseMessage(message))
             stage = .judged
             return .initiator(payload, try remoteKey())
         case .over: throw .damaged
@@ -138,7 +138,7 @@ package struct LinkHandshake: Sendable {
     }
 
     /// The acceptor's answer to `key`: the pre-shared key, and the payload to send once the peer has proven that key.
-    package mutating func provide(
+    package mutating func provideKey(
         _ key: SecretBox, payload: ResponderPayload, generator: inout some RandomNumberGenerator
     ) throws(LinkError) -> Question? {
         guard stage == .key, let hello else { preconditionFailure("a key that nobody asked for") }
@@ -147,26 +147,26 @@ package struct LinkHandshake: Sendable {
             ephemeral: AgreementKey(random: &generator), sharedKey: key)
         self.payload = payload.encoded()
         stage = .first
-        return try proceed()
+        return try nextQuestion()
     }
 
     /// The acceptor's answer to `opening`: the ephemeral key is new.
-    package mutating func admit() throws(LinkError) -> Question? {
+    package mutating func admitOpening() throws(LinkError) -> Question? {
         precondition(stage == .opened, "an answer that nobody asked for")
         stage = .third
-        try write(padded(payload))
-        return try proceed()
+        try writeNoiseMessage(padded(payload))
+        return try nextQuestion()
     }
 
     /// The dialler's answer to `responder`, which opens the link at this end.
-    package mutating func answer(_ payload: InitiatorPayload) throws(LinkError) -> Established {
+    package mutating func acceptResponder(_ payload: InitiatorPayload) throws(LinkError) -> Established {
         precondition(stage == .judged, "an answer that nobody asked for")
-        try write(padded(payload.encoded()))
+        try writeNoiseMessage(padded(payload.encoded()))
         return try established()
     }
 
     /// The acceptor's answer to `initiator`, which opens the link at this end.
-    package mutating func finish() throws(LinkError) -> Established {
+    package mutating func acceptInitiator() throws(LinkError) -> Established {
         precondition(stage == .judged, "an answer that nobody asked for")
         return try established()
     }
@@ -191,27 +191,27 @@ extension LinkHandshake {
         return Bytes(buffer[2..<(2 + length)])
     }
 
-    private mutating func read(_ message: Bytes) throws(LinkError) -> Bytes {
+    private mutating func readNoiseMessage(_ message: Bytes) throws(LinkError) -> Bytes {
         do throws(NoiseError) {
-            guard let payload = try noise?.read(message) else { throw .forged }
+            guard let payload = try noise?.readMessage(message) else { throw .forged }
             return payload
         } catch {
             stage = .over
-            throw reason(of: error)
+            throw linkError(of: error)
         }
     }
 
     /// The link error for `error`, with no more detail than is safe to reveal.
-    private func reason(of error: NoiseError) -> LinkError {
+    private func linkError(of error: NoiseError) -> LinkError {
         switch error {
         case .forged, .weakKey: .refused
         case .length, .exhausted: .damaged
         }
     }
 
-    private mutating func write(_ payload: Bytes) throws(LinkError) {
+    private mutating func writeNoiseMessage(_ payload: Bytes) throws(LinkError) {
         do throws(NoiseError) {
-            guard let message = try noise?.write(payload) else { throw .forged }
+            guard let message = try noise?.writeMessage(payload) else { throw .forged }
             output.append(Bytes([UInt8(message.count >> 8), UInt8(message.count & 0xff)]))
             output.append(message)
         } catch {
@@ -229,7 +229,7 @@ extension LinkHandshake {
         return Bytes(array)
     }
 
-    private func decode<M: Message>(_ padded: Bytes) throws(LinkError) -> M {
+    private func decodePadded<M: Message>(_ padded: Bytes) throws(LinkError) -> M {
         guard let end = padded.lastIndex(where: { $0 != 0 }), padded[end] == 0x80 else { throw .malformed("padding") }
         guard let message = try? M.decode(padded.slice(0..<end)) else { throw .malformed("handshake payload") }
         return message

@@ -6,14 +6,14 @@ extension Multiplexer {
     /// Accepts received bytes and returns the messages that are now complete.
     ///
     /// - Throws: `LinkError` when the peer broke the framing; the channel can't go on.
-    package mutating func receive(_ bytes: Bytes, at now: Moment) throws(LinkError) -> [Incoming] {
+    package mutating func receiveBytes(_ bytes: Bytes, at now: Moment) throws(LinkError) -> [Incoming] {
         heardAt = max(heardAt, now)
         pingedAt = nil
         var messages: [Incoming] = []
         do throws(FrameError) {
             reader.append(bytes)
-            while let frame = try reader.next() {
-                if let message = try take(frame) { messages.append(message) }
+            while let frame = try reader.nextFrame() {
+                if let message = try receiveFrame(frame) { messages.append(message) }
             }
         } catch {
             switch error {
@@ -25,14 +25,14 @@ extension Multiplexer {
         return messages
     }
 
-    private mutating func take(_ frame: Frame) throws(FrameError) -> Incoming? {
+    private mutating func receiveFrame(_ frame: Frame) throws(FrameError) -> Incoming? {
         let type = FrameType(rawValue: frame.header.type)
         let stream = frame.header.stream
         guard carries(type) else { throw .malformed("a frame of type \(type.rawValue) on the other connection") }
         switch type {
         case .credit where stream != 0:
             guard let credit = try? Credit.decode(frame.body) else { throw .malformed("credit") }
-            try grant(Int(credit.bytes), to: stream)
+            try receiveCredit(Int(credit.bytes), to: stream)
             return nil
         case .ping where stream == 0:
             guard let ping = try? Ping.decode(frame.body) else { throw .malformed("ping") }
@@ -40,34 +40,34 @@ extension Multiplexer {
             if isFull { return nil }
             var pong = Pong()
             pong.number = ping.number
-            send(.pong, stream: 0, pong.encoded())
+            queueMessage(.pong, stream: 0, pong.encoded())
             return nil
         case .pong where stream == 0: return nil
         default: break
         }
-        guard try admit(frame, type) else {
+        guard try admitFrame(frame, type) else {
             if type.isSecret { frame.body.wipe() }
             return nil
         }
-        guard let body = try join(frame, type) else { return nil }
+        guard let body = try reassembleMessage(frame, type) else { return nil }
         if frame.header.flags.contains(.end) { streams.receivedEnd(type, stream) }
         return Incoming(type: type, stream: stream, flags: frame.header.flags, body: body)
     }
 
     /// Checks a frame against the open streams; `false`: the frame is late or exceeds the request limit, and is
     /// dropped.
-    private mutating func admit(_ frame: Frame, _ type: FrameType) throws(FrameError) -> Bool {
+    private mutating func admitFrame(_ frame: Frame, _ type: FrameType) throws(FrameError) -> Bool {
         let stream = frame.header.stream
         let goesOn = frame.header.flags.contains(.more)
         if type.isOpening, refused.contains(stream) {
             if !goesOn { refused.remove(stream) }
             return false
         }
-        if type.isOpening, partial[key(stream, type)] == nil {
-            switch try streams.accept(type, stream, most: isFull ? 0 : mostRequests) {
+        if type.isOpening, partial[partialKey(stream, type)] == nil {
+            switch try streams.acceptPeerStream(type, stream, most: isFull ? 0 : mostRequests) {
             case .open: break
             case .busy:
-                refuse(type, stream)
+                refuseAsBusy(type, stream)
                 guard refused.count < Self.mostPartial else { throw .tooLarge }
                 if goesOn { refused.insert(stream) }
                 return false
@@ -76,10 +76,10 @@ extension Multiplexer {
         guard type.isStreamed else { return true }
         // Credit is returned only for consumed data, so half a message could wait for ever.
         guard !goesOn, frame.body.count <= Limits.sentFrameBytes else { throw .malformed("data in parts") }
-        return try streams.spend(frame.body.count, of: stream, window: window)
+        return try streams.chargePeerCredit(frame.body.count, of: stream, window: window)
     }
 
-    private mutating func refuse(_ type: FrameType, _ stream: UInt32) {
+    private mutating func refuseAsBusy(_ type: FrameType, _ stream: UInt32) {
         let failure = Failure(
             .unavailable, "too many requests are under way on this connection", try: "again in a second")
         if type == .request {
@@ -87,18 +87,20 @@ extension Multiplexer {
             reply.failure = failure
             // A manager retries by itself: its clients are not to blame for this connection's load.
             if mostRequests == Self.requestsOfManager { reply.failure?.code = .notLeader }
-            send(.reply, stream: stream, flags: [.end, .response], reply.encoded())
+            queueMessage(.reply, stream: stream, flags: [.end, .response], reply.encoded())
         } else {
-            send(.failure, stream: stream, flags: [.end, .error, .response], failure.encoded())
+            queueMessage(.failure, stream: stream, flags: [.end, .error, .response], failure.encoded())
         }
     }
 
-    private func key(_ stream: UInt32, _ type: FrameType) -> UInt64 { UInt64(stream) << 16 | UInt64(type.rawValue) }
+    private func partialKey(_ stream: UInt32, _ type: FrameType) -> UInt64 {
+        UInt64(stream) << 16 | UInt64(type.rawValue)
+    }
 
     /// The message that a frame completes, if any. Messages of different types may interleave on one stream, since
     /// consensus overtakes the others.
-    private mutating func join(_ frame: Frame, _ type: FrameType) throws(FrameError) -> Bytes? {
-        let key = key(frame.header.stream, type)
+    private mutating func reassembleMessage(_ frame: Frame, _ type: FrameType) throws(FrameError) -> Bytes? {
+        let key = partialKey(frame.header.stream, type)
         let goesOn = frame.header.flags.contains(.more)
         let begun = partial[key]
         guard goesOn || begun != nil else { return frame.body }
@@ -110,7 +112,7 @@ extension Multiplexer {
         if goesOn {
             partialBytes += frame.body.count
             guard partialBytes <= mostPartialBytes else { throw .tooLarge }
-            partial[key, default: Partial()].parts.append(kept(frame.body, type))
+            partial[key, default: Partial()].parts.append(ownedCopy(frame.body, type))
             partial[key, default: Partial()].count = total
             return nil
         }
@@ -127,18 +129,18 @@ extension Multiplexer {
     }
 
     /// A copy of `part` in its own buffer: a small view would keep the whole received piece alive.
-    private func kept(_ part: Bytes, _ type: FrameType) -> Bytes {
+    private func ownedCopy(_ part: Bytes, _ type: FrameType) -> Bytes {
         let own = part.copied()
         if type.isSecret, own.owner.count != part.owner.count { part.wipe() }
         return own
     }
 
     /// Gives the peer credit for consumed data of a stream, at least half a window at a time.
-    package mutating func consumed(_ bytes: Int, of stream: UInt32) {
-        guard let owed = streams.consume(bytes, of: stream, atLeast: window / 2) else { return }
+    package mutating func returnCredit(_ bytes: Int, of stream: UInt32) {
+        guard let owed = streams.accrueCredit(bytes, of: stream, atLeast: window / 2) else { return }
         var credit = Credit()
         credit.bytes = UInt32(owed)
-        send(.credit, stream: stream, credit.encoded())
+        queueMessage(.credit, stream: stream, credit.encoded())
     }
 
     /// The bytes of the stream that wait for credit; its producer must pace itself by them.

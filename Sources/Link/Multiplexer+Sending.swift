@@ -7,7 +7,7 @@ extension Multiplexer {
     ///
     /// The body of a secret type belongs to the channel from now on, which wipes it, so it must not be a literal. A
     /// message that the peer would have to refuse ends this channel (`failure`), never the process.
-    package mutating func send(_ type: FrameType, stream: UInt32, flags: FrameFlags = [], _ body: Bytes) {
+    package mutating func queueMessage(_ type: FrameType, stream: UInt32, flags: FrameFlags = [], _ body: Bytes) {
         guard carries(type), body.count <= (type.isStreamed ? sentFrameBytes : Limits.messageBytes) else {
             if type.isSecret { body.wipe() }
             failure = .unsendable(type: type.rawValue, bytes: body.count)
@@ -22,7 +22,7 @@ extension Multiplexer {
                 part.flags.remove(.end)
             }
             offset = end
-            queue(part)
+            queueFrame(part)
         } while offset < body.count
         if flags.contains(.end) { streams.sentEnd(type, stream) }
     }
@@ -30,7 +30,7 @@ extension Multiplexer {
     /// Whether a type travels on this connection.
     func carries(_ type: FrameType) -> Bool { lane == nil || type.lane == nil || type.lane == lane }
 
-    mutating func queue(_ part: Queued) {
+    mutating func queueFrame(_ part: Queued) {
         guard queuedBytes + part.body.count <= Self.mostQueuedBytes else {
             failure = .unread
             return part.wipe()
@@ -44,21 +44,21 @@ extension Multiplexer {
             if part.flags.contains(.end) { windows[part.stream] = nil }
             return
         }
-        if part.type.isStreamed, windows[part.stream, default: SendingWindow(credit: window)].spends(part) {
+        if part.type.isStreamed, windows[part.stream, default: SendingWindow(credit: window)].spendCredit(part) {
             queues[Int(part.type.priority)].append(part)
             if part.flags.contains(.end) { windows[part.stream] = nil }
         } else {
-            windows[part.stream]?.hold(part)
+            windows[part.stream]?.holdFrame(part)
             creditlessBytes += part.wireBytes
         }
     }
 
     /// - Throws: `FrameError.malformed` if the total credit would exceed `mostCredit`.
-    mutating func grant(_ bytes: Int, to stream: UInt32) throws(FrameError) {
+    mutating func receiveCredit(_ bytes: Int, to stream: UInt32) throws(FrameError) {
         guard let credit = windows[stream]?.credit else { return }
         guard credit + bytes <= Self.mostCredit else { throw .malformed("more credit than there is") }
-        windows[stream]?.add(bytes)
-        while let part = windows[stream]?.next() {
+        windows[stream]?.addCredit(bytes)
+        while let part = windows[stream]?.nextSendableFrame() {
             creditlessBytes -= part.wireBytes
             queues[Int(part.type.priority)].append(part)
             // The window is kept until the last of its frames has left.
@@ -67,7 +67,7 @@ extension Multiplexer {
     }
 
     /// The next frames, about `budget` bytes of them, in the order in which they must be written.
-    package mutating func take(_ budget: Int) -> [Piece] {
+    package mutating func takeFrames(_ budget: Int) -> [Piece] {
         var pieces: [Piece] = []
         var taken = 0
         for queue in queues.indices {

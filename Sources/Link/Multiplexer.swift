@@ -127,15 +127,15 @@ package struct Multiplexer: Sendable {
     /// The bytes that this channel holds: unsent frames and incomplete messages.
     package var heldBytes: Int { queuedBytes + partialBytes + reader.heldBytes }
 
-    package mutating func openStream() -> UInt32 { streams.open() }
+    package mutating func openStream() -> UInt32 { streams.openLocalStream() }
     /// Whether this end has nearly run out of stream numbers: the channel must be replaced by a new one.
     package var isUsedUp: Bool { streams.isUsedUp }
 
     /// Forgets a stream that ended.
     package mutating func closeStream(_ stream: UInt32) {
-        streams.close(stream)
+        streams.removeStream(stream)
         if var window = windows.removeValue(forKey: stream) {
-            window.drop { part in
+            window.dropHeldFrames { part in
                 queuedBytes -= part.wireBytes
                 creditlessBytes -= part.wireBytes
                 part.wipe()
@@ -151,11 +151,11 @@ package struct Multiplexer: Sendable {
     }
 
     /// Wipes and drops all queued frames and incomplete messages, when the channel has ended.
-    package mutating func discard() {
+    package mutating func discardBuffers() {
         for queue in queues.indices {
             for part in queues[queue][heads[queue]...] { part.wipe() }
         }
-        for stream in windows.keys { windows[stream]?.drop { $0.wipe() } }
+        for stream in windows.keys { windows[stream]?.dropHeldFrames { $0.wipe() } }
         for message in partial.values {
             for part in message.parts { part.wipe() }
         }
@@ -192,7 +192,7 @@ extension Multiplexer {
     /// Checks the clock: pings a silent peer, and gives up on one that stays silent or does not read.
     ///
     /// - Throws: `LinkError.silent`, or `failure`.
-    package mutating func tick(at now: Moment) throws(LinkError) {
+    package mutating func checkKeepalive(at now: Moment) throws(LinkError) {
         idleSince = streams.isEmpty ? (streams.wasUsed ? now : idleSince ?? now) : nil
         streams.wasUsed = false
         if let failure { throw failure }
@@ -203,12 +203,12 @@ extension Multiplexer {
             pingedAt = now
             var ping = Ping()
             ping.number = pings
-            send(.ping, stream: 0, ping.encoded())
+            queueMessage(.ping, stream: 0, ping.encoded())
         }
     }
 
     /// For how long no stream has been open, counted from the first tick without one.
-    package func idle(at now: Moment) -> Duration { streams.wasUsed ? .zero : idleSince.map { now - $0 } ?? .zero }
+    package func idleTime(at now: Moment) -> Duration { streams.wasUsed ? .zero : idleSince.map { now - $0 } ?? .zero }
 
     /// Restarts the idle time, because a stream is about to be opened.
     package mutating func resetIdle() { idleSince = nil }

@@ -39,7 +39,7 @@ package struct Records: Sendable {
                 let record = unsafe UnsafeMutableRawBufferPointer(
                     rebasing: UnsafeMutableRawBufferPointer(output)[count..<count + plain + overhead])
                 do throws(NoiseError) {
-                    try unsafe seal(plain, of: &source, into: record)
+                    try unsafe sealRecord(plain, of: &source, into: record)
                 } catch {
                     isExhausted = true
                 }
@@ -52,7 +52,7 @@ package struct Records: Sendable {
     }
 
     /// Fills `record` from the next `count` bytes of `source`: a length of two bytes, then the ciphertext.
-    private mutating func seal(
+    private mutating func sealRecord(
         _ count: Int, of source: inout PieceReader, into record: UnsafeMutableRawBufferPointer
     ) throws(NoiseError) {
         let length = count + TransportCipher.tagBytes

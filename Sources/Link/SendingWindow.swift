@@ -21,21 +21,21 @@ struct SendingWindow: Sendable {
     var waiting: ArraySlice<Queued> { held[head...] }
 
     /// Whether `part`, whose type is streamed, may be sent at once; if so, its size is deducted from the credit.
-    mutating func spends(_ part: Queued) -> Bool {
+    mutating func spendCredit(_ part: Queued) -> Bool {
         guard !isHolding, credit > 0 else { return false }
         credit -= part.body.count
         return true
     }
 
-    mutating func hold(_ part: Queued) {
+    mutating func holdFrame(_ part: Queued) {
         held.append(part)
         heldBytes += part.body.count
     }
 
-    mutating func add(_ credit: Int) { self.credit += credit }
+    mutating func addCredit(_ credit: Int) { self.credit += credit }
 
     /// The next frame that may be sent now.
-    mutating func next() -> Queued? {
+    mutating func nextSendableFrame() -> Queued? {
         guard isHolding, credit > 0 else { return nil }
         let part = held[head]
         // Release the body now, not when its slot is reused.
@@ -51,7 +51,7 @@ struct SendingWindow: Sendable {
     }
 
     /// Drops all waiting frames.
-    mutating func drop(_ body: (Queued) -> Void) {
+    mutating func dropHeldFrames(_ body: (Queued) -> Void) {
         for part in waiting { body(part) }
         held = []
         head = 0

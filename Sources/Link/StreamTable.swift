@@ -42,7 +42,7 @@ struct StreamTable: Sendable {
     /// Whether the stream numbers are nearly exhausted.
     var isUsedUp: Bool { next > .max - 1 << 24 }
 
-    mutating func open() -> UInt32 {
+    mutating func openLocalStream() -> UInt32 {
         precondition(next < .max - 2, "a channel has no more streams")
         defer { next += 2 }
         wasUsed = true
@@ -53,7 +53,7 @@ struct StreamTable: Sendable {
     /// Opens a stream of the peer.
     ///
     /// - Throws: `FrameError.malformed` for a number that is not the peer's to open, or is already open.
-    mutating func accept(_ type: FrameType, _ stream: UInt32, most: Int) throws(FrameError) -> Verdict {
+    mutating func acceptPeerStream(_ type: FrameType, _ stream: UInt32, most: Int) throws(FrameError) -> Verdict {
         guard stream != 0, stream.isMultiple(of: 2) == isDialler, !isOpen(stream) else {
             throw .malformed("stream \(stream) is not the peer's to open")
         }
@@ -62,7 +62,7 @@ struct StreamTable: Sendable {
             guard requests < most else { return .busy }
             requests += 1
         } else {
-            if let snapshot { close(snapshot) }
+            if let snapshot { removeStream(snapshot) }
             snapshot = stream
         }
         wasUsed = true
@@ -70,7 +70,7 @@ struct StreamTable: Sendable {
         return .open
     }
 
-    mutating func close(_ stream: UInt32) {
+    mutating func removeStream(_ stream: UInt32) {
         guard let gone = streams.removeValue(forKey: stream) else { return }
         if gone.isRequest { requests -= 1 }
         if snapshot == stream { snapshot = nil }
@@ -81,11 +81,11 @@ struct StreamTable: Sendable {
     mutating func sentEnd(_ type: FrameType, _ stream: UInt32) {
         // A request carries END at once, but its stream stays open for the answer.
         let isLastWord = [.execSignal, .logsEnd, .failure].contains(type)
-        if !isOurs(stream) || isLastWord { close(stream) }
+        if !isOurs(stream) || isLastWord { removeStream(stream) }
     }
 
     mutating func receivedEnd(_ type: FrameType, _ stream: UInt32) {
-        if isOurs(stream) || type == .failure { close(stream) }
+        if isOurs(stream) || type == .failure { removeStream(stream) }
     }
 }
 
@@ -95,7 +95,7 @@ extension StreamTable {
     /// Charges received data to its stream's credit; `false`: the stream is not open.
     ///
     /// - Throws: `FrameError.malformed` when the peer had no credit left.
-    mutating func spend(_ bytes: Int, of stream: UInt32, window: Int) throws(FrameError) -> Bool {
+    mutating func chargePeerCredit(_ bytes: Int, of stream: UInt32, window: Int) throws(FrameError) -> Bool {
         guard var open = streams[stream] else { return false }
         let lent = open.lent ?? window
         guard lent > 0 else { throw .malformed("data on stream \(stream) beyond its credit") }
@@ -105,7 +105,7 @@ extension StreamTable {
     }
 
     /// The credit to grant now, once it is enough to be worth a frame.
-    mutating func consume(_ bytes: Int, of stream: UInt32, atLeast: Int) -> Int? {
+    mutating func accrueCredit(_ bytes: Int, of stream: UInt32, atLeast: Int) -> Int? {
         guard var open = streams[stream], let lent = open.lent else { return nil }
         open.owed += bytes
         defer { streams[stream] = open }

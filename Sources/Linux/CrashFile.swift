@@ -17,7 +17,7 @@ package struct CrashFile {
 
     /// Reads the earlier crashes, and arranges for this process to record its own. Once per process, on the loop's
     /// thread.
-    package func open() throws(SystemError) -> Caution {
+    package func startRecording() throws(SystemError) -> Caution {
         let size = MemoryLayout<cl_crash>.size
         let found = (try? files.read(path, limit: 2 * Self.mostRecords * size)) ?? Bytes()
         let count = found.count / size

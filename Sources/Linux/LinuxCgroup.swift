@@ -23,7 +23,7 @@ final class LinuxCgroup: Cgroup {
     private var unified: String? { places.first { $0.top == host.unified }?.path }
 
     /// The directory in a version 1 hierarchy.
-    private func separate(_ controller: String) -> String? {
+    private func version1Directory(_ controller: String) -> String? {
         guard let top = host.top(controller) else { return nil }
         return places.first { $0.top == top }?.path
     }
@@ -32,40 +32,40 @@ final class LinuxCgroup: Cgroup {
 
     // MARK: - Limits
 
-    func update(_ limits: TaskLimits) throws(SystemError) {
+    func applyLimits(_ limits: TaskLimits) throws(SystemError) {
         try limitMemory(limits)
-        try limit(
+        try applyLimit(
             "the number of processes", limits.processes != nil, unified: "pids.max", separate: ("pids", "pids.max"),
             limits.processes.map(String.init) ?? "max")
         try limitProcessor(limits)
     }
 
     /// Writes one limit to its control file. The file may be missing if the limit is not `wanted`.
-    private func limit(
+    private func applyLimit(
         _ what: String, _ wanted: Bool, unified file: String, separate old: (controller: String, file: String),
         _ value: String, _ oldValue: String? = nil
     ) throws(SystemError) {
         if let unified, Self.exists(unified + "/" + file) {
-            try set(unified + "/" + file, value, what)
-        } else if let directory = separate(old.controller) {
-            try set(directory + "/" + old.file, oldValue ?? value, what)
+            try writeLimit(unified + "/" + file, value, what)
+        } else if let directory = version1Directory(old.controller) {
+            try writeLimit(directory + "/" + old.file, oldValue ?? value, what)
         } else if wanted {
             throw SystemError(
                 "limit \(what) of", name, code: ENOTSUP, detail: "this host has no control group controller for it")
         }
     }
 
-    private func set(_ path: String, _ value: String, _ what: String) throws(SystemError) {
+    private func writeLimit(_ path: String, _ value: String, _ what: String) throws(SystemError) {
         let code = writeControl(path, value)
         guard code == 0 else { throw SystemError("limit \(what) of", name, code: code) }
     }
 
     private func limitMemory(_ limits: TaskLimits) throws(SystemError) {
         let wanted = limits.memoryBytes
-        if let directory = separate("memory"), unified.map({ Self.exists($0 + "/memory.max") }) != true {
+        if let directory = version1Directory("memory"), unified.map({ Self.exists($0 + "/memory.max") }) != true {
             try limitOldMemory(directory, limits)
         } else {
-            try limit(
+            try applyLimit(
                 "memory", wanted != nil, unified: "memory.max", separate: ("memory", ""),
                 wanted.map(String.init) ?? "max")
             if let unified {
@@ -83,7 +83,7 @@ final class LinuxCgroup: Cgroup {
         let swapless = limits.forbidsSwap && limits.memoryBytes != nil
         // The combined limit is lifted first: otherwise the kernel refuses either raising or lowering the two limits.
         _ = writeControl(both, "-1")
-        try set(memory, value, "memory")
+        try writeLimit(memory, value, "memory")
         if swapless { _ = writeControl(both, value) }
     }
 
@@ -99,19 +99,21 @@ final class LinuxCgroup: Cgroup {
             if wanted < 10_000_000 { period = 1_000_000 }
             quota = (wanted / 1000).multipliedReportingOverflow(by: period / 1000).partialValue / 1000
         }
-        if let directory = separate("cpu"), unified.map({ Self.exists($0 + "/cpu.max") }) != true {
+        if let directory = version1Directory("cpu"), unified.map({ Self.exists($0 + "/cpu.max") }) != true {
             _ = writeControl(directory + "/cpu.cfs_quota_us", "-1")
-            try set(directory + "/cpu.cfs_period_us", "\(period)", what)
-            try set(directory + "/cpu.cfs_quota_us", quota.map(String.init) ?? "-1", what)
+            try writeLimit(directory + "/cpu.cfs_period_us", "\(period)", what)
+            try writeLimit(directory + "/cpu.cfs_quota_us", quota.map(String.init) ?? "-1", what)
         } else {
             let value = quota.map(String.init) ?? "max"
-            try limit(what, quota != nil, unified: "cpu.max", separate: ("cpu", ""), "\(value) \(period)")
+            try applyLimit(what, quota != nil, unified: "cpu.max", separate: ("cpu", ""), "\(value) \(period)")
         }
     }
 
     func memoryKills() -> UInt64 {
         var text = unified.map { readSmall($0 + "/memory.events") } ?? ""
-        if text.isEmpty, let directory = separate("memory") { text = readSmall(directory + "/memory.oom_control") }
+        if text.isEmpty, let directory = version1Directory("memory") {
+            text = readSmall(directory + "/memory.oom_control")
+        }
         return Self.value("oom_kill", in: text) ?? 0
     }
 
@@ -120,27 +122,29 @@ final class LinuxCgroup: Cgroup {
     func usage() -> TaskUsage {
         var usage = TaskUsage()
         usage.processorNanoseconds =
-            separate("cpuacct").flatMap { Self.number($0 + "/cpuacct.usage") }
+            version1Directory("cpuacct").flatMap { Self.readNumber($0 + "/cpuacct.usage") }
             ?? unified.flatMap { Self.value("usage_usec", in: readSmall($0 + "/cpu.stat")) }.map { $0 &* 1000 }
         usage.memoryBytes = usedMemory()
         usage.processes =
-            unified.flatMap { Self.number($0 + "/pids.current") }
-            ?? separate("pids").flatMap { Self.number($0 + "/pids.current") }
+            unified.flatMap { Self.readNumber($0 + "/pids.current") }
+            ?? version1Directory("pids").flatMap { Self.readNumber($0 + "/pids.current") }
         return usage
     }
 
     /// The memory in use, without the inactive file cache, which the kernel reclaims when needed.
     private func usedMemory() -> UInt64? {
-        if let unified, let all = Self.number(unified + "/memory.current") {
+        if let unified, let all = Self.readNumber(unified + "/memory.current") {
             return all - min(all, Self.value("inactive_file", in: readSmall(unified + "/memory.stat")) ?? 0)
         }
-        guard let directory = separate("memory"), let all = Self.number(directory + "/memory.usage_in_bytes") else {
+        guard let directory = version1Directory("memory"),
+            let all = Self.readNumber(directory + "/memory.usage_in_bytes")
+        else {
             return nil
         }
         return all - min(all, Self.value("total_inactive_file", in: readSmall(directory + "/memory.stat")) ?? 0)
     }
 
-    private static func number(_ path: String) -> UInt64? { UInt64(readSmall(path).dropLast()) }
+    private static func readNumber(_ path: String) -> UInt64? { UInt64(readSmall(path).dropLast()) }
 
     /// The number in the line of `name`.
     private static func value(_ name: String, in text: String) -> UInt64? {
@@ -170,7 +174,7 @@ final class LinuxCgroup: Cgroup {
     func kill() throws(SystemError) {
         if let unified { _ = writeControl(unified + "/cgroup.kill", "1") }
         // Frozen members can't fork children that would be missed.
-        let freezer = separate("freezer").map { $0 + "/freezer.state" }
+        let freezer = version1Directory("freezer").map { $0 + "/freezer.state" }
         if let freezer { _ = writeControl(freezer, "FROZEN") }
         killEach()
         if let freezer {

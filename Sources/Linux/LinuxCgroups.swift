@@ -17,8 +17,8 @@ package final class LinuxCgroups: Cgroups {
 
     package var layout: String { host.name }
 
-    package func make(_ name: String, _ limits: TaskLimits) throws(SystemError) -> any Cgroup {
-        Self.check(name)
+    package func makeCgroup(_ name: String, _ limits: TaskLimits) throws(SystemError) -> any Cgroup {
+        Self.checkGroupName(name)
         var directories: [(top: String, path: String)] = []
         for top in host.tops {
             switch makeDirectory(name, below: top) {
@@ -32,15 +32,15 @@ package final class LinuxCgroups: Cgroups {
         }
         let group = LinuxCgroup(name, host, directories)
         guard !group.isPopulated() else { throw SystemError("make the control group", name, code: EEXIST) }
-        do throws(SystemError) { try group.update(limits) } catch {
+        do throws(SystemError) { try group.applyLimits(limits) } catch {
             group.abandon()
             throw error
         }
         return group
     }
 
-    package func find(_ name: String) -> (any Cgroup)? {
-        Self.check(name)
+    package func findCgroup(_ name: String) -> (any Cgroup)? {
+        Self.checkGroupName(name)
         var directories: [(top: String, path: String)] = []
         for top in host.tops {
             let path = "\(top)/\(Self.parent)/\(name)"
@@ -49,7 +49,7 @@ package final class LinuxCgroups: Cgroups {
         return directories.isEmpty ? nil : LinuxCgroup(name, host, directories)
     }
 
-    private static func check(_ name: String) {
+    private static func checkGroupName(_ name: String) {
         let parts = name.split(separator: "/", omittingEmptySubsequences: false)
         precondition(
             parts.count <= 2 && parts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." },

@@ -7,7 +7,7 @@ import Seams
 package final class LinuxFiles: Files {
     package init() {}
 
-    private func check(_ result: Int32, _ operation: String, _ path: String) throws(SystemError) {
+    private func checkResult(_ result: Int32, _ operation: String, _ path: String) throws(SystemError) {
         guard result == 0 else { throw SystemError(operation, path, code: errno) }
     }
 
@@ -26,8 +26,8 @@ package final class LinuxFiles: Files {
         let file = try LinuxFile(temporary, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW)
         do throws(SystemError) {
             try file.write([content], at: 0)
-            try check(fchmod(file.descriptor, mode), "set the mode of", temporary)
-            try check(fsync(file.descriptor), "synchronise", temporary)
+            try checkResult(fchmod(file.descriptor, mode), "set the mode of", temporary)
+            try checkResult(fsync(file.descriptor), "synchronise", temporary)
             try rename(temporary, to: path)
         } catch {
             _ = try? remove(temporary)
@@ -42,8 +42,8 @@ package final class LinuxFiles: Files {
         let file = try LinuxFile(path, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW)
         do throws(SystemError) {
             try unsafe content.borrow { (bytes) throws(SystemError) in try unsafe file.write(bytes, at: 0) }
-            try check(fchown(file.descriptor, uid, gid), "set the owner of", path)
-            try check(fchmod(file.descriptor, mode), "set the mode of", path)
+            try checkResult(fchown(file.descriptor, uid, gid), "set the owner of", path)
+            try checkResult(fchmod(file.descriptor, mode), "set the mode of", path)
         } catch {
             // A partly written secret must not be left behind.
             _ = try? remove(path)
@@ -66,7 +66,7 @@ package final class LinuxFiles: Files {
     }
 
     package func makeDirectory(_ path: String, mode: UInt32) throws(SystemError) {
-        try check(unsafe mkdir(path, 0o700), "make the directory", path)
+        try checkResult(unsafe mkdir(path, 0o700), "make the directory", path)
         try setMode(path, mode)
     }
 
@@ -111,7 +111,7 @@ package final class LinuxFiles: Files {
     @discardableResult
     package func remove(_ path: String) throws(SystemError) -> Bool {
         guard let found = try status(path) else { return false }
-        try check(found.kind == .directory ? unsafe rmdir(path) : unsafe unlink(path), "remove", path)
+        try checkResult(found.kind == .directory ? unsafe rmdir(path) : unsafe unlink(path), "remove", path)
         return true
     }
 
@@ -123,7 +123,7 @@ package final class LinuxFiles: Files {
 
     private func removeTree(_ path: String, device: UInt64) throws(SystemError) {
         var found = stat()
-        try check(unsafe lstat(path, &found), "inspect", path)
+        try checkResult(unsafe lstat(path, &found), "inspect", path)
         // Only folders are compared: on overlayfs a file has the device of its layer. A mounted file can't be removed.
         if found.st_mode & S_IFMT == S_IFDIR {
             guard UInt64(found.st_dev) == device else { throw SystemError("remove", path, code: EXDEV) }
@@ -133,16 +133,16 @@ package final class LinuxFiles: Files {
     }
 
     package func rename(_ from: String, to: String) throws(SystemError) {
-        try check(unsafe Glibc.rename(from, to), "rename", from)
+        try checkResult(unsafe Glibc.rename(from, to), "rename", from)
     }
 
     func setMode(_ path: String, _ mode: UInt32) throws(SystemError) {
-        try check(unsafe fchmodat(AT_FDCWD, path, mode, AT_SYMLINK_NOFOLLOW), "set the mode of", path)
+        try checkResult(unsafe fchmodat(AT_FDCWD, path, mode, AT_SYMLINK_NOFOLLOW), "set the mode of", path)
     }
 
     package func syncDirectory(_ path: String) throws(SystemError) {
         let directory = try LinuxFile(path, O_RDONLY | O_DIRECTORY)
-        try check(fsync(directory.descriptor), "synchronise", path)
+        try checkResult(fsync(directory.descriptor), "synchronise", path)
     }
 
     package func open(_ path: String, create: Bool) throws(SystemError) -> any OpenFile {
@@ -153,7 +153,7 @@ package final class LinuxFiles: Files {
         // The folder's lock holds even if the file is removed.
         let folder = try LinuxFile(parent(path), O_RDONLY | O_DIRECTORY)
         let file = try LinuxFile(path, O_RDWR | O_CREAT | O_NOFOLLOW)
-        for descriptor in [folder.descriptor, file.descriptor] where !take(descriptor) {
+        for descriptor in [folder.descriptor, file.descriptor] where !takeLock(descriptor) {
             guard errno == EWOULDBLOCK else { throw SystemError("lock", path, code: errno) }
             let owner = (try? file.read(at: 0, count: 32).text) ?? ""
             throw SystemError(
@@ -166,7 +166,7 @@ package final class LinuxFiles: Files {
     }
 
     /// Takes a lock, retrying briefly: a child that the last owner was spawning holds its locks until the exec.
-    private func take(_ descriptor: Int32) -> Bool {
+    private func takeLock(_ descriptor: Int32) -> Bool {
         for _ in 0..<20 {
             if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return true }
             guard errno == EWOULDBLOCK else { return false }

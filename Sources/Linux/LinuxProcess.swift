@@ -18,7 +18,7 @@ final class LinuxProcess: ProcessHandle {
         self.startTime = startTime
         poll = try Poll(loop, pidfd)
         poll.ready = { [self] _, _ in reap() }
-        poll.want(read: true, write: false)
+        poll.setInterest(read: true, write: false)
     }
 
     private func reap() {

@@ -5,7 +5,7 @@ import Model
 import Seams
 
 /// Text that a C function writes into a buffer, or its negative errno.
-func text(_ size: Int, _ body: (UnsafeMutablePointer<CChar>) -> Int32) -> (code: Int32, lines: [String]) {
+func linesFromC(_ size: Int, _ body: (UnsafeMutablePointer<CChar>) -> Int32) -> (code: Int32, lines: [String]) {
     unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: size) { buffer in
         unsafe buffer[0] = 0
         let code = unsafe body(buffer.baseAddress!)
@@ -16,14 +16,14 @@ func text(_ size: Int, _ body: (UnsafeMutablePointer<CChar>) -> Int32) -> (code:
 
 extension Loop: Network {
     package func addresses() -> [HostAddress] {
-        unsafe text(16_384) { unsafe cl_addresses($0, 16_384) }.lines.sorted().map { line in
+        unsafe linesFromC(16_384) { unsafe cl_addresses($0, 16_384) }.lines.sorted().map { line in
             let words = line.split(separator: " ").map(String.init)
             return HostAddress(interface: words[words.count - 1], address: words[0])
         }
     }
 
     package func source(toward address: String) -> String? {
-        unsafe text(64) { unsafe cl_source_address(address, $0, 64) }.lines.first
+        unsafe linesFromC(64) { unsafe cl_source_address(address, $0, 64) }.lines.first
     }
 
     package func listen(
@@ -37,7 +37,7 @@ extension Loop: Network {
             }
             let descriptor = unsafe cl_tcp_listen(number, port)
             guard descriptor >= 0 else { throw SystemError("listen on", address.description, code: descriptor) }
-            return try LoopListener(self, descriptor, Self.name(descriptor, peer: false), accepted)
+            return try LoopListener(self, descriptor, Self.socketAddress(descriptor, peer: false), accepted)
         case .unix(let path):
             let descriptor = Self.bind(path)
             guard descriptor >= 0 else { throw SystemError("listen on", address.description, code: descriptor) }
@@ -79,7 +79,7 @@ extension Loop: Network {
     /// Resolves a host to numeric addresses; may block for many seconds if `host` is a name.
     static func resolve(_ host: String) -> Result<[String], SystemError> {
         if isNumeric(host) { return .success([host]) }
-        let found = unsafe text(4096) { out in unsafe cl_resolve(host, out, 4096) }
+        let found = unsafe linesFromC(4096) { out in unsafe cl_resolve(host, out, 4096) }
         guard found.code != 0 else { return .success(found.lines) }
         var error = SystemError("resolve", host, code: found.code)
         if error.code == EAGAIN { error.detail = "the name \(host) can't be resolved: no DNS server answers" }
@@ -87,18 +87,18 @@ extension Loop: Network {
         return .failure(error)
     }
 
-    static func name(_ descriptor: Descriptor, peer: Bool) -> SocketAddress {
+    static func socketAddress(_ descriptor: Descriptor, peer: Bool) -> SocketAddress {
         var port: UInt16 = 0
-        let found = unsafe text(64) { unsafe cl_socket_name(descriptor, peer, $0, 64, &port) }
+        let found = unsafe linesFromC(64) { unsafe cl_socket_name(descriptor, peer, $0, 64, &port) }
         return .tcp(host: found.lines.first ?? "", port: port)
     }
 
     /// A connection over a connected socket, which it owns.
-    func adopt(_ descriptor: Descriptor, _ address: SocketAddress) throws(SystemError) -> Stream {
+    func adoptSocket(_ descriptor: Descriptor, _ address: SocketAddress) throws(SystemError) -> Stream {
         switch address {
         case .tcp:
             cl_tcp_options(descriptor)
-            return try Stream(self, descriptor, peer: Self.name(descriptor, peer: true))
+            return try Stream(self, descriptor, peer: Self.socketAddress(descriptor, peer: true))
         case .unix:
             var who = Credentials(uid: .max, gid: .max, pid: 0)
             let code = unsafe cl_peer_credentials(descriptor, &who.uid, &who.gid, &who.pid)
@@ -125,7 +125,7 @@ final class LoopListener: Listener {
         poll = try Poll(loop, descriptor)
         spare = unsafe open("/dev/null", O_RDONLY | O_CLOEXEC)
         poll.ready = { [unowned self] _, _ in accept(accepted) }
-        poll.want(read: true, write: false)
+        poll.setInterest(read: true, write: false)
     }
 
     private func accept(_ accepted: (any Connection) -> Void) {
@@ -140,7 +140,7 @@ final class LoopListener: Listener {
             }
             if descriptor == -ECONNABORTED || descriptor == -EINTR { continue }
             guard descriptor >= 0 else { return }
-            if let stream = try? loop.adopt(descriptor, address) { accepted(stream) }
+            if let stream = try? loop.adoptSocket(descriptor, address) { accepted(stream) }
         }
     }
 
@@ -173,22 +173,22 @@ final class Dial: Dialing {
         self.loop = loop
         self.address = address
         self.done = done
-        alarm = loop.after(timeout) { [self] in finish(.failure(failure(ETIMEDOUT))) }
+        alarm = loop.after(timeout) { [self] in finishDial(.failure(failure(ETIMEDOUT))) }
         switch address {
         case .unix(let path):
             loop.after(.zero) { [self] in
                 guard self.done != nil else { return }
                 let descriptor = unsafe cl_unix_connect(path)
-                if descriptor < 0 { finish(.failure(failure(descriptor))) } else { connected(descriptor) }
+                if descriptor < 0 { finishDial(.failure(failure(descriptor))) } else { socketConnected(descriptor) }
             }
         case .tcp(let host, _):
-            loop.names.find(host) { [self] found in
+            loop.names.lookUpHost(host) { [self] found in
                 switch found {
-                case .failure(let error): finish(.failure(error))
+                case .failure(let error): finishDial(.failure(error))
                 case .success(let numbers):
                     left = numbers
                     share = .milliseconds(timeout.milliseconds / UInt64(max(1, numbers.count)))
-                    next(EADDRNOTAVAIL)
+                    dialNextAddress(EADDRNOTAVAIL)
                 }
             }
         }
@@ -198,48 +198,48 @@ final class Dial: Dialing {
         SystemError("connect to", address.description, code: wasReset ? ECONNRESET : code)
     }
 
-    private func next(_ code: Int32) {
+    private func dialNextAddress(_ code: Int32) {
         turn?.cancel()
         turn = nil
         guard done != nil, case .tcp(_, let port) = address else { return }
         if abs(code) == ECONNRESET { wasReset = true }
-        guard !left.isEmpty else { return finish(.failure(failure(code))) }
+        guard !left.isEmpty else { return finishDial(.failure(failure(code))) }
         let descriptor = unsafe cl_tcp_connect(left.removeFirst(), port)
-        guard descriptor >= 0 else { return next(descriptor) }
-        guard let poll = try? Poll(loop, descriptor) else { return next(ENOMEM) }
+        guard descriptor >= 0 else { return dialNextAddress(descriptor) }
+        guard let poll = try? Poll(loop, descriptor) else { return dialNextAddress(ENOMEM) }
         self.poll = poll
         poll.ready = { [self] _, _ in
             let code = cl_socket_error(descriptor)
             self.poll = nil
             if code != 0 {
                 poll.close()
-                return next(code)
+                return dialNextAddress(code)
             }
             // libuv can watch a descriptor only once, so the connection gets a duplicate.
             let own = fcntl(descriptor, F_DUPFD_CLOEXEC, 3)
             poll.close()
-            if own < 0 { next(EMFILE) } else { connected(own) }
+            if own < 0 { dialNextAddress(EMFILE) } else { socketConnected(own) }
         }
-        poll.want(read: false, write: true)
+        poll.setInterest(read: false, write: true)
         guard !left.isEmpty else { return }
         turn = loop.after(share) { [self] in
             self.poll = nil
             poll.close()
-            next(ETIMEDOUT)
+            dialNextAddress(ETIMEDOUT)
         }
     }
 
-    private func connected(_ descriptor: Descriptor) {
+    private func socketConnected(_ descriptor: Descriptor) {
         do throws(SystemError) {
-            let stream = try loop.adopt(descriptor, address)
+            let stream = try loop.adoptSocket(descriptor, address)
             if case .unix = address { stream.hasLocalServer = true }
-            finish(.success(stream))
+            finishDial(.success(stream))
         } catch {
-            finish(.failure(error))
+            finishDial(.failure(error))
         }
     }
 
-    private func finish(_ result: Result<any Connection, SystemError>) {
+    private func finishDial(_ result: Result<any Connection, SystemError>) {
         let done = done
         self.done = nil
         alarm?.cancel()
@@ -253,7 +253,7 @@ final class Dial: Dialing {
 
     func cancel() {
         guard done != nil else { return }
-        loop.atEndOfTurn { [self] in finish(.failure(failure(ECANCELED))) }
-        loop.nudge()
+        loop.atEndOfTurn { [self] in finishDial(.failure(failure(ECANCELED))) }
+        loop.ensureTurnEnds()
     }
 }

@@ -49,7 +49,7 @@ extension Loop: Processes {
         return "/proc/self/fd/\(file)"
     }
 
-    package func adopt(pid: Int32, startTime: UInt64?) throws(SystemError) -> any ProcessHandle {
+    package func adoptProcess(pid: Int32, startTime: UInt64?) throws(SystemError) -> any ProcessHandle {
         let pidfd = cl_pidfd_open(pid)
         guard pidfd >= 0 else { throw SystemError("find process", "\(pid)", code: pidfd) }
         // The start time is read after the pidfd is open, so that both refer to the same process.
@@ -89,7 +89,7 @@ extension Loop: Processes {
         _ = Glibc.close(descriptor)
     }
 
-    package func stream(_ descriptor: Descriptor) throws(SystemError) -> any Connection {
+    package func openPipeStream(_ descriptor: Descriptor) throws(SystemError) -> any Connection {
         let code = cl_set_nonblocking(descriptor)
         guard code == 0 else {
             closeDescriptor(descriptor)

@@ -28,7 +28,7 @@ final class LoopSignal: Seams.Timer {
             uv,
             { handle, _ in
                 let signal = unsafe Unmanaged<LoopSignal>.fromOpaque(handle!.pointee.data).takeUnretainedValue()
-                signal.loop.enter()
+                signal.loop.beginTurn()
                 signal.handler?()
             }, number)
         guard code == 0 else {

@@ -9,7 +9,7 @@ extension Loop {
     /// Reads or writes as `descriptor` was opened, on a thread, since the kernel can't watch a file, and making a
     /// terminal non-blocking would make it so for the shell too. `descriptor` stays open and its flags untouched. An
     /// input closes as `ended`. Writing to an input, or pausing an output, has no effect.
-    package func standard(_ descriptor: Descriptor, writes: Bool) throws(SystemError) -> any Connection {
+    package func standardStream(_ descriptor: Descriptor, writes: Bool) throws(SystemError) -> any Connection {
         try StandardStream(self, descriptor, writes: writes)
     }
 }
@@ -50,7 +50,7 @@ final class StandardStream: Connection {
         worker = loop.makeSerial(writes ? "output" : "input", bound: 2)
     }
 
-    func start(_ events: any ConnectionEvents) {
+    func startEvents(_ events: any ConnectionEvents) {
         precondition(self.events == nil, "a connection starts once")
         self.events = events
         resume()
@@ -63,7 +63,7 @@ final class StandardStream: Connection {
 
     func resume() {
         isPaused = false
-        read()
+        submitRead()
     }
 
     private func write(_ pieces: [Bytes], areSecret: Bool) {
@@ -76,56 +76,56 @@ final class StandardStream: Connection {
             pendingBytes += piece.count
         }
         if pendingBytes > Self.queueBytes {
-            finish(.failed(SystemError("write to", peer.description, code: ENOBUFS)))
+            finishClosing(.failed(SystemError("write to", peer.description, code: ENOBUFS)))
         } else {
             if pendingBytes > Self.drainBytes { owesDrained = true }
-            flush()
+            submitWrites()
         }
     }
 
-    func end() { close() }
+    func endWriting() { close() }
 
     func close() {
         guard !isClosing, !isClosed else { return }
         isClosing = true
-        if !writes || queue.isEmpty && !isBusy { finish(.closed) }
+        if !writes || queue.isEmpty && !isBusy { finishClosing(.closed) }
     }
 
-    func abort() { finish(.closed) }
+    func abort() { finishClosing(.closed) }
 
     // MARK: - Reading and writing
 
-    private func read() {
+    private func submitRead() {
         guard !writes, !isBusy, !isPaused, !isClosed, events != nil else { return }
         isBusy = true
         let descriptor = descriptor
         let wake = wake.read
-        worker.submit({ Self.take(descriptor, wake) }) { [self] taken in
+        worker.submit({ Self.readBlocking(descriptor, wake) }) { [self] taken in
             isBusy = false
             guard !isClosed else { return }
             switch taken {
-            case .success(let bytes) where bytes.isEmpty: finish(.ended)
+            case .success(let bytes) where bytes.isEmpty: finishClosing(.ended)
             case .success(let bytes):
                 events?.received(bytes)
-                read()
-            case .failure(let error): finish(.failed(error))
+                submitRead()
+            case .failure(let error): finishClosing(.failed(error))
             }
         }
     }
 
-    private func flush() {
+    private func submitWrites() {
         guard !isBusy, !isClosed, !queue.isEmpty else { return }
         isBusy = true
         let descriptor = descriptor
         let pieces = queue
         queue = []
-        worker.submit({ Self.put(pieces, descriptor) }) { [self] failure in
+        worker.submit({ Self.writeBlocking(pieces, descriptor) }) { [self] failure in
             isBusy = false
             guard !isClosed else { return }
-            if let failure { return finish(.failed(failure)) }
+            if let failure { return finishClosing(.failed(failure)) }
             for piece in pieces { pendingBytes -= piece.bytes.count }
-            if !queue.isEmpty { return flush() }
-            if isClosing { return finish(.closed) }
+            if !queue.isEmpty { return submitWrites() }
+            if isClosing { return finishClosing(.closed) }
             if owesDrained {
                 owesDrained = false
                 events?.drained()
@@ -134,7 +134,7 @@ final class StandardStream: Connection {
     }
 
     /// Reads the next bytes; empty at the end of input, and when `wake` was closed.
-    private static func take(_ descriptor: Descriptor, _ wake: Descriptor) -> Result<Bytes, SystemError> {
+    private static func readBlocking(_ descriptor: Descriptor, _ wake: Descriptor) -> Result<Bytes, SystemError> {
         var buffer = [UInt8](repeating: 0, count: readBytes)
         while true {
             let ready = cl_wait(descriptor, false, wake, -1)
@@ -153,7 +153,9 @@ final class StandardStream: Connection {
         }
     }
 
-    private static func put(_ pieces: [(bytes: Bytes, isSecret: Bool)], _ descriptor: Descriptor) -> SystemError? {
+    private static func writeBlocking(_ pieces: [(bytes: Bytes, isSecret: Bool)], _ descriptor: Descriptor)
+        -> SystemError?
+    {
         defer { for piece in pieces where piece.isSecret { piece.bytes.wipe() } }
         do throws(SystemError) {
             for piece in pieces { try StandardOutput.write(piece.bytes, to: descriptor) }
@@ -161,19 +163,19 @@ final class StandardStream: Connection {
         } catch { return error }
     }
 
-    private func finish(_ reason: CloseReason) {
+    private func finishClosing(_ reason: CloseReason) {
         guard !isClosed else { return }
         isClosed = true
         pendingBytes = 0
         for piece in queue where piece.isSecret { piece.bytes.wipe() }
         queue = []
         Glibc.close(wake.write)
-        worker.finish { [self] in Glibc.close(wake.read) }
+        worker.finishThread { [self] in Glibc.close(wake.read) }
         loop.atEndOfTurn { [self] in
             let last = events
             events = nil
             last?.closed(reason)
         }
-        loop.nudge()
+        loop.ensureTurnEnds()
     }
 }

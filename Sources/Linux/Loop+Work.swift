@@ -15,8 +15,8 @@ private final class Piece<R: Sendable>: @unchecked Sendable {
         self.done = done
     }
 
-    func run() { result = work() }
-    func finish() { done(result!) }
+    func runWork() { result = work() }
+    func deliverResult() { done(result!) }
 }
 
 /// A request to libuv's thread pool.
@@ -33,9 +33,9 @@ extension Loop: Work {
     package func job<R: Sendable>(_ work: @escaping @Sendable () -> R, done: @escaping (R) -> Void) {
         let piece = Piece(work, done)
         let request = UnsafeMutablePointer<uv_work_t>.allocate(capacity: 1)
-        let carried = PoolRequest(run: piece.run) { [self] in
-            enter()
-            piece.finish()
+        let carried = PoolRequest(run: piece.runWork) { [self] in
+            beginTurn()
+            piece.deliverResult()
         }
         unsafe request.pointee.data = Unmanaged.passRetained(carried).toOpaque()
         let code = unsafe uv_queue_work(
@@ -72,12 +72,12 @@ final class SerialThread: SerialWorker {
         }
 
         /// `nil` ends the thread.
-        func add(_ item: Loop.Posted?) {
+        func enqueueWork(_ item: Loop.Posted?) {
             items.withLock { $0.append(item) }
             unsafe sem_post(count)
         }
 
-        func drain() {
+        func runUntilFinished() {
             while true {
                 while unsafe sem_wait(count) != 0 {}
                 // One wait may find several items; the waits that follow then find none.
@@ -114,7 +114,7 @@ final class SerialThread: SerialWorker {
         let code = unsafe pthread_create(
             &thread, nil,
             { argument in
-                unsafe Unmanaged<Queue>.fromOpaque(argument!).takeRetainedValue().drain()
+                unsafe Unmanaged<Queue>.fromOpaque(argument!).takeRetainedValue().runUntilFinished()
                 return nil
             }, argument)
         unsafe pthread_sigmask(SIG_SETMASK, &before, nil)
@@ -130,22 +130,22 @@ final class SerialThread: SerialWorker {
         let piece = Piece(work, done)
         let loop = loop
         let back = Loop.Posted { [self] in
-            loop.enter()
+            loop.beginTurn()
             pending -= 1
-            piece.finish()
+            piece.deliverResult()
         }
-        queue.add(
+        queue.enqueueWork(
             Loop.Posted {
-                piece.run()
+                piece.runWork()
                 loop.post(back)
             })
     }
 
-    package func finish(_ done: @escaping () -> Void) {
+    package func finishThread(_ done: @escaping () -> Void) {
         precondition(!isFinished, "finished twice")
         isFinished = true
         let loop = loop
-        queue.add(Loop.Posted { loop.post(Loop.Posted(run: done)) })
-        queue.add(nil)
+        queue.enqueueWork(Loop.Posted { loop.post(Loop.Posted(run: done)) })
+        queue.enqueueWork(nil)
     }
 }

@@ -85,7 +85,7 @@ package final class Loop {
     }
 
     /// Makes sure that a turn ends soon, even for handlers that are registered before the loop runs.
-    func nudge() {
+    func ensureTurnEnds() {
         if turnBegan == nil { unsafe uv_async_send(wake) }
     }
 
@@ -113,14 +113,14 @@ package final class Loop {
     }
 
     /// Marks the beginning of a turn's callbacks.
-    func enter() {
+    func beginTurn() {
         if turnBegan == nil { turnBegan = Self.clock() }
     }
 }
 
 extension Loop: Time {
     package var now: Moment {
-        enter()
+        beginTurn()
         return turnBegan!
     }
 
@@ -173,7 +173,7 @@ final class LoopTimer: Seams.Timer {
     }
 
     private func fire() {
-        loop.enter()
+        loop.beginTurn()
         let handler = handler
         cancel()
         handler?()

@@ -24,22 +24,22 @@ final class NameLookup {
     }
 
     /// Calls `done` later, with the addresses in the order in which they should be tried.
-    func find(_ host: String, done: @escaping (Found) -> Void) {
+    func lookUpHost(_ host: String, done: @escaping (Found) -> Void) {
         answers = answers.filter { $0.value.until > loop.now }
-        if Loop.isNumeric(host) { return answer(.success([host]), done) }
-        if let known = answers[host] { return answer(.success(known.numbers), done) }
+        if Loop.isNumeric(host) { return answerLater(.success([host]), done) }
+        if let known = answers[host] { return answerLater(.success(known.numbers), done) }
         guard asking[host] == nil else { return asking[host, default: []].append(done) }
         guard asking.count < Self.mostNames else {
-            return answer(.failure(SystemError("resolve", host, code: EAGAIN)), done)
+            return answerLater(.failure(SystemError("resolve", host, code: EAGAIN)), done)
         }
         asking[host] = [done]
         thread.submit({ Loop.resolve(host) }) { [self] found in
-            if case .success(let numbers) = found { remember(host, numbers) }
+            if case .success(let numbers) = found { cacheAddresses(host, numbers) }
             for done in asking.removeValue(forKey: host) ?? [] { done(found) }
         }
     }
 
-    func remember(_ host: String, _ numbers: [String]) { answers[host] = (numbers, loop.now + Self.lifetime) }
+    func cacheAddresses(_ host: String, _ numbers: [String]) { answers[host] = (numbers, loop.now + Self.lifetime) }
 
-    private func answer(_ found: Found, _ done: @escaping (Found) -> Void) { loop.after(.zero) { done(found) } }
+    private func answerLater(_ found: Found, _ done: @escaping (Found) -> Void) { loop.after(.zero) { done(found) } }
 }

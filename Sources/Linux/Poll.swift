@@ -13,7 +13,7 @@ final class Poll {
     /// Called with readiness for reading and for writing.
     var ready: ((_ readable: Bool, _ writable: Bool) -> Void)?
 
-    /// Called on a hang-up or error of a socket that is not being read; once for each `want`.
+    /// Called on a hang-up or error of a socket that is not being read; once for each `setInterest`.
     var disturbed: (() -> Void)?
 
     /// Owns `descriptor` from here on: it is closed also when this throws.
@@ -33,7 +33,7 @@ final class Poll {
     }
 
     /// Sets the events to wait for. `end`: the peer's hang-up, detected without reading.
-    func want(read: Bool, write: Bool, end: Bool = false) {
+    func setInterest(read: Bool, write: Bool, end: Bool = false) {
         guard let uv = unsafe uv else { return }
         let wanted =
             (read ? Int32(UV_READABLE.rawValue) : 0) | (write ? Int32(UV_WRITABLE.rawValue) : 0)
@@ -46,7 +46,7 @@ final class Poll {
         }
         unsafe uv_poll_start(uv, wanted) { handle, status, events in
             let poll = unsafe Unmanaged<Poll>.fromOpaque(handle!.pointee.data).takeUnretainedValue()
-            poll.loop.enter()
+            poll.loop.beginTurn()
             // The next read or write reports the error; libuv has stopped watching.
             let failed = status < 0
             let wanted = poll.events

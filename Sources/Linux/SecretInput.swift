@@ -16,7 +16,7 @@ package enum SecretInput {
     package static func read(_ descriptor: Descriptor, limit: Int, subject: String = "standard input")
         throws(SystemError) -> SecretBytes?
     {
-        try take(descriptor, limit: limit, room: room(descriptor, limit), subject: subject, toLine: false)
+        try readLocked(descriptor, limit: limit, room: bufferBytes(descriptor, limit), subject: subject, toLine: false)
     }
 
     /// Reads a whole file, following links; `nil`: it is empty.
@@ -43,7 +43,7 @@ package enum SecretInput {
     package static func ask(_ question: String, on terminal: Descriptor) throws(SystemError) -> SecretBytes? {
         let mode = try TerminalMode.hidden(terminal)
         try StandardOutput.write(Bytes(utf8: question), to: terminal)
-        let line = try take(
+        let line = try readLocked(
             terminal, limit: lineBytes, room: lineBytes + 1, subject: "the terminal", toLine: true)
         // The further lines of a paste arrive at once.
         let hasMore = cl_wait(terminal, false, -1, pasteMilliseconds) != 0
@@ -58,7 +58,7 @@ package enum SecretInput {
     }
 
     /// The buffer size: one extra byte detects excess input; a file's size avoids locking memory for the whole limit.
-    private static func room(_ descriptor: Descriptor, _ limit: Int) -> Int {
+    private static func bufferBytes(_ descriptor: Descriptor, _ limit: Int) -> Int {
         precondition(limit > 0, "a limit of \(limit) bytes takes nothing")
         var status = stat()
         guard unsafe fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size > 0
@@ -66,7 +66,7 @@ package enum SecretInput {
         return min(Int(status.st_size), limit) + 1
     }
 
-    private static func take(
+    private static func readLocked(
         _ descriptor: Descriptor, limit: Int, room: Int, subject: String, toLine: Bool
     ) throws(SystemError) -> SecretBytes? {
         var filled = 0

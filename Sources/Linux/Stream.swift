@@ -57,18 +57,18 @@ final class Stream: Connection {
     // Closes a stream that was dropped without `close`; otherwise this has no effect.
     deinit { poll.close() }
 
-    func start(_ events: any ConnectionEvents) {
+    func startEvents(_ events: any ConnectionEvents) {
         precondition(self.events == nil, "a connection starts once")
         self.events = events
         poll.ready = { [self] readable, writable in
-            if writable { flush() }
-            if readable, canRead, !isPaused, !hasEnded, !isClosed { read() }
+            if writable { flushQueue() }
+            if readable, canRead, !isPaused, !hasEnded, !isClosed { readAvailable() }
             // After an error libuv stops watching, and there may be more to read.
-            if !isClosed { watch() }
+            if !isClosed { updateInterest() }
         }
-        poll.disturbed = { [self] in disturb() }
+        poll.disturbed = { [self] in handleHangUp() }
         isPaused = false
-        watch()
+        updateInterest()
     }
 
     func write(wiping pieces: [Bytes]) {
@@ -93,47 +93,47 @@ final class Stream: Connection {
             fail(SystemError("write to", peer.description, code: ENOBUFS))
             return
         }
-        askFlush()
+        scheduleFlush()
     }
 
     func pause() {
         isPaused = true
-        watch()
+        updateInterest()
     }
 
     func resume() {
         isPaused = false
-        watch()
+        updateInterest()
     }
 
-    func end() {
+    func endWriting() {
         guard !isEnding, !isClosing, !isClosed else { return }
         isEnding = true
-        askFlush()
+        scheduleFlush()
     }
 
     func close() {
         guard !isClosing, !isClosed else { return }
         isClosing = true
-        askFlush()
+        scheduleFlush()
     }
 
     func abort() {
         guard !isClosed else { return }
         if isSocket, case .tcp = peer { cl_tcp_reset(poll.descriptor) }
-        finish(.closed)
+        finishClosing(.closed)
     }
 
     // MARK: - Reading and writing
 
-    private func watch() {
+    private func updateInterest() {
         guard !isClosed else { return }
         let reads = canRead && !isPaused && !hasEnded && events != nil
-        poll.want(read: reads, write: waitsForRoom, end: !reads && !wasDisturbed && events != nil)
+        poll.setInterest(read: reads, write: waitsForRoom, end: !reads && !wasDisturbed && events != nil)
     }
 
     /// Handles a hang-up: the peer reset the connection, or only stopped sending, which a later read reports in order.
-    private func disturb() {
+    private func handleHangUp() {
         guard !isClosed else { return }
         wasDisturbed = true
         if isSocket {
@@ -142,20 +142,20 @@ final class Stream: Connection {
         } else if !canRead {
             return fail(SystemError("write to", peer.description, code: EPIPE))
         }
-        watch()
+        updateInterest()
     }
 
-    private func askFlush() {
+    private func scheduleFlush() {
         guard !flushAsked, !waitsForRoom else { return }
         flushAsked = true
         loop.atEndOfTurn { [self] in
             flushAsked = false
-            flush()
+            flushQueue()
         }
-        loop.nudge()
+        loop.ensureTurnEnds()
     }
 
-    private func read() {
+    private func readAvailable() {
         let scratch = unsafe loop.scratch
         var budget = Self.turnBytes
         while budget > 0, !isPaused, !isClosed {
@@ -170,8 +170,8 @@ final class Stream: Connection {
                 if count < wanted { return }
             } else if count == 0 || isEarlyClose(errno) {
                 hasEnded = true
-                watch()
-                if isSocket { events?.receivedEnd() } else { finish(.ended) }
+                updateInterest()
+                if isSocket { events?.receivedEnd() } else { finishClosing(.ended) }
                 return
             } else if errno == EAGAIN {
                 return
@@ -182,11 +182,11 @@ final class Stream: Connection {
         }
     }
 
-    private func flush() {
+    private func flushQueue() {
         guard !isClosed else { return }
         while first < queue.count {
-            let count = gather()
-            let written = transfer(count)
+            let count = gatherIntoScratch()
+            let written = sendScratch(count)
             let code = errno
             wipeScratch(count)
             errno = code
@@ -194,11 +194,11 @@ final class Stream: Connection {
                 if errno == EINTR { continue }
                 if errno == EAGAIN {
                     waitsForRoom = true
-                    watch()
+                    updateInterest()
                     return
                 }
                 if isEarlyClose(errno), !hasEnded {
-                    advance(by: pendingBytes)
+                    advanceQueue(by: pendingBytes)
                     // No `drained`: the writer would only send more.
                     owesDrained = false
                     break
@@ -206,15 +206,15 @@ final class Stream: Connection {
                 fail(SystemError("write to", peer.description, code: errno))
                 return
             }
-            advance(by: written)
+            advanceQueue(by: written)
         }
         queue.removeAll(keepingCapacity: true)
         secrets.removeAll(keepingCapacity: true)
         first = 0
         waitsForRoom = false
-        watch()
+        updateInterest()
         if isClosing {
-            finish(hasEnded ? .ended : .closed)
+            finishClosing(hasEnded ? .ended : .closed)
             return
         }
         if isEnding, !wasEnded {
@@ -222,7 +222,7 @@ final class Stream: Connection {
             if isSocket {
                 shutdown(poll.descriptor, Int32(SHUT_WR))
             } else {
-                finish(.closed)
+                finishClosing(.closed)
                 return
             }
         }
@@ -233,7 +233,7 @@ final class Stream: Connection {
     }
 
     /// Copies the next queued bytes into the loop's buffer: one system call for many small frames.
-    private func gather() -> Int {
+    private func gatherIntoScratch() -> Int {
         let scratch = unsafe loop.scratch
         var filled = 0
         var skip = sent
@@ -258,14 +258,14 @@ final class Stream: Connection {
         unsafe explicit_bzero(loop.scratch.baseAddress!, count)
     }
 
-    private func transfer(_ count: Int) -> Int {
+    private func sendScratch(_ count: Int) -> Int {
         let base = unsafe loop.scratch.baseAddress!
         return isSocket
             ? unsafe send(poll.descriptor, base, count, Int32(MSG_NOSIGNAL))
             : unsafe Glibc.write(poll.descriptor, base, count)
     }
 
-    private func advance(by count: Int) {
+    private func advanceQueue(by count: Int) {
         pendingBytes -= count
         var left = count
         while left > 0 {
@@ -288,10 +288,10 @@ final class Stream: Connection {
     private func isEarlyClose(_ code: Int32) -> Bool { hasLocalServer && [EPIPE, ECONNRESET].contains(abs(code)) }
 
     private func fail(_ error: SystemError) {
-        finish(.failed(error))
+        finishClosing(.failed(error))
     }
 
-    private func finish(_ reason: CloseReason) {
+    private func finishClosing(_ reason: CloseReason) {
         guard !isClosed else { return }
         isClosed = true
         pendingBytes = 0
@@ -306,6 +306,6 @@ final class Stream: Connection {
             events = nil
             last?.closed(reason)
         }
-        loop.nudge()
+        loop.ensureTurnEnds()
     }
 }

@@ -26,24 +26,24 @@ package struct Logger: Sendable {
     }
 
     package func debug(_ text: @autoclosure () -> String, _ fields: KeyValuePairs<String, String> = [:]) {
-        write(.debug, text, fields)
+        writeLine(.debug, text, fields)
     }
 
     package func info(_ text: @autoclosure () -> String, _ fields: KeyValuePairs<String, String> = [:]) {
-        write(.info, text, fields)
+        writeLine(.info, text, fields)
     }
 
     package func warning(_ text: @autoclosure () -> String, _ fields: KeyValuePairs<String, String> = [:]) {
-        write(.warning, text, fields)
+        writeLine(.warning, text, fields)
     }
 
     package func error(_ text: @autoclosure () -> String, _ fields: KeyValuePairs<String, String> = [:]) {
-        write(.error, text, fields)
+        writeLine(.error, text, fields)
     }
 
-    private func write(_ level: LogLevel, _ text: () -> String, _ fields: KeyValuePairs<String, String>) {
+    private func writeLine(_ level: LogLevel, _ text: () -> String, _ fields: KeyValuePairs<String, String>) {
         guard level >= self.level else { return }
-        var line = Self.time()
+        var line = Self.currentTimestamp()
         line += " \(level.rawValue)"
         line += String(repeating: " ", count: max(1, 9 - level.rawValue.utf8.count))
         line += Self.escaped(text(), quotesSpaces: false)
@@ -86,7 +86,7 @@ package struct Logger: Sendable {
         return needsQuotes ? "\"\(result)\"" : result
     }
 
-    private static func time() -> String {
+    private static func currentTimestamp() -> String {
         var now = timespec()
         unsafe clock_gettime(CLOCK_REALTIME, &now)
         var parts = unsafe tm()

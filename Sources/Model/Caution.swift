@@ -85,5 +85,7 @@ package struct Caution: Sendable {
     }
 
     /// Like `during`, but returns `nil` without running `body` if the duty is skipped.
-    package func perform<Value>(_ duty: Duty, _ body: () -> Value) -> Value? { omits(duty) ? nil : during(duty, body) }
+    package func performUnlessOmitted<Value>(_ duty: Duty, _ body: () -> Value) -> Value? {
+        omits(duty) ? nil : during(duty, body)
+    }
 }

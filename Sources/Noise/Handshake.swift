@@ -55,27 +55,27 @@ package struct Handshake: Sendable {
     package var hash: Bytes { unsafe symmetric.hash.span.withUnsafeBytes { unsafe Bytes($0) } }
 
     /// Writes the next message, with `payload` in it. Precondition: it is this end's turn.
-    package mutating func write(_ payload: Bytes) throws(NoiseError) -> Bytes {
+    package mutating func writeMessage(_ payload: Bytes) throws(NoiseError) -> Bytes {
         try unsafe payload.withUnsafeBytes { (buffer: UnsafeRawBufferPointer) throws(NoiseError) -> Bytes in
-            try unsafe write(buffer)
+            try unsafe writeMessage(buffer)
         }
     }
 
     /// Writes the next message with a secret payload.
-    package mutating func write(secret payload: borrowing SecretBytes) throws(NoiseError) -> Bytes {
+    package mutating func writeMessage(secret payload: borrowing SecretBytes) throws(NoiseError) -> Bytes {
         try unsafe payload.borrow { (buffer: UnsafeRawBufferPointer) throws(NoiseError) -> Bytes in
-            try unsafe write(buffer)
+            try unsafe writeMessage(buffer)
         }
     }
 
     /// Reads the peer's message and returns its payload. Precondition: it is the peer's turn.
-    package mutating func read(_ message: Bytes) throws(NoiseError) -> Bytes {
+    package mutating func readMessage(_ message: Bytes) throws(NoiseError) -> Bytes {
         let place = try readTokens(message)
         let field = message.slice(place..<message.count)
         var payload = [UInt8](repeating: 0, count: field.count - symmetric.overhead)
         var failure: NoiseError?
         unsafe payload.withUnsafeMutableBytes { output in
-            do throws(NoiseError) { try unsafe open(field, into: output) } catch { failure = error }
+            do throws(NoiseError) { try unsafe openPayload(field, into: output) } catch { failure = error }
         }
         if let failure { throw failure }
         return Bytes(payload)
@@ -85,10 +85,10 @@ package struct Handshake: Sendable {
     package mutating func readSecret(_ message: Bytes) throws(NoiseError) -> SecretBytes {
         let place = try readTokens(message)
         let field = message.slice(place..<message.count)
-        guard field.count > symmetric.overhead else { throw fail(.length) }
+        guard field.count > symmetric.overhead else { throw failHandshake(.length) }
         return try unsafe SecretBytes(count: field.count - symmetric.overhead) {
             (output: UnsafeMutableRawBufferPointer) throws(NoiseError) in
-            try unsafe open(field, into: output)
+            try unsafe openPayload(field, into: output)
         }
     }
 
@@ -105,7 +105,7 @@ package struct Handshake: Sendable {
 // MARK: - Tokens
 
 extension Handshake {
-    private mutating func fail(_ error: NoiseError) -> NoiseError {
+    private mutating func failHandshake(_ error: NoiseError) -> NoiseError {
         hasFailed = true
         return error
     }
@@ -117,7 +117,7 @@ extension Handshake {
         unsafe key.withUnsafeBytes { unsafe symmetric.mixHash($0) }
     }
 
-    private mutating func write(_ payload: UnsafeRawBufferPointer) throws(NoiseError) -> Bytes {
+    private mutating func writeMessage(_ payload: UnsafeRawBufferPointer) throws(NoiseError) -> Bytes {
         precondition(writesNext, "a message out of turn")
         var message: [UInt8] = []
         do throws(NoiseError) {
@@ -140,9 +140,9 @@ extension Handshake {
             }
             try unsafe symmetric.seal(payload, onto: &message)
         } catch {
-            throw fail(error)
+            throw failHandshake(error)
         }
-        guard message.count <= Self.maxMessageBytes else { throw fail(.length) }
+        guard message.count <= Self.maxMessageBytes else { throw failHandshake(.length) }
         done += 1
         return Bytes(message)
     }
@@ -151,7 +151,7 @@ extension Handshake {
     private mutating func readTokens(_ message: Bytes) throws(NoiseError) -> Int {
         guard !hasFailed else { throw .forged }
         precondition(done < pattern.messages.count && !writesNext, "a message out of turn")
-        guard message.count <= Self.maxMessageBytes else { throw fail(.length) }
+        guard message.count <= Self.maxMessageBytes else { throw failHandshake(.length) }
         var place = 0
         do throws(NoiseError) {
             for token in pattern.messages[done] {
@@ -176,16 +176,16 @@ extension Handshake {
             }
             guard message.count - place >= symmetric.overhead else { throw NoiseError.length }
         } catch {
-            throw fail(error)
+            throw failHandshake(error)
         }
         return place
     }
 
-    private mutating func open(_ field: Bytes, into output: UnsafeMutableRawBufferPointer) throws(NoiseError) {
+    private mutating func openPayload(_ field: Bytes, into output: UnsafeMutableRawBufferPointer) throws(NoiseError) {
         do throws(NoiseError) {
             try unsafe symmetric.open(field, into: output)
         } catch {
-            throw fail(error)
+            throw failHandshake(error)
         }
         done += 1
     }

@@ -28,13 +28,13 @@ struct SymmetricState: Sendable {
 
     mutating func mixKey(_ input: UnsafeRawBufferPointer) {
         let output = unsafe expand(128, input)
-        take(chainingKey: output, keyFrom: 64)
+        replaceKeys(chainingKey: output, keyFrom: 64)
     }
 
     mutating func mixKeyAndHash(_ input: UnsafeRawBufferPointer) {
         let output = unsafe expand(192, input)
         unsafe output.borrow { unsafe mixHash(UnsafeRawBufferPointer(rebasing: $0[64..<128])) }
-        take(chainingKey: output, keyFrom: 128)
+        replaceKeys(chainingKey: output, keyFrom: 128)
     }
 
     /// Appends `plaintext`, encrypted under the current key if there is one.
@@ -99,7 +99,7 @@ struct SymmetricState: Sendable {
         }
     }
 
-    private mutating func take(chainingKey output: borrowing SecretBytes, keyFrom start: Int) {
+    private mutating func replaceKeys(chainingKey output: borrowing SecretBytes, keyFrom start: Int) {
         unsafe output.borrow { output in
             unsafe chainingKey = SecretBox(SecretBytes(copying: UnsafeRawBufferPointer(rebasing: output[..<64])))
             unsafe key = SecretBox(

@@ -30,7 +30,7 @@ package struct TransportCipher: Sendable {
                 plaintext, into: output, counter: counter, associated: UnsafeRawBufferPointer(start: nil, count: 0),
                 key: $0)
         }
-        advance()
+        advanceCounter()
     }
 
     /// Opens `ciphertext` into `output`, which is 16 bytes shorter and may begin at the same address.
@@ -51,7 +51,7 @@ package struct TransportCipher: Sendable {
             }
         }
         if isForged { throw .forged }
-        advance()
+        advanceCounter()
     }
 
     /// Replaces the key; the counter stays.
@@ -71,7 +71,7 @@ package struct TransportCipher: Sendable {
         }
     }
 
-    private mutating func advance() {
+    private mutating func advanceCounter() {
         counter += 1
         if counter.isMultiple(of: Self.recordsPerKey) { rekey() }
     }

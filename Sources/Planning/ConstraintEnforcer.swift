@@ -17,14 +17,14 @@ enum ConstraintEnforcer {
     }
 
     /// The tasks whose reservations the node can no longer honour: the youngest ones.
-    static func surplus(on node: Node, _ tasks: [StoredTask]) -> [TaskID] {
+    static func crowdedOutTasks(on node: Node, _ tasks: [StoredTask]) -> [TaskID] {
         guard node.spec?.availability == .active, node.status?.state == .ready else { return [] }
         let held = tasks.filter { !$0.hasEnded && $0.desired <= .running && $0.spec?.reservations != nil }
             .sorted { ($0.meta?.specRevision ?? .zero, $0.id) < ($1.meta?.specRevision ?? .zero, $1.id) }
         var load = NodeLoads.Load()
         return held.compactMap { task in
             guard load.leavesRoom(for: task, on: node) else { return task.id }
-            load.add(task)
+            load.addTask(task)
             return nil
         }
     }

@@ -4,7 +4,7 @@ import Store
 /// Nodes on which a service recently failed so often that they are its last choice. Derived from the ended tasks in the
 /// store, so that a new leader knows them too.
 enum FaultyNodes {
-    static func find(for task: StoredTask, _ view: PlanView) -> Set<NodeID> {
+    static func findFaultyNodes(for task: StoredTask, _ view: PlanView) -> Set<NodeID> {
         var failures: [NodeID: Int] = [:]
         for past in view.store.tasks(of: task.serviceID) where isFailure(past, of: task, view) {
             failures[past.nodeID, default: 0] += 1

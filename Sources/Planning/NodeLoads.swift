@@ -22,7 +22,7 @@ struct NodeLoads: Sendable {
         /// Whether the node's agent can hold another task with this many files.
         func canHold(files more: Int) -> Bool { tasks < PlanLimits.nodeTasks && files + more <= PlanLimits.nodeFiles }
 
-        mutating func add(_ task: StoredTask) {
+        mutating func addTask(_ task: StoredTask) {
             tasks += 1
             files += task.spec?.fileCount ?? 0
             cpuNano &+= task.spec?.reservations?.cpuNano ?? 0
@@ -48,18 +48,18 @@ struct NodeLoads: Sendable {
     func counts(of service: ServiceID) -> [NodeID: Int] { ofService[service] ?? [:] }
 
     /// Records a task's current state; `nil`: the task was removed.
-    mutating func note(_ id: TaskID, _ task: StoredTask?) {
-        if let old = shares.removeValue(forKey: id) { add(old, -1) }
+    mutating func recordTask(_ id: TaskID, _ task: StoredTask?) {
+        if let old = shares.removeValue(forKey: id) { applyShare(old, -1) }
         guard let task, task.nodeID != .none, !task.hasEnded else { return }
         let share = Share(
             node: task.nodeID, service: task.serviceID, files: task.spec?.fileCount ?? 0,
             cpuNano: task.spec?.reservations?.cpuNano ?? 0,
             memoryBytes: task.spec?.reservations?.memoryBytes ?? 0)
         shares[id] = share
-        add(share, 1)
+        applyShare(share, 1)
     }
 
-    private mutating func add(_ share: Share, _ sign: Int) {
+    private mutating func applyShare(_ share: Share, _ sign: Int) {
         var load = loads[share.node] ?? Load()
         load.tasks += sign
         load.files += sign * share.files

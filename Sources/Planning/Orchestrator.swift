@@ -30,36 +30,36 @@ struct Orchestrator {
     }
 
     /// Plans one service; false: the batch is full, and the service must be planned again.
-    mutating func run(_ id: ServiceID) -> Bool {
+    mutating func planService(_ id: ServiceID) -> Bool {
         awaitsTasks = false
-        guard let service = view.store.service(id) else { return clear(id) }
+        guard let service = view.store.service(id) else { return clearRemovedService(id) }
         guard let supervisor = UpdateSupervisor(service, view) else { return true }
-        pin(service)
-        guard var places = occupied(service, supervisor.spec) else { return false }
+        pinImage(service)
+        guard var places = occupiedPositions(service, supervisor.spec) else { return false }
         for place in places.values.sorted(by: { $0.position < $1.position }) {
-            for task in TaskReaper.surplus(
-                place, keeping: history, and: supervisor.first(place), isCurrent: supervisor.isCurrent)
+            for task in TaskReaper.tasksToRemove(
+                place, keeping: history, and: supervisor.firstAttempt(place), isCurrent: supervisor.isCurrent)
             {
                 guard !plan.isFull else { return false }
-                plan.edit(task.id) { $0.remove = true }
+                plan.editChange(task.id) { $0.remove = true }
             }
         }
-        guard let wanted = wanted(service, supervisor.spec, &places) else { return false }
+        guard let wanted = wantedPositions(service, supervisor.spec, &places) else { return false }
         for position in wanted {
             guard !plan.isFull else { return false }
             var place = places[position] ?? Occupied(position)
-            fill(&place, service, supervisor)
+            fillPosition(&place, service, supervisor)
             places[position] = place
         }
-        return update(wanted.compactMap { places[$0] }, service, supervisor)
+        return advanceUpdate(wanted.compactMap { places[$0] }, service, supervisor)
     }
 
     /// Clears a removed service: removes its ended tasks, and orphans those on lost nodes. Apply asked all of them to
     /// stop.
-    private mutating func clear(_ id: ServiceID) -> Bool {
+    private mutating func clearRemovedService(_ id: ServiceID) -> Bool {
         for task in view.store.tasks(of: id) where task.hasEnded || view.loss(task) == .gone {
             guard !plan.isFull else { return false }
-            if task.hasEnded { plan.edit(task.id) { $0.remove = true } } else { orphan(task) }
+            if task.hasEnded { plan.editChange(task.id) { $0.remove = true } } else { orphan(task) }
         }
         return true
     }
@@ -70,34 +70,34 @@ struct Orchestrator {
 extension Orchestrator {
     /// Sorts the service's tasks into their positions. Tasks that can't stay on their node are asked to stop, or
     /// orphaned if the node is lost. `nil`: the batch is full.
-    private mutating func occupied(_ service: Service, _ spec: TaskSpec) -> [Position: Occupied]? {
+    private mutating func occupiedPositions(_ service: Service, _ spec: TaskSpec) -> [Position: Occupied]? {
         var places: [Position: Occupied] = [:]
         let constraints = spec.constraints
         for var task in view.store.tasks(of: service.id) {
             guard !plan.isFull else { return nil }
             plan.lookedTasks += 1
-            if !task.hasEnded { settle(&task, spec, constraints) }
+            if !task.hasEnded { evictIfNeeded(&task, spec, constraints) }
             let position = Position(task)
-            places[position, default: Occupied(position)].add(task)
+            places[position, default: Occupied(position)].addTask(task)
         }
         return places
     }
 
     /// Judges whether a task that has not ended may stay.
-    private mutating func settle(
+    private mutating func evictIfNeeded(
         _ task: inout StoredTask, _ spec: TaskSpec, _ constraints: [Constraint]
     ) {
         switch view.loss(task) {
         case .gone: return orphan(&task)
-        case .drained: return stop(&task)
+        case .drained: return stopTask(&task)
         case nil: break
         }
         guard task.desired <= .running, let node = view.store.node(task.nodeID) else { return }
         if ConstraintEnforcer.violates(task, constraints, of: spec, on: node) || crowdedOut.contains(task.id) {
-            return stop(&task, because: ConstraintEnforcer.reason)
+            return stopTask(&task, because: ConstraintEnforcer.reason)
         }
-        switch TimeLimits.judge(task, view) {
-        case .overrun(let reason): stop(&task, because: reason)
+        switch TimeLimits.checkTimeLimit(task, view) {
+        case .overrun(let reason): stopTask(&task, because: reason)
         case .inTime(let end): plan.wake(at: end)
         case nil: break
         }
@@ -108,20 +108,20 @@ extension Orchestrator {
 
 extension Orchestrator {
     /// The positions that should have a task, in order; all others are on their way out. `nil`: the batch is full.
-    private mutating func wanted(
+    private mutating func wantedPositions(
         _ service: Service, _ spec: TaskSpec, _ places: inout [Position: Occupied]
     ) -> [Position]? {
-        service.spec?.global == nil ? slots(service, &places) : nodes(spec, &places)
+        service.spec?.global == nil ? wantedSlots(service, &places) : wantedNodes(spec, &places)
     }
 
-    private mutating func slots(_ service: Service, _ places: inout [Position: Occupied]) -> [Position]? {
+    private mutating func wantedSlots(_ service: Service, _ places: inout [Position: Occupied]) -> [Position]? {
         let count = Int(clamping: service.spec?.replicated?.replicas ?? 0)
         var held = places.values.filter { !$0.isLeaving }.sorted { $0.position < $1.position }
         if held.count > count {
-            let surplus = surplus(held, held.count - count)
+            let surplus = surplusSlots(held, held.count - count)
             for place in surplus {
                 guard !plan.isFull else { return nil }
-                leave(place, &places)
+                vacatePosition(place, &places)
             }
             let gone = Set(surplus.map(\.position))
             held.removeAll { gone.contains($0.position) }
@@ -146,7 +146,7 @@ extension Orchestrator {
 
     /// The `count` slots to remove: first those without a running task, then those on the nodes that run the most tasks
     /// of this service.
-    private func surplus(_ held: [Occupied], _ count: Int) -> [Occupied] {
+    private func surplusSlots(_ held: [Occupied], _ count: Int) -> [Occupied] {
         var surplus: [Occupied] = []
         var running: [NodeID: [Occupied]] = [:]
         for place in held {
@@ -170,7 +170,7 @@ extension Orchestrator {
         return surplus
     }
 
-    private mutating func nodes(_ spec: TaskSpec, _ places: inout [Position: Occupied]) -> [Position]? {
+    private mutating func wantedNodes(_ spec: TaskSpec, _ places: inout [Position: Occupied]) -> [Position]? {
         let constraints = spec.constraints
         var wanted: [Position] = []
         for node in view.store.allNodes {
@@ -184,18 +184,18 @@ extension Orchestrator {
             let node = view.store.node(place.position.node)
             if node != nil, place.active.isEmpty { continue }
             guard !plan.isFull else { return nil }
-            leave(place, &places, forgets: node == nil)
+            vacatePosition(place, &places, forgets: node == nil)
         }
         return wanted
     }
 
     /// Asks all tasks of a position to stop and, if `forgets`, marks them for removal.
-    private mutating func leave(
+    private mutating func vacatePosition(
         _ place: Occupied, _ places: inout [Position: Occupied], forgets: Bool = true
     ) {
         let desired = forgets ? TaskState.remove : .shutdown
         for task in place.tasks where task.desired < desired {
-            plan.edit(task.id) { change in
+            plan.editChange(task.id) { change in
                 change.desired = desired
                 change.remove = forgets && !task.isAlive
             }
@@ -204,21 +204,21 @@ extension Orchestrator {
     }
 
     /// Creates the next task of a vacant position, if the restart policy allows it.
-    private mutating func fill(_ place: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
+    private mutating func fillPosition(_ place: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
         guard place.isVacant else { return }
         guard let last = place.tasks.decisiveTask(isCurrent: supervisor.isCurrent), supervisor.isCurrent(last) else {
-            return create(service, &place)
+            return createTask(service, &place)
         }
-        follow(last, &place, service, supervisor)
+        restartTask(last, &place, service, supervisor)
     }
 
-    private mutating func follow(
+    private mutating func restartTask(
         _ last: StoredTask, _ place: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor
     ) {
         let policy = supervisor.spec.restart ?? RestartPolicy()
-        switch RestartSupervisor.next(after: last, policy, at: view.time) {
+        switch RestartSupervisor.successor(after: last, policy, at: view.time) {
         case .never: break
-        case .create(let start, let failures): create(service, &place, failures, after: start)
+        case .create(let start, let failures): createTask(service, &place, failures, after: start)
         }
     }
 }
@@ -227,7 +227,7 @@ extension Orchestrator {
 
 extension Orchestrator {
     /// The first node that fetched the service's image decides which digest its tag means for all nodes.
-    private mutating func pin(_ service: Service) {
+    private mutating func pinImage(_ service: Service) {
         guard service.awaitsDigest, let revision = service.meta?.specRevision else { return }
         for task in view.store.tasks(of: service.id) where task.serviceRevision == revision {
             guard let digest = view.status(task).fetchedDigest else { continue }
@@ -243,50 +243,52 @@ extension Orchestrator {
 // MARK: - Updates
 
 extension Orchestrator {
-    private mutating func update(
+    private mutating func advanceUpdate(
         _ places: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor
     ) -> Bool {
         for place in places where place.active.count > 1 {
             guard !plan.isFull else { return false }
             awaitsTasks = true
-            thin(place, supervisor)
+            stopExtraTasks(place, supervisor)
         }
         let places = places.filter { place in
             place.position.slot > 0 || view.store.node(place.position.node)?.spec?.availability != .pause
         }
-        let decision = supervisor.decide(places)
+        let decision = supervisor.decideUpdate(places)
         if decision.awaitsTasks { awaitsTasks = true }
         if let wake = decision.wakeAt { plan.wake(at: wake) }
         if let progress = decision.progress { plan.updates.append(progress) }
-        if supervisor.startsFirst, !supervisor.isPaused, decision.progress == nil { retry(places, service, supervisor) }
+        if supervisor.startsFirst, !supervisor.isPaused, decision.progress == nil {
+            retryNewTasks(places, service, supervisor)
+        }
         let replaced = Set(decision.replace)
         for var place in places where replaced.contains(place.position) {
             guard !plan.isFull else { return false }
             if supervisor.startsFirst {
-                create(service, &place)
+                createTask(service, &place)
             } else {
-                for task in place.active where !supervisor.isCurrent(task) { stop(task) }
+                for task in place.active where !supervisor.isCurrent(task) { stopTask(task) }
             }
         }
         return true
     }
 
     /// Reduces a position to one task: the up-to-date one, once it runs or if no other task may run beside it.
-    private mutating func thin(_ place: Occupied, _ supervisor: UpdateSupervisor) {
+    private mutating func stopExtraTasks(_ place: Occupied, _ supervisor: UpdateSupervisor) {
         let current = place.active.filter(supervisor.isCurrent)
         let kept = current.first(where: view.runs) ?? current.last ?? place.active.first(where: view.runs)
         guard let kept = kept ?? place.active.last else { return }
         let mayWait = supervisor.startsFirst && !view.runs(kept) && supervisor.isCurrent(kept)
         let old = place.active.filter { !supervisor.isCurrent($0) }
         let beside = mayWait ? old.first(where: view.runs) ?? old.last : nil
-        for task in place.active where task.id != kept.id && task.id != beside?.id { stop(task) }
+        for task in place.active where task.id != kept.id && task.id != beside?.id { stopTask(task) }
     }
 
     /// A new task that failed beside the old one is tried again.
-    private mutating func retry(_ places: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor) {
+    private mutating func retryNewTasks(_ places: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor) {
         for var place in places where place.hasRoomBeside && !place.active.contains(where: supervisor.isCurrent) {
             guard !plan.isFull, let last = supervisor.attempts(place).last, last.hasEnded else { continue }
-            follow(last, &place, service, supervisor)
+            restartTask(last, &place, service, supervisor)
         }
     }
 }
@@ -294,7 +296,7 @@ extension Orchestrator {
 // MARK: - Changes of tasks
 
 extension Orchestrator {
-    private mutating func create(
+    private mutating func createTask(
         _ service: Service, _ place: inout Occupied, _ failures: UInt32 = 0, after start: Timestamp = .zero
     ) {
         var task = StoredTask()
@@ -305,7 +307,7 @@ extension Orchestrator {
         task.serviceRevision = service.meta?.specRevision ?? .zero
         task.failures = failures
         task.startAfter = start
-        plan.edit(task.id) { $0.create = task }
+        plan.editChange(task.id) { $0.create = task }
         // Apply fills these in.
         task.spec = service.spec?.task
         task.desired = .running
@@ -314,22 +316,22 @@ extension Orchestrator {
         place.active.append(task)
     }
 
-    private mutating func stop(_ task: StoredTask) {
+    private mutating func stopTask(_ task: StoredTask) {
         var task = task
-        stop(&task)
+        stopTask(&task)
     }
 
     /// - Parameter reason: kept in the task's status; empty: the task is not at fault.
-    private mutating func stop(_ task: inout StoredTask, because reason: String = "") {
+    private mutating func stopTask(_ task: inout StoredTask, because reason: String = "") {
         guard task.desired < .shutdown else { return }
         task.desired = .shutdown
         // Apply does the same: the task's time to stop counts from here.
         task.meta?.updated = view.time
-        plan.edit(task.id) { $0.desired = max($0.desired, .shutdown) }
+        plan.editChange(task.id) { $0.desired = max($0.desired, .shutdown) }
         guard !reason.isEmpty, var status = task.status else { return }
         status.error = reason
         task.status = status
-        plan.edit(task.id) { $0.status = status }
+        plan.editChange(task.id) { $0.status = status }
     }
 
     private mutating func orphan(_ task: StoredTask) {
@@ -345,7 +347,7 @@ extension Orchestrator {
         task.status = status
         task.desired = max(task.desired, .shutdown)
         let desired = task.desired
-        plan.edit(task.id) { change in
+        plan.editChange(task.id) { change in
             change.desired = desired
             change.status = status
         }

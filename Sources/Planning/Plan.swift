@@ -31,7 +31,7 @@ package struct Plan: Equatable, Sendable {
     }
 
     /// Edits a task's change; a plan has at most one per task.
-    mutating func edit(_ task: TaskID, _ edit: (inout TaskChange) -> Void) {
+    mutating func editChange(_ task: TaskID, _ edit: (inout TaskChange) -> Void) {
         if places[task] == nil {
             places[task] = changes.count
             var change = TaskChange()

@@ -45,41 +45,41 @@ package struct Planner: Sendable {
     package mutating func plan(
         _ store: ReplicatedStore, observed: [TaskID: TaskStatus], news: Set<TaskID>? = nil, at time: Timestamp
     ) -> Plan {
-        notice(store)
-        notice(news, observed, store)
+        noticeStoreChanges(store)
+        noticeObservations(news, observed, store)
         for (service, wake) in wakes where wake <= time { due.insert(service) }
         let begun = self.begun ?? time
         self.begun = begun
         let view = PlanView(store: store, observed: observed, time: time, begun: begun)
         var orchestrator = Orchestrator(view, crowdedOut: crowdedOut, generator: generator)
-        lookAtDue(&orchestrator)
+        planDueServices(&orchestrator)
         generator = orchestrator.generator
         var plan = orchestrator.plan
-        schedule(orchestrator, view, &plan)
+        scheduleWaitingTasks(orchestrator, view, &plan)
         for wake in wakes.values { plan.wake(at: wake) }
         return plan
     }
 
-    private mutating func lookAtDue(_ orchestrator: inout Orchestrator) {
+    private mutating func planDueServices(_ orchestrator: inout Orchestrator) {
         let services = due.sorted()
         for service in services.filter({ $0 >= resumeAt }) + services.filter({ $0 < resumeAt }) {
             guard !orchestrator.plan.isFull, orchestrator.plan.lookedTasks < PlanLimits.lookedTasks else {
                 orchestrator.plan.isPartial = true
                 return resumeAt = service
             }
-            look(at: service, &orchestrator)
+            planDueService(at: service, &orchestrator)
         }
         resumeAt = .none
     }
 
     /// Plans one service. If that yields changes, the service stays due: its next step depends on their outcome.
-    private mutating func look(at service: ServiceID, _ orchestrator: inout Orchestrator) {
+    private mutating func planDueService(at service: ServiceID, _ orchestrator: inout Orchestrator) {
 
         let before = (orchestrator.plan.changes.count, orchestrator.plan.updates.count)
         let others = orchestrator.plan.wakeAt
         orchestrator.plan.wakeAt = nil
         let duty = orchestrator.view.store.duty(.planning, for: service)
-        let isWhole = caution.perform(duty) { orchestrator.run(service) } ?? true
+        let isWhole = caution.performUnlessOmitted(duty) { orchestrator.planService(service) } ?? true
         wakes[service] = orchestrator.plan.wakeAt
         if orchestrator.awaitsTasks { watched.insert(service) } else { watched.remove(service) }
         orchestrator.plan.wakeAt = others
@@ -93,7 +93,7 @@ package struct Planner: Sendable {
 // MARK: - Changes since the last plan
 
 extension Planner {
-    private mutating func notice(_ store: ReplicatedStore) {
+    private mutating func noticeStoreChanges(_ store: ReplicatedStore) {
         defer { seen = store.index }
         guard let seen, let changes = store.changes(after: seen) else { return noticeAll(store) }
         var isGlobalDue = false
@@ -101,11 +101,11 @@ extension Planner {
             switch change.object {
             case .task(let id):
                 due.insert(change.service)
-                notice(id, store.task(id))
+                noticeTask(id, store.task(id))
             case .service(let id): due.insert(id)
             case .node(let id):
                 let (node, tasks) = (store.node(id), store.tasks(on: id))
-                if let node { crowdedOut.formUnion(ConstraintEnforcer.surplus(on: node, tasks)) }
+                if let node { crowdedOut.formUnion(ConstraintEnforcer.crowdedOutTasks(on: node, tasks)) }
                 for task in tasks where isConcerned(task, by: node, store) { due.insert(task.serviceID) }
                 isGlobalDue = true
             case .cluster, .secret, .config: break
@@ -134,21 +134,21 @@ extension Planner {
         due = Set(store.allServices.map(\.id))
         for (id, task) in store.tasks {
             due.insert(task.serviceID)
-            notice(id, task)
+            noticeTask(id, task)
         }
         crowdedOut = []
         for node in store.allNodes {
-            crowdedOut.formUnion(ConstraintEnforcer.surplus(on: node, store.tasks(on: node.id)))
+            crowdedOut.formUnion(ConstraintEnforcer.crowdedOutTasks(on: node, store.tasks(on: node.id)))
         }
     }
 
-    private mutating func notice(_ id: TaskID, _ task: StoredTask?) {
-        loads.note(id, task)
+    private mutating func noticeTask(_ id: TaskID, _ task: StoredTask?) {
+        loads.recordTask(id, task)
         if task.map({ $0.hasEnded || $0.desired > .running }) ?? true { crowdedOut.remove(id) }
-        waiting.note(id, task)
+        waiting.recordTask(id, task)
     }
 
-    private mutating func notice(
+    private mutating func noticeObservations(
         _ news: Set<TaskID>?, _ observed: [TaskID: TaskStatus], _ store: ReplicatedStore
     ) {
         guard let news else {
@@ -167,14 +167,15 @@ extension Planner {
 // MARK: - Scheduling
 
 extension Planner {
-    private func schedule(_ orchestrator: Orchestrator, _ view: PlanView, _ plan: inout Plan) {
+    private func scheduleWaitingTasks(_ orchestrator: Orchestrator, _ view: PlanView, _ plan: inout Plan) {
         guard !waiting.isEmpty || !orchestrator.created.isEmpty else { return }
         var stopped: Set<TaskID> = []
         for change in plan.changes where change.desired > .running { stopped.insert(change.id) }
         var scheduler = Scheduler(view, loads)
         func duty(_ task: StoredTask) -> Duty { view.store.duty(.planning, for: task.serviceID) }
         let stored = waiting.candidates { id in
-            view.store.task(id).flatMap { task in caution.perform(duty(task)) { scheduler.isStuck(task) } } ?? true
+            view.store.task(id).flatMap { task in caution.performUnlessOmitted(duty(task)) { scheduler.isStuck(task) } }
+                ?? true
         }
         var rest = (stored: stored.filter { !stopped.contains($0) }[...], created: orchestrator.created[...])
         while let task = rest.stored.popFirst().flatMap(view.store.task) ?? rest.created.popFirst() {
@@ -182,7 +183,7 @@ extension Planner {
                 plan.isPartial = true
                 return
             }
-            caution.perform(duty(task)) { scheduler.place(task, &plan) }
+            caution.performUnlessOmitted(duty(task)) { scheduler.placeTask(task, &plan) }
         }
     }
 }

@@ -31,7 +31,7 @@ struct Occupied {
     init(_ position: Position) { self.position = position }
 
     /// Adds a task, keeping the order by age.
-    mutating func add(_ task: StoredTask) {
+    mutating func addTask(_ task: StoredTask) {
         Self.insert(task, into: &tasks)
         guard !task.hasEnded else { return }
         if task.desired <= .running {

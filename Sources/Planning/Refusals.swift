@@ -8,7 +8,7 @@ struct Refusals: Error {
     var runner = ""
     private var counts: [Reason: Int] = [:]
 
-    mutating func add(_ reason: Reason) { counts[reason, default: 0] += 1 }
+    mutating func countRefusal(_ reason: Reason) { counts[reason, default: 0] += 1 }
 
     var explanation: String {
         let reasons = Reason.allCases.filter { counts[$0] != nil }

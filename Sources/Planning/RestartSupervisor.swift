@@ -13,7 +13,7 @@ enum RestartSupervisor {
     }
 
     /// The successor of `last`, the decisive task of a position, which has ended or was stopped before it had a node.
-    static func next(after last: StoredTask, _ policy: RestartPolicy, at time: Timestamp) -> Next {
+    static func successor(after last: StoredTask, _ policy: RestartPolicy, at time: Timestamp) -> Next {
         guard endedByItself(last) else { return .create(after: .zero, failures: last.failures) }
         switch policy.condition {
         case .none: return .never

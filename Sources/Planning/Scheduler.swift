@@ -25,7 +25,7 @@ struct Scheduler {
     }
 
     /// Assigns a waiting task, or records why no node takes it. A task that is not yet due only schedules a wake-up.
-    mutating func place(_ task: StoredTask, _ plan: inout Plan) {
+    mutating func placeTask(_ task: StoredTask, _ plan: inout Plan) {
         // A creation time in the future means that a clock was ahead, so the task's start time is meaningless.
         guard task.startAfter <= view.time || view.isAhead(task.meta?.created ?? .zero) else {
             return plan.wake(at: task.startAfter)
@@ -34,24 +34,25 @@ struct Scheduler {
         // Taken out while it changes, so that it is not copied.
         var group =
             groups.removeValue(forKey: key)
-            ?? SchedulingGroup(task, nodes, range(of: task), faulty(for: task), counts(of: task))
-        switch group.choose(task, nodes, taken) {
+            ?? SchedulingGroup(task, nodes, candidateRange(of: task), faulty(for: task), counts(of: task))
+        switch group.chooseCandidate(task, nodes, taken) {
         case .success(let choice):
-            group.take(choice)
+            group.countPlacement(choice)
             let node = group.node(choice)
-            taken[node].add(task)
+            taken[node].addTask(task)
             placed[task.serviceID, default: [:]][nodes[node].id, default: 0] += 1
-            plan.edit(task.id) { $0.nodeID = nodes[node].id }
+            plan.editChange(task.id) { $0.nodeID = nodes[node].id }
         case .failure(let refusals):
-            explain(refusals.explanation, task, &plan)
+            explainPending(refusals.explanation, task, &plan)
         }
         groups[key] = group
     }
 
     /// Whether no node takes a task, for the same reason that its status already gives.
     mutating func isStuck(_ task: StoredTask) -> Bool {
-        var group = SchedulingGroup(task, nodes, range(of: task), [], counts(of: task))
-        guard task.startAfter <= view.time, case .failure(let refusals) = group.choose(task, nodes, taken) else {
+        var group = SchedulingGroup(task, nodes, candidateRange(of: task), [], counts(of: task))
+        guard task.startAfter <= view.time, case .failure(let refusals) = group.chooseCandidate(task, nodes, taken)
+        else {
             return false
         }
         return refusals.explanation == task.status?.error
@@ -59,11 +60,11 @@ struct Scheduler {
 
     /// The nodes to rank last for a task; empty if it has only one possible node.
     private func faulty(for task: StoredTask) -> Set<NodeID> {
-        task.boundNode == .none && nodes.count > 1 ? FaultyNodes.find(for: task, view) : []
+        task.boundNode == .none && nodes.count > 1 ? FaultyNodes.findFaultyNodes(for: task, view) : []
     }
 
     /// The indices of the candidate nodes: a global service's task has only one.
-    private mutating func range(of task: StoredTask) -> Range<Int> {
+    private mutating func candidateRange(of task: StoredTask) -> Range<Int> {
         guard task.boundNode != .none else { return nodes.indices }
         return places[task.boundNode].map { $0..<$0 + 1 } ?? 0..<0
     }
@@ -74,13 +75,13 @@ struct Scheduler {
         return loads.counts(of: task.serviceID).merging(placed[task.serviceID] ?? [:], uniquingKeysWith: +)
     }
 
-    private func explain(_ explanation: String, _ task: StoredTask, _ plan: inout Plan) {
+    private func explainPending(_ explanation: String, _ task: StoredTask, _ plan: inout Plan) {
         guard task.status?.error != explanation else { return }
         var status = TaskStatus()
         status.state = .pending
         status.since = task.status?.since ?? view.time
         status.message = "pending task scheduling"
         status.error = explanation
-        plan.edit(task.id) { $0.status = status }
+        plan.editChange(task.id) { $0.status = status }
     }
 }

@@ -45,7 +45,7 @@ struct SchedulingGroup {
         for place in places {
             let node = nodes[place]
             if let reason = Self.refusal(task, node, constraints) {
-                refused.add(reason)
+                refused.countRefusal(reason)
                 continue
             }
             let ofService = counts[node.id] ?? 0
@@ -73,7 +73,7 @@ struct SchedulingGroup {
     // MARK: - Choosing
 
     /// The index of the lowest-ranking candidate that has room for the task.
-    mutating func choose(
+    mutating func chooseCandidate(
         _ task: StoredTask, _ nodes: [Node], _ taken: [NodeLoads.Load]
     ) -> Result<Int, Refusals> {
         if let exhausted { return .failure(exhausted) }
@@ -83,15 +83,15 @@ struct SchedulingGroup {
         var best: Int?
         for (place, candidate) in candidates.enumerated() {
             guard taken[candidate.node].leavesRoom(for: task, on: nodes[candidate.node]) else {
-                refused.add(.resources)
+                refused.countRefusal(.resources)
                 continue
             }
             guard most == 0 || candidate.ofService < most else {
-                refused.add(.maxReplicas)
+                refused.countRefusal(.maxReplicas)
                 continue
             }
             guard taken[candidate.node].canHold(files: files) else {
-                refused.add(.full)
+                refused.countRefusal(.full)
                 continue
             }
             if best.map({ isBefore(candidate, candidates[$0], taken) }) ?? true { best = place }
@@ -111,7 +111,7 @@ struct SchedulingGroup {
 
     func node(_ choice: Int) -> Int { candidates[choice].node }
 
-    mutating func take(_ choice: Int) {
+    mutating func countPlacement(_ choice: Int) {
         candidates[choice].ofService += 1
         for branch in candidates[choice].branches { branchCounts[branch] += 1 }
     }

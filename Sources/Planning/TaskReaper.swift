@@ -6,7 +6,7 @@ enum TaskReaper {
     /// The ended tasks of a position that are to be removed.
     ///
     /// - Parameter first: the task from which a running update measures its progress; kept while the update needs it.
-    static func surplus(
+    static func tasksToRemove(
         _ place: Occupied, keeping history: Int, and first: TaskID? = nil, isCurrent: (StoredTask) -> Bool
     ) -> [StoredTask] {
         var past = place.tasks.filter { !$0.isAlive }

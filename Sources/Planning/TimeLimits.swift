@@ -11,13 +11,13 @@ enum TimeLimits {
     }
 
     /// - Returns: `nil` for a state without a time limit.
-    static func judge(_ task: StoredTask, _ view: PlanView) -> Verdict? {
+    static func checkTimeLimit(_ task: StoredTask, _ view: PlanView) -> Verdict? {
         let status = view.status(task)
         guard task.nodeID != .none, let limit = limit(status.state, task.spec?.program) else { return nil }
         // The running state is not stored: a new leader must wait for the node to report, or to count as lost.
         let end = max(status.since, view.begun).adding(milliseconds: limit)
         guard end <= view.time else { return .inTime(until: end) }
-        return .overrun("task was stopped: \(word(status.state)) for more than \(limit / 1000) s")
+        return .overrun("task was stopped: \(stateName(status.state)) for more than \(limit / 1000) s")
     }
 
     private static func limit(_ state: TaskState, _ program: ProgramSpec?) -> UInt64? {
@@ -29,7 +29,7 @@ enum TimeLimits {
         }
     }
 
-    private static func word(_ state: TaskState) -> String {
+    private static func stateName(_ state: TaskState) -> String {
         switch state {
         case .assigned: "assigned"
         case .accepted: "accepted"

@@ -92,17 +92,17 @@ struct UpdateSupervisor {
     }
 
     /// The task that shows since when the running update has replaced a position.
-    func first(_ place: Occupied) -> TaskID? {
+    func firstAttempt(_ place: Occupied) -> TaskID? {
         isRunning ? attempts(place).first { !wasTakenAway($0) }?.id : nil
     }
 
-    func decide(_ places: [Occupied]) -> Decision {
+    func decideUpdate(_ places: [Occupied]) -> Decision {
         var decision = Decision()
         guard !isPaused else { return decision }
         let stages = places.map { stage($0, &decision) }
         let dirty = places.indices.filter { stages[$0] == .dirty }
         decision.awaitsTasks = isRunning || !dirty.isEmpty
-        if isRunning, let verdict = failed(places, stages) {
+        if isRunning, let verdict = failureProgress(places, stages) {
             decision.progress = verdict
             return decision
         }
@@ -212,9 +212,9 @@ struct UpdateSupervisor {
     // MARK: - Failures
 
     /// The update's next state, if the share of failed positions among those that it affects exceeds the allowed ratio.
-    private func failed(_ places: [Occupied], _ stages: [Stage]) -> UpdateProgress? {
+    private func failureProgress(_ places: [Occupied], _ stages: [Stage]) -> UpdateProgress? {
         guard config.failureAction != .continue else { return nil }
-        let failures = places.compactMap(failure)
+        let failures = places.compactMap(failureReason)
         let all = Double(max(1, stages.count { $0 != .untouched }))
         guard let last = failures.last, Double(failures.count) / all > config.maxFailureRatio else { return nil }
         if isRollback { return progress(.rollbackPaused, "rollback paused due to \(last)") }
@@ -229,7 +229,7 @@ struct UpdateSupervisor {
     }
 
     /// The reason why a position failed. A position counts as one failure, however often it is retried.
-    private func failure(_ place: Occupied) -> String? {
+    private func failureReason(_ place: Occupied) -> String? {
         if let task = attempts(place).last(where: isFailure) {
             return "failure or early termination of task \(task.id)"
         }

@@ -16,7 +16,7 @@ struct WaitingTasks: Sendable {
     var isEmpty: Bool { places.isEmpty }
 
     /// Records a task's current state; `nil`: the task was removed.
-    mutating func note(_ id: TaskID, _ task: StoredTask?) {
+    mutating func recordTask(_ id: TaskID, _ task: StoredTask?) {
         if let old = places.removeValue(forKey: id) {
             queues[old]?[id] = nil
             if queues[old]?.isEmpty == true { queues[old] = nil }

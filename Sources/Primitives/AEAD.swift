@@ -14,7 +14,7 @@ package enum XChaCha {
         _ plaintext: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer,
         nonce: UnsafeRawBufferPointer, associated: UnsafeRawBufferPointer, key: borrowing SecretBytes
     ) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition(key.count == keyBytes, "a key of \(key.count) bytes")
         precondition(nonce.count == nonceBytes, "a nonce of \(nonce.count) bytes")
         precondition(output.count == plaintext.count + tagBytes, "\(plaintext.count) into \(output.count) bytes")
@@ -32,7 +32,7 @@ package enum XChaCha {
         _ ciphertext: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer,
         nonce: UnsafeRawBufferPointer, associated: UnsafeRawBufferPointer, key: borrowing SecretBytes
     ) throws(PrimitivesError) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition(key.count == keyBytes, "a key of \(key.count) bytes")
         precondition(nonce.count == nonceBytes, "a nonce of \(nonce.count) bytes")
         guard ciphertext.count >= tagBytes else { throw .forged }
@@ -134,7 +134,7 @@ package enum ChaCha {
         _ plaintext: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, counter: UInt64,
         associated: UnsafeRawBufferPointer, key: borrowing SecretBytes
     ) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition(key.count == keyBytes, "a key of \(key.count) bytes")
         precondition(output.count == plaintext.count + tagBytes, "\(plaintext.count) into \(output.count) bytes")
         unsafe withNonce(counter) { nonce in
@@ -153,7 +153,7 @@ package enum ChaCha {
         _ ciphertext: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, counter: UInt64,
         associated: UnsafeRawBufferPointer, key: borrowing SecretBytes
     ) throws(PrimitivesError) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition(key.count == keyBytes, "a key of \(key.count) bytes")
         guard ciphertext.count >= tagBytes else { throw .forged }
         precondition(

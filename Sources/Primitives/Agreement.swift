@@ -9,7 +9,7 @@ package final class AgreementKey: Sendable {
 
     /// The key whose private half is `secret`, 32 bytes; computes the public half (25 µs).
     package init(secret: SecretBox) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition(secret.count == 32, "a private key of \(secret.count) bytes")
         self.secret = secret
         publicKey = unsafe PublicKey { (output: UnsafeMutableRawBufferPointer) in

@@ -47,7 +47,7 @@ package enum BLAKE2b {
         _ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, key: UnsafeRawBufferPointer,
         personal: StaticString
     ) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition((16...64).contains(output.count), "a hash of \(output.count) bytes")
         precondition(key.count <= 64, "a key of \(key.count) bytes")
         let length = personal.utf8CodeUnitCount
@@ -76,7 +76,7 @@ package struct HashStream: ~Copyable {
 
     /// A hash of `count` bytes, 16…64.
     package init(count: Int = 32) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition((16...64).contains(count), "a hash of \(count) bytes")
         self.count = count
         unsafe state = .allocate(byteCount: Self.stateBytes, alignment: Self.alignment)

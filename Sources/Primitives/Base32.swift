@@ -41,7 +41,7 @@ package enum Base32 {
         var pending = 0
         var place = 0
         for offset in 0..<text.count {
-            bits = unsafe bits << 5 | (try value(text[offset]))
+            bits = unsafe bits << 5 | (try digitValue(text[offset]))
             pending += 5
             if pending >= 8 {
                 pending -= 8
@@ -52,7 +52,7 @@ package enum Base32 {
         guard bits & (1 << UInt32(pending) - 1) == 0 else { throw .text }
     }
 
-    private static func value(_ unit: UInt8) throws(PrimitivesError) -> UInt32 {
+    private static func digitValue(_ unit: UInt8) throws(PrimitivesError) -> UInt32 {
         let upper = unit >= UInt8(ascii: "a") && unit <= UInt8(ascii: "z") ? unit - 32 : unit
         switch upper {
         case UInt8(ascii: "O"): return 0

@@ -23,12 +23,12 @@ package struct CommittedKey: ~Copyable {
     }
 
     /// - Throws: `forged` unless `stored` is this key's commitment.
-    package borrowing func check(_ stored: Digest) throws(PrimitivesError) {
+    package borrowing func checkCommitment(_ stored: Digest) throws(PrimitivesError) {
         guard commitment.matches(stored) else { throw .forged }
     }
 
-    package borrowing func check(_ stored: Bytes) throws(PrimitivesError) {
+    package borrowing func checkCommitment(_ stored: Bytes) throws(PrimitivesError) {
         guard let stored = Digest(stored) else { throw .forged }
-        try check(stored)
+        try checkCommitment(stored)
     }
 }

@@ -14,20 +14,20 @@ package enum HMAC {
         _ second: UnsafeRawBufferPointer = unsafe UnsafeRawBufferPointer(start: nil, count: 0),
         into output: UnsafeMutableRawBufferPointer
     ) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition(key.count <= blockBytes, "a key of \(key.count) bytes")
         precondition(output.count == hashBytes, "a code into \(output.count) bytes")
         let total = HashStream.stateBytes + blockBytes
         unsafe withUnsafeTemporaryAllocation(byteCount: total, alignment: HashStream.alignment) { scratch in
             let state = OpaquePointer(scratch.baseAddress!)
             let block = unsafe UnsafeMutableRawBufferPointer(rebasing: scratch[HashStream.stateBytes...])
-            unsafe fill(block, key: key, mask: 0x36)
+            unsafe fillKeyBlock(block, key: key, mask: 0x36)
             _ = unsafe crypto_generichash_init(state, nil, 0, hashBytes)
             _ = unsafe crypto_generichash_update(state, block.octets, UInt64(blockBytes))
             _ = unsafe crypto_generichash_update(state, first.octets, UInt64(first.count))
             _ = unsafe crypto_generichash_update(state, second.octets, UInt64(second.count))
             _ = unsafe crypto_generichash_final(state, output.octets, hashBytes)
-            unsafe fill(block, key: key, mask: 0x5c)
+            unsafe fillKeyBlock(block, key: key, mask: 0x5c)
             _ = unsafe crypto_generichash_init(state, nil, 0, hashBytes)
             _ = unsafe crypto_generichash_update(state, block.octets, UInt64(blockBytes))
             _ = unsafe crypto_generichash_update(state, output.octets, UInt64(hashBytes))
@@ -60,7 +60,7 @@ package enum HMAC {
         }
     }
 
-    private static func fill(_ block: UnsafeMutableRawBufferPointer, key: UnsafeRawBufferPointer, mask: UInt8) {
+    private static func fillKeyBlock(_ block: UnsafeMutableRawBufferPointer, key: UnsafeRawBufferPointer, mask: UInt8) {
         for offset in 0..<blockBytes {
             unsafe block[offset] = (offset < key.count ? key[offset] : 0) ^ mask
         }

@@ -13,7 +13,7 @@ package enum Passphrase {
     package static func key(
         from passphrase: borrowing SecretBytes, salt: Bytes, passes: Int, memoryKiB: Int
     ) -> SecretBytes? {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition(salt.count == saltBytes, "a salt of \(salt.count) bytes")
         precondition(passes >= 1 && memoryKiB >= 8, "\(passes) passes over \(memoryKiB) KiB")
         var answer: Int32 = 0

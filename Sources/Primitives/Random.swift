@@ -20,7 +20,7 @@ package struct SecureGenerator: RandomNumberGenerator, Sendable {
 
     /// Fills `buffer`, which is not empty, in one call.
     fileprivate mutating func fill(_ buffer: UnsafeMutableRawBufferPointer) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         guard let seed else { return unsafe randombytes_buf(buffer.baseAddress!, buffer.count) }
         drawn += 1
         unsafe withUnsafeBytes(of: (seed, drawn, 0 as UInt64, 0 as UInt64)) { seed in

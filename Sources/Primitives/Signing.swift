@@ -10,7 +10,7 @@ package final class SigningKey: Sendable {
 
     /// The key that `seed`, 32 bytes, determines.
     package init(seed: SecretBox) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         precondition(seed.count == 32, "a seed of \(seed.count) bytes")
         var publicKey = VerifyingKey.zero
         expanded = SecretBox(
@@ -49,7 +49,7 @@ package final class SigningKey: Sendable {
 extension Octets32 where Kind == SigningKind {
     /// - Throws: `forged` unless this key's owner made `signature` over `prefix` ‖ `message`.
     package func verify(_ signature: Bytes, of message: Bytes, prefix: StaticString) throws(PrimitivesError) {
-        Sodium.start()
+        Sodium.ensureInitialized()
         guard signature.count == SigningKey.signatureBytes else { throw .forged }
         let input = Signed.input(message, prefix)
         let answer = unsafe signature.withUnsafeBytes { signature in

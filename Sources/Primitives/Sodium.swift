@@ -12,7 +12,7 @@ package enum Sodium {
     ///
     /// The process stops if the library can't start (no source of randomness), since nothing may run without it.
     @inline(__always)
-    package static func start() {
+    package static func ensureInitialized() {
         _ = ready
     }
 }

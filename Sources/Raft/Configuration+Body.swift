@@ -8,9 +8,9 @@ extension Configuration {
         for (number, list) in [(1, voters), (2, outgoing), (3, learners), (4, learnersNext)] as [(UInt8, [MemberID])]
         where !list.isEmpty {
             var packed: [UInt8] = []
-            for member in list { Self.put(member.rawValue, &packed) }
+            for member in list { Self.appendVarint(member.rawValue, &packed) }
             out.append(number << 3 | 2)
-            Self.put(UInt64(packed.count), &out)
+            Self.appendVarint(UInt64(packed.count), &out)
             out += packed
         }
         if autoLeave { out += [5 << 3, 1] }
@@ -61,7 +61,7 @@ extension Configuration {
         guard !voters.isEmpty else { return nil }
     }
 
-    private static func put(_ number: UInt64, _ out: inout [UInt8]) {
+    private static func appendVarint(_ number: UInt64, _ out: inout [UInt8]) {
         var rest = number
         while rest >= 0x80 {
             out.append(UInt8(truncatingIfNeeded: rest) | 0x80)

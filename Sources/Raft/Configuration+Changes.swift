@@ -26,7 +26,7 @@ package enum MemberChangeError: Error, Equatable {
 
 extension Configuration {
     /// The configuration after `changes`, of which at most one may concern a voter.
-    package func simple(_ changes: [MemberChange]) throws(MemberChangeError) -> Configuration {
+    package func applyingSimpleChange(_ changes: [MemberChange]) throws(MemberChangeError) -> Configuration {
         guard !isJoint else { throw .joint }
         let next = try applying(changes)
         let changed = voters.filter { !next.voters.contains($0) } + next.voters.filter { !voters.contains($0) }

@@ -32,8 +32,8 @@ extension Configuration {
     }
 
     /// Whether a majority (of both halves, when joint) has voted yes, or no longer can.
-    package func result(of vote: (MemberID) -> Bool?) -> VoteResult {
-        let halves = (Self.result(in: voters, of: vote), Self.result(in: outgoing, of: vote))
+    package func voteResult(of vote: (MemberID) -> Bool?) -> VoteResult {
+        let halves = (Self.voteResult(in: voters, of: vote), Self.voteResult(in: outgoing, of: vote))
         switch halves {
         case (.won, .won): return .won
         case (.lost, _), (_, .lost): return .lost
@@ -55,7 +55,7 @@ extension Configuration {
         return best
     }
 
-    private static func result(in voters: [MemberID], of vote: (MemberID) -> Bool?) -> VoteResult {
+    private static func voteResult(in voters: [MemberID], of vote: (MemberID) -> Bool?) -> VoteResult {
         guard !voters.isEmpty else { return .won }
         let needed = voters.count / 2 + 1
         var yes = 0

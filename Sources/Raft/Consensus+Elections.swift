@@ -3,7 +3,7 @@ import Model
 extension Consensus {
     // MARK: - Time
 
-    mutating func tick(_ effects: inout [Effect]) {
+    mutating func tickTimers(_ effects: inout [Effect]) {
         elapsed += 1
         if role == .leader {
             tickAsLeader(&effects)
@@ -48,22 +48,22 @@ extension Consensus {
                 return
             }
         }
-        leaveIfFull(&effects)
+        handOverIfFull(&effects)
         heartbeatElapsed += 1
         if heartbeatElapsed >= settings.heartbeatTicks {
             heartbeatElapsed = 0
             gatherReads()
             learnFromProgress()
-            heartbeat(telling: known.map { MemberPosition(member: $0.member, position: $0.position) }, &effects)
+            sendHeartbeats(telling: known.map { MemberPosition(member: $0.member, position: $0.position) }, &effects)
         }
     }
 
     /// Whether a quorum was heard from recently. A new leader assumes that all members are alive until they have had
     /// time to answer; with `answering`, only members that have answered count.
     func hearsQuorum(of configuration: Configuration, answering: Bool = false) -> Bool {
-        configuration.result { member in
+        configuration.voteResult { member in
             if member == id { return true }
-            guard let place = find(member), progress[place].life > 0 || !answering else { return false }
+            guard let place = progressSlot(member), progress[place].life > 0 || !answering else { return false }
             return progress[place].silence < settings.electionTicks
         } == .won
     }
@@ -88,12 +88,13 @@ extension Consensus {
     // MARK: - Roles
 
     mutating func becomeFollower(_ newTerm: Term, leader newLeader: MemberID, _ effects: inout [Effect]) {
-        enter(newTerm, .follower, leader: newLeader, &effects)
+        enterRole(newTerm, .follower, leader: newLeader, &effects)
     }
 
     /// Every change of role, term or leader passes here.
-    private mutating func enter(_ newTerm: Term, _ newRole: Role, leader newLeader: MemberID, _ effects: inout [Effect])
-    {
+    private mutating func enterRole(
+        _ newTerm: Term, _ newRole: Role, leader newLeader: MemberID, _ effects: inout [Effect]
+    ) {
         precondition(newTerm >= term, "R2: term \(newTerm) after \(term)")
         if newTerm > term {
             term = newTerm
@@ -113,17 +114,17 @@ extension Consensus {
 
     mutating func preCampaign(_ effects: inout [Effect]) {
         let cast = role == .candidate ? votes : shelvedVotes
-        enter(term, .preCandidate, leader: .none, &effects)
+        enterRole(term, .preCandidate, leader: .none, &effects)
         shelvedVotes = cast
         votes.append((id, true))
         for voter in configuration.members where configuration.isVoter(voter) && voter != id {
             effects.append(.send(candidacy(.preVote, before: voter, term.next)))
         }
-        tally(&effects)
+        tallyVotes(&effects)
     }
 
     mutating func campaign(transfer: Bool, _ effects: inout [Effect]) {
-        enter(term.next, .candidate, leader: .none, &effects)
+        enterRole(term.next, .candidate, leader: .none, &effects)
         vote = id
         isHardStateDirty = true
         for voter in configuration.members where configuration.isVoter(voter) && voter != id {
@@ -142,8 +143,8 @@ extension Consensus {
         return request
     }
 
-    mutating func tally(_ effects: inout [Effect]) {
-        let result = configuration.result { member in votes.first { $0.member == member }?.yes }
+    mutating func tallyVotes(_ effects: inout [Effect]) {
+        let result = configuration.voteResult { member in votes.first { $0.member == member }?.yes }
         switch (role, result) {
         case (.preCandidate, .won): campaign(transfer: false, &effects)
         case (.candidate, .won): becomeLeader(&effects)
@@ -154,7 +155,7 @@ extension Consensus {
 
     private mutating func becomeLeader(_ effects: inout [Effect]) {
         precondition(vote == id, "R2: leader of \(term) voted for \(vote)")
-        enter(term, .leader, leader: id, &effects)
+        enterRole(term, .leader, leader: id, &effects)
         led = term
         heartbeatElapsed = 0
         refreshProgress(next: log.last.next)
@@ -197,7 +198,7 @@ extension Consensus {
         if asked == .candidate, !answer.refused, !shelvedVotes.isEmpty {
             // The voter's disk is slow. A pre-vote has changed nothing, so the candidacy goes on.
             let cast = shelvedVotes
-            enter(term, .candidate, leader: .none, &effects)
+            enterRole(term, .candidate, leader: .none, &effects)
             votes = cast
         }
         // A late answer to the pre-vote says nothing about the vote.
@@ -205,7 +206,7 @@ extension Consensus {
         if asked == .preCandidate, !answer.refused, answer.term != term.next { return }
         guard !votes.contains(where: { $0.member == answer.from }) else { return }
         votes.append((answer.from, !answer.refused))
-        tally(&effects)
+        tallyVotes(&effects)
     }
 
     /// Whether the candidate's log reaches as far as this member's log does, and as far as it ever did.
@@ -219,18 +220,19 @@ extension Consensus {
 
     // MARK: - Handing over
 
-    mutating func transfer(to target: MemberID?, context: UInt64, _ effects: inout [Effect]) {
+    mutating func transferLeadership(to target: MemberID?, context: UInt64, _ effects: inout [Effect]) {
         guard role == .leader else {
             effects.append(.refused(context: context, .notLeader(leader: leader)))
             return
         }
-        guard let target = target ?? bestVoter(), target != id, configuration.isVoter(target), find(target) != nil
+        guard let target = target ?? bestVoter(), target != id, configuration.isVoter(target),
+            progressSlot(target) != nil
         else {
             effects.append(.refused(context: context, .notVoter))
             return
         }
         successor = (target, 0)
-        handOver(&effects)
+        handOverIfCaughtUp(&effects)
     }
 
     /// The other voter that has most of the log, among those that are responsive and may campaign. Voters with disk
@@ -248,8 +250,8 @@ extension Consensus {
     }
 
     /// Tells the successor to campaign once it has the whole log.
-    mutating func handOver(_ effects: inout [Effect]) {
-        guard let successor, let place = find(successor.member) else { return }
+    mutating func handOverIfCaughtUp(_ effects: inout [Effect]) {
+        guard let successor, let place = progressSlot(successor.member) else { return }
         if progress[place].match == log.last {
             effects.append(.send(RaftMessage(.timeoutNow, from: id, to: successor.member, term: term)))
         }

@@ -2,10 +2,10 @@ import Bytes
 import Model
 
 extension Consensus {
-    mutating func change(
+    mutating func changeMembers(
         _ changes: [MemberChange], note: Bytes, context: UInt64, _ effects: inout [Effect]
     ) {
-        switch next(after: changes) {
+        switch nextConfiguration(after: changes) {
         case .failure(let reason): effects.append(.refused(context: context, reason.refusal))
         case .success(let next):
             let entry = appendConfiguration(next, note: note)
@@ -17,7 +17,7 @@ extension Consensus {
         let refusal: Refusal
     }
 
-    private func next(after changes: [MemberChange]) -> Result<Configuration, Reason> {
+    private func nextConfiguration(after changes: [MemberChange]) -> Result<Configuration, Reason> {
         guard role == .leader else { return .failure(Reason(refusal: .notLeader(leader: leader))) }
         guard successor == nil, configuration.isVoter(id) else { return .failure(Reason(refusal: .transferring)) }
         // Without an entry of its own term committed, a change of an older leader could still be pending
@@ -31,7 +31,7 @@ extension Consensus {
         let next: Configuration
         do throws(MemberChangeError) {
             do throws(MemberChangeError) {
-                next = try configuration.simple(changes)
+                next = try configuration.applyingSimpleChange(changes)
             } catch .tooManyVoters {
                 next = try configuration.enteringJoint(changes, autoLeave: true)
             }
@@ -41,22 +41,22 @@ extension Consensus {
         // A configuration takes effect at once: without its voters it could be neither committed nor undone.
         guard hearsQuorum(of: next, answering: true) else { return .failure(Reason(refusal: .changePending)) }
         let leaves = configuration.voters.contains { !next.voters.contains($0) }
-        guard !leaves || next.result(of: stores) == .won else {
-            return .failure(Reason(refusal: next.result(of: hasSpace) == .won ? .changePending : .full))
+        guard !leaves || next.voteResult(of: keepsUp) == .won else {
+            return .failure(Reason(refusal: next.voteResult(of: hasSpace) == .won ? .changePending : .full))
         }
         return .success(next)
     }
 
     /// Whether a member stores entries as they come; a member that is full or is being sent a snapshot may take long.
-    private func stores(_ member: MemberID) -> Bool {
+    private func keepsUp(_ member: MemberID) -> Bool {
         guard hasSpace(member) else { return false }
-        guard member != id, let place = find(member) else { return member == id }
+        guard member != id, let place = progressSlot(member) else { return member == id }
         return !progress[place].isRecovering && progress[place].flow == .replicate
     }
 
     /// Whether a learner may become a voter: it is responsive, healthy, and has all but the newest entries.
     package func isCaughtUp(_ learner: MemberID) -> Bool {
-        guard let place = find(learner) else { return false }
+        guard let place = progressSlot(learner) else { return false }
         let member = progress[place]
         return member.silence < settings.electionTicks && member.hasRoom && !member.isRecovering && member.match > .zero
             && member.match + settings.promotionLag >= log.last

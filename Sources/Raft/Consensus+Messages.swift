@@ -1,12 +1,12 @@
 import Model
 
 extension Consensus {
-    mutating func receive(_ message: RaftMessage, _ effects: inout [Effect]) {
+    mutating func receiveMessage(_ message: RaftMessage, _ effects: inout [Effect]) {
         guard message.to == id, message.from != id else { return }
         // A reminder counts in any term: lost entries stay lost.
         if message.kind == .reminder { return receiveReminder(message, &effects) }
         if message.term < term {
-            receiveOld(message, &effects)
+            receiveFromPastTerm(message, &effects)
             return
         }
         if message.term > term {
@@ -26,9 +26,9 @@ extension Consensus {
         }
         switch message.kind {
         case .append:
-            if follow(message.from, &effects) { receiveAppend(message, &effects) }
+            if followLeader(message.from, &effects) { receiveAppend(message, &effects) }
         case .heartbeat:
-            if follow(message.from, &effects) { receiveHeartbeat(message, &effects) }
+            if followLeader(message.from, &effects) { receiveHeartbeat(message, &effects) }
         case .appendResponse: receiveAppendResponse(message, &effects)
         case .heartbeatResponse: receiveHeartbeatResponse(message)
         case .vote: receiveVote(message, &effects)
@@ -43,7 +43,7 @@ extension Consensus {
     }
 
     /// Answers a message from a past term, but only where silence would block progress for ever.
-    private mutating func receiveOld(_ message: RaftMessage, _ effects: inout [Effect]) {
+    private mutating func receiveFromPastTerm(_ message: RaftMessage, _ effects: inout [Effect]) {
         switch message.kind {
         case .append, .heartbeat:
             // A member whose term ran ahead could otherwise never be led again.
@@ -59,7 +59,7 @@ extension Consensus {
     ///
     /// No term has two leaders (R1), unless a member was started from a copy of its log made when it was the only
     /// voter. That member halts, and the others ignore it.
-    mutating func follow(_ newLeader: MemberID, _ effects: inout [Effect]) -> Bool {
+    mutating func followLeader(_ newLeader: MemberID, _ effects: inout [Effect]) -> Bool {
         guard leader == .none || leader == newLeader else {
             if configuration.isOnlyVoter(id) { halt(.conflict(commit), &effects) }
             return false
@@ -70,9 +70,9 @@ extension Consensus {
     }
 
     private mutating func receiveHeartbeat(_ message: RaftMessage, _ effects: inout [Effect]) {
-        takeCommit(of: message)
+        adoptCommit(of: message)
         lowerDoubt(by: message)
-        learn(message.positions)
+        learnPositions(message.positions)
         if message.stateIndex > .zero {
             effects.append(.compare(message.stateIndex, stateHash: message.stateHash))
         }
@@ -87,7 +87,7 @@ extension Consensus {
             return
         }
         if message.index < commit {
-            acknowledge(commit, to: message.from)
+            acknowledgeEntries(commit, to: message.from)
             return
         }
         guard log.term(at: message.index) == message.logTerm else {
@@ -104,13 +104,13 @@ extension Consensus {
         }
         if place < entries.count {
             let start = entries[place].index
-            if start <= log.last { truncate(after: start - 1) }
-            take(entries, from: place)
+            if start <= log.last { truncateLog(after: start - 1) }
+            appendReceivedEntries(entries, from: place)
         }
         let covered = message.index + UInt64(entries.count)
         // Not past what this append covers: the rest of our log may differ from the leader's.
         if min(message.commit, covered) > commit { setCommit(min(message.commit, covered)) }
-        acknowledge(covered, to: message.from)
+        acknowledgeEntries(covered, to: message.from)
     }
 
     /// The first index up to `commit` at which the leader has another entry: some log was lost or is an older copy.
@@ -141,12 +141,12 @@ extension Consensus {
         var answer = response(.appendResponse, to: message.from)
         answer.refused = true
         answer.index = message.index
-        (answer.hint, answer.hintTerm) = log.hint(index: message.index, term: message.logTerm)
+        (answer.hint, answer.hintTerm) = log.conflictHint(index: message.index, term: message.logTerm)
         // A refusal promises nothing about entries, and pending entries may be waiting for disk space.
         if durableTerm == term, !isHardStateDirty { effects.append(.send(answer)) } else { sendOnceDurable(answer) }
     }
 
-    private mutating func take(_ entries: [Entry], from place: Int) {
+    private mutating func appendReceivedEntries(_ entries: [Entry], from place: Int) {
         if place == 0, pending.entries.isEmpty {
             pending.entries = entries
         } else {
@@ -158,7 +158,7 @@ extension Consensus {
         }
     }
 
-    mutating func acknowledge(_ index: Index, to member: MemberID) {
+    mutating func acknowledgeEntries(_ index: Index, to member: MemberID) {
         let end = pending.messages.count - 1
         // Acknowledgements of one turn become one: they only ever grow within a term.
         if end >= 0, pending.messages[end].kind == .appendResponse, !pending.messages[end].refused,

@@ -16,7 +16,7 @@ extension Consensus {
     // MARK: - The doubt
 
     /// Records that the log once reached `lost` and no longer does.
-    mutating func doubt(upTo lost: LogPosition) {
+    mutating func raiseDoubt(upTo lost: LogPosition) {
         doubt = max(doubt ?? lost, lost)
         isHardStateDirty = true
         spendVote()
@@ -52,7 +52,7 @@ extension Consensus {
     ///
     /// If this log has another entry there, or none, the disk has lost acknowledged entries. The answer then carries a
     /// later life, so that the leader resets this member's progress.
-    mutating func takeCommit(of heartbeat: RaftMessage) {
+    mutating func adoptCommit(of heartbeat: RaftMessage) {
         if heartbeat.life > life {
             // The leader knows of a later life than this one: the disk is an older copy.
             life = heartbeat.life + 1
@@ -65,13 +65,13 @@ extension Consensus {
         }
         if heartbeat.life == life { life += 1 }
         let lost = LogPosition(term: heartbeat.logTerm, index: heartbeat.commit)
-        if lost > (doubt ?? LogPosition()) { doubt(upTo: lost) }
+        if lost > (doubt ?? LogPosition()) { raiseDoubt(upTo: lost) }
     }
 
     // MARK: - Other members' positions
 
     /// Records the members' committed positions, and forgets former members.
-    mutating func learn(_ positions: [MemberPosition]) {
+    mutating func learnPositions(_ positions: [MemberPosition]) {
         for told in positions {
             let place = known.firstIndex { $0.member >= told.member } ?? known.count
             if place < known.count, known[place].member == told.member {
@@ -87,7 +87,7 @@ extension Consensus {
 
     /// Merges the leader's own view of the positions with those that earlier leaders reported.
     mutating func learnFromProgress() {
-        learn(
+        learnPositions(
             progress.compactMap { member in
                 let reached = min(member.id == id ? durable : member.match, commit)
                 // The term of a compacted entry is unknown; the earlier report stands.
@@ -99,7 +99,7 @@ extension Consensus {
     // MARK: - Reminders
 
     /// Tells `member`, to which a channel has just opened, how far its log is known to have gone.
-    mutating func remind(_ member: MemberID, _ effects: inout [Effect]) {
+    mutating func sendReminder(_ member: MemberID, _ effects: inout [Effect]) {
         guard member != id, let place = known.firstIndex(where: { $0.member == member }) else { return }
         var reminder = RaftMessage(.reminder, from: id, to: member, term: max(term, Term(1)))
         reminder.positions = [MemberPosition(member: member, position: known[place].position)]
@@ -117,7 +117,7 @@ extension Consensus {
         } else if role != .follower {
             becomeFollower(term, leader: .none, &effects)
         }
-        doubt(upTo: own)
+        raiseDoubt(upTo: own)
     }
 
     // MARK: - Room
@@ -125,18 +125,18 @@ extension Consensus {
     /// Records whether the local disk has room for entries.
     mutating func setRoom(_ isThere: Bool, _ effects: inout [Effect]) {
         hasRoom = isThere
-        leaveIfFull(&effects)
+        handOverIfFull(&effects)
     }
 
     /// Hands over leadership if this member's disk is full or stalled. Retried while no voter has room or the handover
     /// fails.
     ///
     /// The successor need not have the whole log yet: this member takes no proposals, so that it catches up.
-    mutating func leaveIfFull(_ effects: inout [Effect]) {
+    mutating func handOverIfFull(_ effects: inout [Effect]) {
         guard role == .leader, !hasRoom || unstoredBytes > settings.maxUncommittedBytes, successor == nil,
             let target = bestVoter(withRoom: true)
         else { return }
         successor = (target, 0)
-        handOver(&effects)
+        handOverIfCaughtUp(&effects)
     }
 }

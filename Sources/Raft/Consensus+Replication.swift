@@ -2,10 +2,10 @@ import Bytes
 import Model
 
 extension Consensus {
-    func find(_ member: MemberID) -> Int? { Self.find(member, in: progress) }
+    func progressSlot(_ member: MemberID) -> Int? { Self.progressSlot(member, in: progress) }
 
     /// Iterates by position, so that no element is copied.
-    private static func find(_ member: MemberID, in progress: [Progress]) -> Int? {
+    private static func progressSlot(_ member: MemberID, in progress: [Progress]) -> Int? {
         for place in progress.indices where progress[place].id.rawValue == member.rawValue { return place }
         return nil
     }
@@ -19,7 +19,7 @@ extension Consensus {
         if let target = successor?.member, !configuration.isVoter(target) { successor = nil }
     }
 
-    mutating func heartbeat(telling positions: [MemberPosition] = [], _ effects: inout [Effect]) {
+    mutating func sendHeartbeats(telling positions: [MemberPosition] = [], _ effects: inout [Effect]) {
         for member in progress where member.id != id {
             var message = RaftMessage(.heartbeat, from: id, to: member.id, term: term)
             // Never past the known match: the rest of the follower's log may differ from ours. A follower behind the
@@ -75,7 +75,7 @@ extension Consensus {
             }
             effects.append(.send(message))
             let through = previous + UInt64(message.entries.count)
-            progress[place].sent(through: through, bytes: slice.bytes, commit: commit)
+            progress[place].appendSent(through: through, bytes: slice.bytes, commit: commit)
         }
     }
 
@@ -87,25 +87,25 @@ extension Consensus {
     }
 
     mutating func receiveAppendResponse(_ answer: RaftMessage, _ effects: inout [Effect]) {
-        guard let place = hear(answer) else { return }
+        guard let place = recordAnswer(answer) else { return }
         if answer.refused {
-            refused(answer, at: place)
+            appendRefused(answer, at: place)
             return
         }
         guard answer.index <= log.last else { return }
-        let isNews = progress[place].acknowledge(answer.index)
+        let isNews = progress[place].advanceMatch(answer.index)
         guard isNews || progress[place].match == answer.index else { return }
         switch progress[place].flow {
-        case .probe: progress[place].replicate()
+        case .probe: progress[place].becomeReplicating()
         case .snapshot:
             // Any index that connects to this log will do, not just the snapshot's own.
-            if progress[place].match >= log.base { progress[place].replicate() }
+            if progress[place].match >= log.base { progress[place].becomeReplicating() }
         case .replicate: break
         }
-        if isNews, successor?.member == answer.from { handOver(&effects) }
+        if isNews, successor?.member == answer.from { handOverIfCaughtUp(&effects) }
     }
 
-    private mutating func refused(_ answer: RaftMessage, at place: Int) {
+    private mutating func appendRefused(_ answer: RaftMessage, at place: Int) {
         switch progress[place].flow {
         case .snapshot: return
         case .replicate: if answer.index <= progress[place].match { return }
@@ -113,16 +113,18 @@ extension Consensus {
         }
         // One probe per term instead of one per entry: the follower named its last index whose term is not past ours,
         // and this finds our last index whose term is not past that one.
-        let (hint, _) = log.hint(index: answer.hint, term: answer.hintTerm)
-        progress[place].probe(from: min(answer.index, hint.next))
+        let (hint, _) = log.conflictHint(index: answer.hint, term: answer.hintTerm)
+        progress[place].becomeProbing(from: min(answer.index, hint.next))
         progress[place].isDue = true
     }
 
     /// Records a member's answer and returns its position in the table; `nil` if the answer is from an earlier life.
-    private mutating func hear(_ answer: RaftMessage) -> Int? {
-        guard role == .leader, let place = find(answer.from), answer.life >= progress[place].life else { return nil }
+    private mutating func recordAnswer(_ answer: RaftMessage) -> Int? {
+        guard role == .leader, let place = progressSlot(answer.from), answer.life >= progress[place].life else {
+            return nil
+        }
         if answer.life > progress[place].life {
-            if progress[place].life > 0 { progress[place].startAnew(next: log.last.next) }
+            if progress[place].life > 0 { progress[place].resetAfterRestart(next: log.last.next) }
             progress[place].life = answer.life
         }
         progress[place].silence = 0
@@ -132,16 +134,16 @@ extension Consensus {
     }
 
     mutating func receiveHeartbeatResponse(_ answer: RaftMessage) {
-        guard let place = hear(answer) else { return }
+        guard let place = recordAnswer(answer) else { return }
         progress[place].isPaused = false
         progress[place].round = max(progress[place].round, min(answer.round, reads.round))
         // Every append in flight may be lost: an empty append finds out.
         if progress[place].match < log.last || progress[place].flow == .probe { progress[place].isDue = true }
     }
 
-    mutating func lost(_ member: MemberID) {
-        guard role == .leader, let place = find(member), progress[place].flow == .replicate else { return }
-        progress[place].probe(from: progress[place].match.next)
+    mutating func memberUnreachable(_ member: MemberID) {
+        guard role == .leader, let place = progressSlot(member), progress[place].flow == .replicate else { return }
+        progress[place].becomeProbing(from: progress[place].match.next)
     }
 
     // MARK: - Commit
@@ -154,7 +156,7 @@ extension Consensus {
         let reached = Index(
             configuration.majority { member in
                 if member.rawValue == id.rawValue { return durable.rawValue }
-                return Self.find(member, in: progress).map { progress[$0].match.rawValue }
+                return Self.progressSlot(member, in: progress).map { progress[$0].match.rawValue }
             })
         // An older term's entry that a majority has can still be overwritten (R7).
         guard reached > commit, log.term(at: reached) == term else { return }
@@ -176,12 +178,12 @@ extension Consensus {
 
     // MARK: - Proposals
 
-    mutating func propose(_ offer: Offer, _ effects: inout [Effect]) {
+    mutating func proposeCommand(_ offer: Offer, _ effects: inout [Effect]) {
         var entry = Entry(term: term, index: log.last.next, kind: .command)
         entry.minLevel = offer.minLevel
         entry.body = offer.body
         entry.sealed = offer.sealed
-        if let refusal = refusal(weight: entry.weight) {
+        if let refusal = proposalRefusal(weight: entry.weight) {
             effects.append(.refused(context: offer.context, refusal))
             return
         }
@@ -190,7 +192,7 @@ extension Consensus {
         effects.append(.accepted(context: offer.context, index: entry.index, term: term))
     }
 
-    private func refusal(weight: Int) -> Refusal? {
+    private func proposalRefusal(weight: Int) -> Refusal? {
         guard role == .leader else { return .notLeader(leader: leader) }
         guard successor == nil, configuration.isVoter(id) else { return .transferring }
         guard hasRoom, hasRoomElsewhere else { return .full }
@@ -204,12 +206,12 @@ extension Consensus {
 
     /// Whether a proposal can be committed: a majority has space for it.
     private var hasRoomElsewhere: Bool {
-        configuration.result(of: hasSpace) == .won
+        configuration.voteResult(of: hasSpace) == .won
     }
 
     /// Whether the member's disk has room, as far as the leader knows.
     func hasSpace(_ member: MemberID) -> Bool {
-        member == id ? hasRoom : find(member).map { progress[$0].hasRoom } ?? true
+        member == id ? hasRoom : progressSlot(member).map { progress[$0].hasRoom } ?? true
     }
 
     mutating func appendOwn(_ entry: Entry) {

@@ -11,21 +11,21 @@ extension Consensus {
     static let mostTickets = 64
 
     /// Issues the pending changes as one batch; messages that wait for nothing are sent at once.
-    mutating func store(_ effects: inout [Effect]) {
+    mutating func flushPending(_ effects: inout [Effect]) {
         if tickets.count >= Self.mostTickets, pending.writesNothing, !isHardStateDirty,
             pending.messages.allSatisfy(\.waitsForEntries)
         {
             return
         }
         if !pending.writesNothing || isHardStateDirty || (!pending.messages.isEmpty && !tickets.isEmpty) {
-            issue(&effects)
+            issueBatch(&effects)
             return
         }
         for message in pending.messages { effects.append(.send(message)) }
         pending.messages.removeAll(keepingCapacity: true)
     }
 
-    mutating func issue(_ effects: inout [Effect]) {
+    mutating func issueBatch(_ effects: inout [Effect]) {
         let carriesMore = !pending.entries.isEmpty || pending.snapshot != nil
         // A snapshot may be of a later term than any that is stored: they become durable together.
         if isHardStateDirty || pending.snapshot != nil || (carriesMore && commit > storedCommit) {
@@ -47,26 +47,26 @@ extension Consensus {
             id: number + 1, hardState: nil, snapshot: nil, truncateAfter: nil, entries: [], messages: [])
     }
 
-    mutating func persisted(_ batch: UInt64, _ effects: inout [Effect]) {
+    mutating func batchPersisted(_ batch: UInt64, _ effects: inout [Effect]) {
         guard let ticket = tickets.first else { preconditionFailure("R10: batch \(batch) was not issued") }
         precondition(ticket.id == batch, "R10: batch \(batch) before \(ticket.id)")
         tickets.removeFirst()
         unstoredBytes -= ticket.bytes
         if ticket.last.index > durable { durablePosition = ticket.last }
         endDoubt()
-        promised(ticket.term, &effects)
+        hardStatePersisted(ticket.term, &effects)
     }
 
     /// Records that the hard state of term `stored` is on disk: a candidate's own vote now counts.
-    mutating func promised(_ stored: Term, _ effects: inout [Effect]) {
+    mutating func hardStatePersisted(_ stored: Term, _ effects: inout [Effect]) {
         durableTerm = max(durableTerm, stored)
         if role == .candidate, stored == term, !votes.contains(where: { $0.member == id }) {
             votes.append((id, true))
-            tally(&effects)
+            tallyVotes(&effects)
         }
     }
 
-    mutating func truncate(after index: Index) {
+    mutating func truncateLog(after index: Index) {
         precondition(index >= commit, "R4: log cut to \(index), commit is \(commit)")
         log.truncate(after: index)
         led = .zero
@@ -86,7 +86,7 @@ extension Consensus {
     // MARK: - Apply
 
     /// Hands out committed entries to apply, within a bound on the outstanding bytes.
-    mutating func handOut(_ effects: inout [Effect]) {
+    mutating func handOutCommitted(_ effects: inout [Effect]) {
         // Copied to a local, or the closure below would capture a copy of `self`.
         let level = settings.level
         while handed < commit, handedBytes < settings.maxApplyBytes {
@@ -107,7 +107,7 @@ extension Consensus {
         }
     }
 
-    mutating func applied(_ index: Index, _ hash: UInt64, _ effects: inout [Effect]) {
+    mutating func entriesApplied(_ index: Index, _ hash: UInt64, _ effects: inout [Effect]) {
         precondition(index <= handed, "R4: applied \(index), handed out \(handed)")
         precondition(index >= applied, "R4: applied \(index) after \(applied)")
         applied = index
@@ -118,7 +118,7 @@ extension Consensus {
         }
     }
 
-    mutating func compact(through index: Index) {
+    mutating func compactLog(through index: Index) {
         precondition(index <= applied, "R4: compacted \(index), applied \(applied)")
         let index = min(index, needed)
         guard index > log.base else { return }
@@ -140,23 +140,24 @@ extension Consensus {
 
     // MARK: - Snapshots
 
-    mutating func install(_ mark: SnapshotMark, from: MemberID, term markTerm: Term, _ effects: inout [Effect]) {
+    mutating func installSnapshot(_ mark: SnapshotMark, from: MemberID, term markTerm: Term, _ effects: inout [Effect])
+    {
         isReceivingSnapshot = false
         guard markTerm >= term, let configuration = mark.configuration else { return }
         if markTerm > term { becomeFollower(markTerm, leader: from, &effects) }
-        guard follow(from, &effects) else { return }
+        guard followLeader(from, &effects) else { return }
         if mark.index <= commit {
-            acknowledge(commit, to: from)
+            acknowledgeEntries(commit, to: from)
             return
         }
         if log.term(at: mark.index) == mark.term {
             // The log has it all: nothing is replaced.
             setCommit(mark.index)
-            acknowledge(mark.index, to: from)
+            acknowledgeEntries(mark.index, to: from)
             return
         }
         // Earlier changes go to disk first; a snapshot never shares a batch with entries.
-        if !pending.writesNothing || isHardStateDirty { issue(&effects) }
+        if !pending.writesNothing || isHardStateDirty { issueBatch(&effects) }
         log.reset(base: mark.index, term: mark.term)
         led = .zero
         configurations = [(mark.index, configuration)]
@@ -167,15 +168,15 @@ extension Consensus {
         handedOut.removeAll()
         handedBytes = 0
         pending.snapshot = mark
-        acknowledge(mark.index, to: from)
-        issue(&effects)
+        acknowledgeEntries(mark.index, to: from)
+        issueBatch(&effects)
         effects.append(.install(mark))
     }
 
     mutating func snapshotSent(to member: MemberID, index: Index?) {
-        guard role == .leader, let place = find(member), progress[place].flow == .snapshot else { return }
+        guard role == .leader, let place = progressSlot(member), progress[place].flow == .snapshot else { return }
         // Only the follower's own acknowledgement resumes replication; until then it is probed with one append.
-        progress[place].probe(from: index.map { min($0, log.last).next } ?? progress[place].match.next)
+        progress[place].becomeProbing(from: index.map { min($0, log.last).next } ?? progress[place].match.next)
         progress[place].isPaused = true
     }
 }

@@ -146,12 +146,12 @@ package struct Consensus: Sendable {
         // A torn batch may have lost the entries after its hard state, so the stored commit may be past the log's end.
         commit = max(snapshot.index, min(hardState.commit, log.last))
         storedCommit = commit
-        reconcile()
+        reconcileTermAndDoubt()
         drawTimeout()
     }
 
     /// Reconciles term and doubt with the log on disk and with this member's known position.
-    private mutating func reconcile() {
+    private mutating func reconcileTermAndDoubt() {
         if log.lastTerm > term {
             // A snapshot of a later term arrived, and the power failed before that term was stored. The vote is
             // unspent: a vote is on disk before anyone hears of it (R2), so none was cast in a term that the disk does
@@ -166,7 +166,7 @@ package struct Consensus: Sendable {
             let own = known[place].position
             if own > max(position, doubt ?? LogPosition()) {
                 if own.term > term { (term, vote) = (own.term, .none) }
-                doubt(upTo: own)
+                raiseDoubt(upTo: own)
             }
         }
         endDoubt()
@@ -176,24 +176,24 @@ package struct Consensus: Sendable {
     package mutating func step(_ event: consuming Event, effects: inout [Effect]) {
         if isHalted { return }
         // A snapshot mark left pending by `init` is issued alone, before anything joins its batch.
-        if pending.snapshot != nil { issue(&effects) }
+        if pending.snapshot != nil { issueBatch(&effects) }
         switch consume event {
-        case .tick: tick(&effects)
-        case .received(let message): receive(message, &effects)
-        case .propose(let offer): propose(offer, &effects)
-        case .change(let changes, let note, let context): change(changes, note: note, context: context, &effects)
-        case .read(let context): read(context, &effects)
-        case .transfer(let target, let context): transfer(to: target, context: context, &effects)
+        case .tick: tickTimers(&effects)
+        case .received(let message): receiveMessage(message, &effects)
+        case .propose(let offer): proposeCommand(offer, &effects)
+        case .change(let changes, let note, let context): changeMembers(changes, note: note, context: context, &effects)
+        case .read(let context): requestRead(context, &effects)
+        case .transfer(let target, let context): transferLeadership(to: target, context: context, &effects)
         case .campaign: if role == .follower, mayCampaign { preCampaign(&effects) }
-        case .persisted(let batch): persisted(batch, &effects)
-        case .applied(let index, let hash): applied(index, hash, &effects)
-        case .compact(let index): compact(through: index)
-        case .snapshotReceived(let mark, let from, let term): install(mark, from: from, term: term, &effects)
+        case .persisted(let batch): batchPersisted(batch, &effects)
+        case .applied(let index, let hash): entriesApplied(index, hash, &effects)
+        case .compact(let index): compactLog(through: index)
+        case .snapshotReceived(let mark, let from, let term): installSnapshot(mark, from: from, term: term, &effects)
         case .snapshotSent(let member, let index): snapshotSent(to: member, index: index)
         case .receivingSnapshot(let isReceiving): isReceivingSnapshot = isReceiving
-        case .unreachable(let member): lost(member)
-        case .promised(let term): promised(term, &effects)
-        case .reached(let member): remind(member, &effects)
+        case .unreachable(let member): memberUnreachable(member)
+        case .promised(let term): hardStatePersisted(term, &effects)
+        case .reached(let member): sendReminder(member, &effects)
         case .room(let isThere): setRoom(isThere, &effects)
         case .endTurn: endTurn(&effects)
         }
@@ -211,13 +211,13 @@ package struct Consensus: Sendable {
         } else {
             askForReads(&effects)
         }
-        store(&effects)
-        handOut(&effects)
+        flushPending(&effects)
+        handOutCommitted(&effects)
         serveReads(&effects)
-        report(&effects)
+        reportChanges(&effects)
     }
 
-    private mutating func report(_ effects: inout [Effect]) {
+    private mutating func reportChanges(_ effects: inout [Effect]) {
         if reported != (role, term, leader) {
             reported = (role, term, leader)
             effects.append(.changed(role, term, leader: leader))

@@ -19,11 +19,11 @@ struct EntryLog {
 
     var first: Index { base.next }
 
-    subscript(index: Index) -> Entry { entries[place(of: index)] }
+    subscript(index: Index) -> Entry { entries[arrayOffset(of: index)] }
 
     /// The weight of the entry at `index` if it is a command, else 0.
     func commandBytes(at index: Index) -> Int {
-        let place = place(of: index)
+        let place = arrayOffset(of: index)
         return entries[place].kind == .command ? entries[place].weight : 0
     }
 
@@ -31,7 +31,7 @@ struct EntryLog {
     func weight(after index: Index) -> Int {
         guard index > base else { return weight }
         guard index < last else { return 0 }
-        return entries[place(of: index.next)...].reduce(0) { $0 + $1.weight }
+        return entries[arrayOffset(of: index.next)...].reduce(0) { $0 + $1.weight }
     }
 
     /// The term at `index`; `nil` outside the range held.
@@ -39,14 +39,14 @@ struct EntryLog {
         if index == last { return lastTerm }
         if index == base { return baseTerm }
         guard index > base, index < last else { return nil }
-        return entries[place(of: index)].term
+        return entries[arrayOffset(of: index)].term
     }
 
     /// Entries from `from`, at least one, until `bytes` are passed or `through` is reached.
     func slice(from: Index, through: Index, bytes: Int) -> (entries: [Entry], bytes: Int) {
         precondition(from >= first && through <= last && from <= through, "log slice \(from)…\(through)")
-        let start = place(of: from)
-        let limit = place(of: through) + 1
+        let start = arrayOffset(of: from)
+        let limit = arrayOffset(of: through) + 1
         var end = start
         var weight = 0
         while end < limit {
@@ -59,7 +59,7 @@ struct EntryLog {
     }
 
     /// The largest index that is not past `index` and whose term is not past `term`.
-    func hint(index: Index, term: Term) -> (Index, Term) {
+    func conflictHint(index: Index, term: Term) -> (Index, Term) {
         var place = min(index, last)
         while place > base {
             let held = self.term(at: place)!
@@ -111,5 +111,5 @@ struct EntryLog {
         lastTerm = term
     }
 
-    private func place(of index: Index) -> Int { dropped + Int(index - base) - 1 }
+    private func arrayOffset(of index: Index) -> Int { dropped + Int(index - base) - 1 }
 }

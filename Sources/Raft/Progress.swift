@@ -52,19 +52,19 @@ struct Progress {
     func isFull(_ settings: Consensus.Settings) -> Bool { flow == .replicate && window.isFull(settings) }
 
     /// Records a sent append: its last index, the weight of its entries if it has any, and the leader's commit.
-    mutating func sent(through last: Index, bytes: Int, commit: Index) {
+    mutating func appendSent(through last: Index, bytes: Int, commit: Index) {
         isDue = false
         toldCommit = max(toldCommit, min(commit, last))
         switch flow {
         case .probe: isPaused = true
         case .replicate where last >= next:
             next = last.next
-            window.add(last: last, bytes: bytes)
+            window.addInflight(last: last, bytes: bytes)
         case .replicate, .snapshot: break
         }
     }
 
-    mutating func probe(from index: Index) {
+    mutating func becomeProbing(from index: Index) {
         flow = .probe
         isPaused = false
         next = max(index, match.next)
@@ -72,7 +72,7 @@ struct Progress {
         window.reset()
     }
 
-    mutating func replicate() {
+    mutating func becomeReplicating() {
         flow = .replicate
         isPaused = false
         next = match.next
@@ -82,11 +82,11 @@ struct Progress {
     /// Probes for the end of the member's log again: it restarted, and may have lost acknowledged entries.
     ///
     /// A snapshot transfer in progress stays pending until its outcome is reported.
-    mutating func startAnew(next: Index) {
+    mutating func resetAfterRestart(next: Index) {
         match = .zero
         self.next = next
         if flow != .snapshot {
-            probe(from: next)
+            becomeProbing(from: next)
             isDue = true
         }
     }
@@ -102,7 +102,7 @@ struct Progress {
     }
 
     /// Records an acknowledgement; returns whether it advanced `match`.
-    mutating func acknowledge(_ index: Index) -> Bool {
+    mutating func advanceMatch(_ index: Index) -> Bool {
         guard index > match else { return false }
         match = index
         next = max(next, index.next)
@@ -124,7 +124,7 @@ struct Window {
         count >= settings.maxInflightMessages || bytes >= settings.maxInflightBytes
     }
 
-    mutating func add(last: Index, bytes: Int) {
+    mutating func addInflight(last: Index, bytes: Int) {
         sent.append((last, bytes))
         self.bytes += bytes
     }

@@ -38,7 +38,7 @@ struct Reads: Sendable {
 }
 
 extension Consensus {
-    mutating func read(_ context: UInt64, _ effects: inout [Effect]) {
+    mutating func requestRead(_ context: UInt64, _ effects: inout [Effect]) {
         guard leader != .none else {
             effects.append(.refused(context: context, .notLeader(leader: .none)))
             return
@@ -48,13 +48,13 @@ extension Consensus {
             return
         }
         if role == .leader {
-            admit(.own(context))
+            admitRead(.own(context))
         } else {
             reads.unasked.append(context)
         }
     }
 
-    private mutating func admit(_ origin: Reads.Origin) {
+    private mutating func admitRead(_ origin: Reads.Origin) {
         if commit < opening {
             reads.early.append(origin)
         } else {
@@ -67,7 +67,7 @@ extension Consensus {
     mutating func receiveReadIndex(_ message: RaftMessage, _ effects: inout [Effect]) {
         // A full queue drops the request: the follower asks again.
         guard role == .leader, reads.count < Settings.maxReads else { return }
-        admit(.member(message.from, number: message.round))
+        admitRead(.member(message.from, number: message.round))
     }
 
     /// Puts all gathered reads into a round that begins now.
@@ -88,7 +88,7 @@ extension Consensus {
         guard reads.confirming.isEmpty else { return }
         gatherReads()
         guard !reads.confirming.isEmpty else { return }
-        heartbeat(&effects)
+        sendHeartbeats(&effects)
         confirmReads(&effects)  // A single voter is its own quorum.
     }
 
@@ -123,15 +123,15 @@ extension Consensus {
             reads.asked.append((reads.number, reads.unasked))
             reads.unasked.removeAll()
             if reads.asked.count == 1 { reads.age = 0 }
-            ask(reads.number, &effects)
+            sendReadIndex(reads.number, &effects)
         } else if !reads.asked.isEmpty, reads.age >= settings.heartbeatTicks {
             // An answer to the newest question answers all older ones.
             reads.age = 0
-            ask(reads.asked[reads.asked.count - 1].number, &effects)
+            sendReadIndex(reads.asked[reads.asked.count - 1].number, &effects)
         }
     }
 
-    private func ask(_ number: UInt64, _ effects: inout [Effect]) {
+    private func sendReadIndex(_ number: UInt64, _ effects: inout [Effect]) {
         var question = RaftMessage(.readIndex, from: id, to: leader, term: term)
         question.round = number
         effects.append(.send(question))

@@ -31,7 +31,7 @@ struct Folder: ~Copyable {
     }
 
     /// Creates the folder `name` unless it exists, and sets its mode regardless of the umask.
-    func make(_ name: String, mode: mode_t) throws(RunnerError) {
+    func makeFolder(_ name: String, mode: mode_t) throws(RunnerError) {
         guard unsafe mkdirat(descriptor, name, 0o700) == 0 || errno == EEXIST else {
             throw .system("make \(name)", errno)
         }

@@ -42,8 +42,9 @@ struct MountTable: Equatable {
                 continue
             }
             let mount = Mount(
-                id: String(words[0]), parent: String(words[1]), device: String(words[2]), root: Self.plain(words[3]),
-                point: Self.plain(words[4]), type: String(words[dash + 1]),
+                id: String(words[0]), parent: String(words[1]), device: String(words[2]),
+                root: Self.unescaped(words[3]),
+                point: Self.unescaped(words[4]), type: String(words[dash + 1]),
                 superOptions: words[dash + 3].split(separator: ",").map { String($0) })
             byPoint[mount.point] = mounts.count
             byDevice[mount.device, default: []].append(mounts.count)
@@ -66,7 +67,7 @@ struct MountTable: Equatable {
         for _ in mounts {
             let cover = mounts.first { other in
                 other.parent == holder && other.id != holder && other.id != inner.id
-                    && Self.rest(of: inner.point, below: other.point) != nil
+                    && Self.relativePath(of: inner.point, below: other.point) != nil
             }
             guard cover == nil, let held = mounts.first(where: { $0.id == holder }) else { return cover }
             (holder, inner) = (held.parent, held)
@@ -87,17 +88,19 @@ struct MountTable: Equatable {
     /// Every path at which the folder at `path` is visible, through a bind mount or a file system that is mounted
     /// twice. Sorted, including `path`, without duplicates.
     func aliases(of path: String) -> [String] {
-        guard let own = mount(of: path), let rest = Self.rest(of: path, below: own.point) else { return [path] }
+        guard let own = mount(of: path), let rest = Self.relativePath(of: path, below: own.point) else { return [path] }
         let inside = Self.join(own.root, rest)
         var all: Set<String> = [path]
         for mount in (byDevice[own.device] ?? []).map({ mounts[$0] }) {
-            if let below = Self.rest(of: inside, below: mount.root) { all.insert(Self.join(mount.point, below)) }
+            if let below = Self.relativePath(of: inside, below: mount.root) {
+                all.insert(Self.join(mount.point, below))
+            }
         }
         return all.sorted()
     }
 
     /// `path` relative to `folder`, or "" if they are equal; `nil`: `path` is outside `folder`.
-    static func rest(of path: String, below folder: String) -> String? {
+    static func relativePath(of path: String, below folder: String) -> String? {
         if path == folder { return "" }
         let prefix = folder == "/" ? "/" : folder + "/"
         guard path.utf8.starts(with: prefix.utf8) else { return nil }
@@ -110,7 +113,7 @@ struct MountTable: Equatable {
     }
 
     /// The kernel writes a space, tab, line feed and backslash as three octal digits.
-    private static func plain(_ word: Substring) -> String {
+    private static func unescaped(_ word: Substring) -> String {
         guard word.utf8.contains(UInt8(ascii: "\\")) else { return String(word) }
         var bytes: [UInt8] = []
         var rest = Array(word.utf8)[...]

@@ -18,7 +18,9 @@ final class Watchdog {
     /// Starts a watchdog that waits for `process`, whose end also ends every reader of the files.
     ///
     /// - Returns: `nil` if there are no files, or the watchdog can't be started.
-    static func start(for launch: TaskLaunch, endingWith process: any ProcessHandle, _ host: any Host) -> Watchdog? {
+    static func spawnWatchdog(for launch: TaskLaunch, endingWith process: any ProcessHandle, _ host: any Host)
+        -> Watchdog?
+    {
         guard let folder = launch.memoryFolder, MemoryMount.isMounted(at: folder),
             let helper = try? Helper.path(on: host)
         else { return nil }
@@ -35,13 +37,13 @@ final class Watchdog {
     /// The watchdog that an earlier agent started, if it is still running.
     static func find(_ noted: TaskRecord.Process?, for launch: TaskLaunch, _ host: any Host) -> Watchdog? {
         guard let noted, let folder = launch.memoryFolder,
-            let handle = try? host.processes.adopt(pid: noted.pid, startTime: noted.startTime)
+            let handle = try? host.processes.adoptProcess(pid: noted.pid, startTime: noted.startTime)
         else { return nil }
         return Watchdog(handle, folder)
     }
 
     /// Kills the watchdog if the files are already unmounted.
-    func end() {
+    func killIfUnmounted() {
         if !MemoryMount.isMounted(at: folder) { _ = try? handle.signal(SIGKILL) }
     }
 }

@@ -12,15 +12,15 @@ struct Context {
 
     var bytes: Bytes { Bytes(array) }
 
-    mutating func add(_ id: some FixedBytes) {
+    mutating func appendField(_ id: some FixedBytes) {
         unsafe id.withUnsafeBytes { unsafe array.append(contentsOf: $0) }
     }
 
-    mutating func add(_ number: some FixedWidthInteger) {
+    mutating func appendField(_ number: some FixedWidthInteger) {
         unsafe withUnsafeBytes(of: number.bigEndian) { unsafe array.append(contentsOf: $0) }
     }
 
-    mutating func add(_ bytes: Bytes) {
+    mutating func appendField(_ bytes: Bytes) {
         array.append(contentsOf: bytes)
     }
 }

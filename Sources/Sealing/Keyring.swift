@@ -149,10 +149,10 @@ package struct SealedKeyring: Message {
 
     private var context: Bytes {
         var context = Context("conclave/keyring/v1\0")
-        context.add(clusterID)
-        context.add(nodeID)
-        context.add(generation)
-        context.add(salt)
+        context.appendField(clusterID)
+        context.appendField(nodeID)
+        context.appendField(generation)
+        context.appendField(salt)
         return context.bytes
     }
 
@@ -176,7 +176,7 @@ package struct SealedKeyring: Message {
         guard unlockKey.count == 32 else { throw .refused }
         let key = CommittedKey(from: unlockKey, input: context, personal: "cncl-unlock")
         do {
-            try key.check(commitment)
+            try key.checkCommitment(commitment)
             let keyring = try Keyring.decode(XChaCha.openSecret(sealed, associated: context, key: key.key))
             guard keyring.clusterID == clusterID, keyring.nodeID == nodeID, keyring.generation == generation else {
                 throw SealingError.refused

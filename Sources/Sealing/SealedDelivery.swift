@@ -22,11 +22,11 @@ package struct Destination: Equatable, Sendable {
 
     fileprivate var context: Bytes {
         var context = Context("conclave/seal/v1\0")
-        context.add(clusterID)
-        context.add(secretID)
-        context.add(version)
-        context.add(taskID)
-        context.add(nodeID)
+        context.appendField(clusterID)
+        context.appendField(secretID)
+        context.appendField(version)
+        context.appendField(taskID)
+        context.appendField(nodeID)
         return context.bytes
     }
 }
@@ -67,7 +67,7 @@ package struct SealedDelivery: Message {
             .sealing, as: .initiator, prologue: context, local: sender,
             ephemeral: AgreementKey(random: &generator), remoteKey: recipient)
         suite = Self.suite1
-        do throws(NoiseError) { message = try handshake.write(secret: content) } catch { throw .refused }
+        do throws(NoiseError) { message = try handshake.writeMessage(secret: content) } catch { throw .refused }
         let key = CommittedKey(from: content, input: context, personal: "cncl-deliver")
         commitment = key.commitment.bytes
         ciphertext = XChaCha.seal(Padding.pad(value), associated: context, key: key.key, random: &generator)
@@ -85,7 +85,7 @@ package struct SealedDelivery: Message {
             let content = try handshake.readSecret(message)
             guard content.count == 32, let sender = handshake.remoteKey else { throw SealingError.refused }
             let key = CommittedKey(from: content, input: context, personal: "cncl-deliver")
-            try key.check(commitment)
+            try key.checkCommitment(commitment)
             let padded = try XChaCha.openSecret(ciphertext, associated: context, key: key.key)
             return (SecretBox(try Padding.unpad(padded)), sender)
         } catch {
@@ -97,8 +97,8 @@ package struct SealedDelivery: Message {
 extension ClusterKeyring {
     private static func context(_ clusterID: ClusterID, _ nodeID: NodeID) -> Bytes {
         var context = Context("conclave/keys/v1\0")
-        context.add(clusterID)
-        context.add(nodeID)
+        context.appendField(clusterID)
+        context.appendField(nodeID)
         return context.bytes
     }
 
@@ -112,7 +112,7 @@ extension ClusterKeyring {
         var handshake = Handshake(
             .sealing, as: .initiator, prologue: Self.context(clusterID, nodeID), local: sender,
             ephemeral: AgreementKey(random: &generator), remoteKey: recipient)
-        do throws(NoiseError) { return try handshake.write(secret: encodedSecret()) } catch { throw .refused }
+        do throws(NoiseError) { return try handshake.writeMessage(secret: encodedSecret()) } catch { throw .refused }
     }
 
     /// The keys in `ClusterKeys.sealed`, which `sender`, the leader's node key, must have sealed.

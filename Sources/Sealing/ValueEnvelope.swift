@@ -34,11 +34,11 @@ package struct ValueEnvelope: Message {
 
     private func context(_ clusterID: ClusterID, _ secretID: SecretID) -> Bytes {
         var context = Context("conclave/value/v1\0")
-        context.add(suite)
-        context.add(epoch)
-        context.add(clusterID)
-        context.add(secretID)
-        context.add(valueID)
+        context.appendField(suite)
+        context.appendField(epoch)
+        context.appendField(clusterID)
+        context.appendField(secretID)
+        context.appendField(valueID)
         return context.bytes
     }
 
@@ -70,7 +70,7 @@ package struct ValueEnvelope: Message {
         let context = context(clusterID, secretID)
         let wrapping = payloadKey.lend { CommittedKey(from: $0, input: context, personal: "cncl-wrap") }
         do throws(PrimitivesError) {
-            try wrapping.check(commitment)
+            try wrapping.checkCommitment(commitment)
             let secretKey = try XChaCha.openSecret(wrappedKey, associated: context, key: wrapping.key)
             guard secretKey.count == 32 else { throw PrimitivesError.forged }
             return try Padding.unpad(XChaCha.openSecret(ciphertext, associated: context, key: secretKey))

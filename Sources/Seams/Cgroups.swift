@@ -23,9 +23,9 @@ package protocol Cgroups: AnyObject {
     /// Makes the group `name` (a path component or two), below the daemon's own, with its limits.
     ///
     /// - Throws: naming the limit that this host can't enforce; nothing is left behind then.
-    func make(_ name: String, _ limits: TaskLimits) throws(SystemError) -> any Cgroup
+    func makeCgroup(_ name: String, _ limits: TaskLimits) throws(SystemError) -> any Cgroup
     /// The group that an earlier daemon made; `nil`: there is none.
-    func find(_ name: String) -> (any Cgroup)?
+    func findCgroup(_ name: String) -> (any Cgroup)?
 }
 
 package protocol Cgroup: AnyObject {

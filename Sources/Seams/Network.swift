@@ -81,7 +81,7 @@ package struct HostAddress: Equatable, Sendable {
 
 /// Stream sockets: TCP and unix.
 package protocol Network: AnyObject {
-    /// Listens; each accepted connection is paused until `start`.
+    /// Listens; each accepted connection is paused until `startEvents`.
     ///
     /// A stale socket file is replaced; one that is in use is refused with `EADDRINUSE`.
     func listen(
@@ -165,8 +165,8 @@ package protocol Connection: AnyObject {
     /// fails.
     var pendingBytes: Int { get }
     /// Starts delivering events; called only once.
-    func start(_ events: any ConnectionEvents)
-    /// Queues `pieces`, to be sent in one call at the end of the turn. Dropped after `close`, `end` or a failure.
+    func startEvents(_ events: any ConnectionEvents)
+    /// Queues `pieces`, to be sent in one call at the end of the turn. Dropped after `close`, `endWriting` or a failure.
     func write(_ pieces: [Bytes])
     /// Like `write`, for pieces with a secret in the clear. The connection takes them over, and wipes them once the
     /// kernel has taken them or they are dropped.
@@ -174,7 +174,7 @@ package protocol Connection: AnyObject {
     func pause()
     func resume()
     /// Sends the queued bytes, then tells the peer that no more will come; reading continues.
-    func end()
+    func endWriting()
     /// Sends the queued bytes, then closes.
     func close()
     /// Closes at once; TCP sends a reset.

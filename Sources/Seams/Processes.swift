@@ -69,7 +69,7 @@ package protocol Processes: AnyObject {
     ///
     /// - Parameter startTime: an earlier `ProcessHandle.startTime`; a different one means that the ID was reused.
     /// - Throws: `ESRCH` when the process is gone or its ID was reused.
-    func adopt(pid: Int32, startTime: UInt64?) throws(SystemError) -> any ProcessHandle
+    func adoptProcess(pid: Int32, startTime: UInt64?) throws(SystemError) -> any ProcessHandle
     /// Children of `pid`, from its first thread, in the order they were made; empty when it is gone.
     func children(of pid: Int32) -> [Int32]
     /// Opens a pipe, both ends close-on-exec; the caller owns both.
@@ -78,7 +78,7 @@ package protocol Processes: AnyObject {
     func openFile(_ path: String, append: Bool) throws(SystemError) -> Descriptor
     func closeDescriptor(_ descriptor: Descriptor)
     /// A stream over a pipe, which it owns from now on. Back-pressure works as for a connection.
-    func stream(_ descriptor: Descriptor) throws(SystemError) -> any Connection
+    func openPipeStream(_ descriptor: Descriptor) throws(SystemError) -> any Connection
 }
 
 /// A process that can't be mistaken for a later one with the same ID: a pidfd. Closed when released.

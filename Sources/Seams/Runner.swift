@@ -91,7 +91,7 @@ extension ExecEvent {
 package protocol Execution: AnyObject {
     /// Takes `bytes` over: they are wiped once the program has them, or will not get them. `inputDrained` follows once
     /// it has all that it was given.
-    func input(_ bytes: Bytes)
+    func writeInput(_ bytes: Bytes)
     func endInput()
     func resize(_ size: WindowSize)
     func signal(_ number: Int32)
@@ -131,7 +131,7 @@ package protocol LogReading: AnyObject {
     func pause()
     func resume()
     /// Stops reading for good.
-    func stop()
+    func stopReading()
 }
 
 /// A way to run tasks. On the loop's thread; events come later, never inside the call.
@@ -144,25 +144,25 @@ package protocol Runner: AnyObject {
     var attributes: [(name: String, value: String)] { get }
     /// Starts the runner, before any other call: removes an earlier agent's leftovers of all tasks except `tasks`, and
     /// calls `changed` whenever `unavailable` changes.
-    func begin(keeping tasks: [TaskID], changed: @escaping () -> Void)
+    func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void)
     /// Makes the task ready to start: image, control group, checks. Fails with a readable reason.
     ///
     /// - Parameter credentials: for the image's registry, in the engine's format; not kept.
-    func prepare(
+    func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void)
     /// Starts a prepared task. `events` receives all its later events.
-    func start(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
+    func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
     /// Finds a task that an earlier agent started; reports `started`, or `ended` when it ended meanwhile, or `failed`
     /// when there is no trace of it.
-    func adopt(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
+    func adoptTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void)
     /// The task's folders have a new generation: replaces the files that are mounted into it one by one.
     ///
     /// `done` is called once, when the task sees them or has ended; inside the call if there is nothing to replace.
     func refreshFiles(of task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void)
     /// Asks the task to end, and kills it when `grace` is over. The end comes as an event.
-    func stop(_ task: TaskID, grace: Duration)
+    func stopTask(_ task: TaskID, grace: Duration)
     /// Kills the task with all its processes.
-    func kill(_ task: TaskID)
+    func killTask(_ task: TaskID)
     func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution
     /// Reads the output of a task, even one that has ended and was cleaned up, for which `launch` may hold only the ID
     /// and the log path. `nil`: this runner keeps no output.

@@ -54,21 +54,21 @@ package struct TaskFolders: Equatable, Sendable {
 package protocol TaskFiles: AnyObject {
     /// The best protection that this host offers; determined once, at the start. Unspecified: nothing can be mounted.
     var protection: Protection { get }
-    /// Mounts the task's file system and writes `files` as its first generation. After a failure, `wipe` removes any
+    /// Mounts the task's file system and writes `files` as its first generation. After a failure, `wipeFiles` removes any
     /// leftovers.
     ///
     /// - Parameter required: whether memory that may be swapped out is refused.
-    func prepare(_ task: TaskID, _ files: [TaskFile], required: Bool) throws(SystemError) -> TaskFolders
+    func prepareFiles(_ task: TaskID, _ files: [TaskFile], required: Bool) throws(SystemError) -> TaskFolders
     /// Takes over the file system that an earlier process of this node mounted; `nil`: there is none.
-    func adopt(_ task: TaskID) -> TaskFolders?
+    func adoptFiles(_ task: TaskID) -> TaskFolders?
     /// Replaces the task's files with `files`; its secrets change atomically.
     ///
     /// - Throws: `ENOSPC` when there is no room beside older generations: try again a few seconds later.
-    func publish(_ task: TaskID, _ files: [TaskFile]) throws(SystemError)
+    func publishFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError)
     /// The protection of the memory that holds the task's files; unspecified: the task has none.
     func protection(of task: TaskID) -> Protection
     /// Overwrites and unmounts the task's files, if any; none of its processes may be alive.
-    func wipe(_ task: TaskID)
+    func wipeFiles(_ task: TaskID)
     /// Wipes the file systems of all tasks except these.
-    func sweep(keeping tasks: [TaskID])
+    func wipeOrphanedFiles(keeping tasks: [TaskID])
 }

@@ -9,12 +9,12 @@ package protocol Work: AnyObject {
     func makeSerial(_ name: String, bound: Int) -> any SerialWorker
 }
 
-/// One thread, first in, first out. Ends when `finish` is called; a worker dropped without it is a leak.
+/// One thread, first in, first out. Ends when `finishThread` is called; a worker dropped without it is a leak.
 package protocol SerialWorker: AnyObject {
     /// How many submitted pieces of work have not had their `done` called yet.
     var pending: Int { get }
     /// Runs `work` after all earlier work, then `done` on the loop, in the same order.
     func submit<R: Sendable>(_ work: @escaping @Sendable () -> R, done: @escaping (R) -> Void)
     /// Ends the thread after the queued work; `done` runs on the loop last of all. Nothing may be submitted after this.
-    func finish(_ done: @escaping () -> Void)
+    func finishThread(_ done: @escaping () -> Void)
 }

@@ -20,7 +20,7 @@ struct Bounds: Equatable {
 
     func page(_ key: LogKey, _ identity: LogIdentity, random: inout some RandomNumberGenerator) -> [UInt8] {
         let fileID = FileID(random: &random)
-        let fileKey = LogKeys.derive(key, fileID, identity, personal: Self.personal)
+        let fileKey = LogKeys.deriveFileKey(key, fileID, identity, personal: Self.personal)
         var page = [UInt8](page: Self.magic, keyID: key.id, identity: identity, fileID: fileID)
         page.put(generation, at: 72)
         page.put(fileKey.commitment, at: 80)
@@ -31,11 +31,13 @@ struct Bounds: Equatable {
         let sealed = XChaCha.seal(
             Bytes(text), associated: Self.associated(Bytes(page)), key: fileKey.key, random: &random)
         page.put(sealed, at: 112)
-        page.putSum()
+        page.putChecksum()
         return page
     }
 
-    static func read(_ page: Bytes, _ keys: LogKeys, _ identity: LogIdentity, file: String) throws(LogError) -> Bounds {
+    static func openPage(_ page: Bytes, _ keys: LogKeys, _ identity: LogIdentity, file: String) throws(LogError)
+        -> Bounds
+    {
         let head = try PageHead(page, magic: magic, identity: identity, file: file)
         let key = try keys.fileKey(
             head.keyID, head.fileID, identity, personal: personal, commitment: page.digest(at: 80), name: file)

@@ -25,7 +25,7 @@ extension [UInt8] {
     }
 
     /// Finishes a page with the checksum of all preceding bytes.
-    mutating func putSum() {
+    mutating func putChecksum() {
         precondition(count == LogLimits.pageBytes, "a page of \(count) bytes")
         let sum = unsafe withUnsafeBytes { unsafe CRC32C.of(UnsafeRawBufferPointer(rebasing: $0[..<4092])) }
         put(sum, at: 4092)

@@ -37,6 +37,6 @@ package enum LogError: Error, Equatable {
 }
 
 /// Runs `body`, which works on `file`, and converts its `FileError` to a `LogError`.
-func at<R>(_ file: String, _ body: () throws(FileError) -> R) throws(LogError) -> R {
+func withFileErrors<R>(_ file: String, _ body: () throws(FileError) -> R) throws(LogError) -> R {
     do throws(FileError) { return try body() } catch { throw LogError(error, file) }
 }

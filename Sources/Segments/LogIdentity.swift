@@ -50,12 +50,12 @@ package struct LogKeys: Sendable {
         name: String
     ) throws(LogError) -> CommittedKey {
         guard let key = keys.first(where: { $0.id == id }) else { throw .unknownKey(file: name, keyID: id) }
-        let derived = Self.derive(key, fileID, identity, personal: personal)
+        let derived = Self.deriveFileKey(key, fileID, identity, personal: personal)
         guard derived.commitment.matches(commitment) else { throw .wrongKey(file: name, keyID: id) }
         return derived
     }
 
-    static func derive(
+    static func deriveFileKey(
         _ key: LogKey, _ fileID: FileID, _ identity: LogIdentity, personal: StaticString
     ) -> CommittedKey {
         var input = [UInt8](repeating: 0, count: 40)

@@ -50,7 +50,7 @@ package struct LogSurvey {
         _ files: any SegmentFiles, keys: LogKeys?, _ take: @escaping (Item) -> Void
     ) throws(LogError) {
         var survey = LogSurvey(files: files, keys: keys, take: take)
-        try survey.run()
+        try survey.surveyFolder()
     }
 
     private init(files: any SegmentFiles, keys: LogKeys?, take: @escaping (Item) -> Void) {
@@ -59,16 +59,16 @@ package struct LogSurvey {
         self.take = take
     }
 
-    private mutating func run() throws(LogError) {
-        let names = try at("log") { () throws(FileError) in try files.list() }
+    private mutating func surveyFolder() throws(LogError) {
+        let names = try withFileErrors("log") { () throws(FileError) in try files.list() }
         guard let identity = try Self.identity(files, names) else {
-            if names.contains(where: { SegmentHeader.parse($0) != nil || Bounds.names.contains($0) }) {
+            if names.contains(where: { SegmentHeader.parseName($0) != nil || Bounds.names.contains($0) }) {
                 take(.damage(file: "log", offset: 0))
             }
             return
         }
         let isWitnessed = try readTail(names, identity)
-        let segments = LogWriter.current(try LogWriter.segments(files, names, identity))
+        let segments = LogWriter.withoutVoidSegments(try LogWriter.listSegments(files, names, identity))
         for (number, segment) in segments.enumerated() {
             let before = number > 0 ? segments[number - 1] : nil
             guard let header = segment.header else {
@@ -77,11 +77,11 @@ package struct LogSurvey {
             }
             if let before, header.predecessor != before.seq {
                 take(.damage(file: "seg-\(SegmentHeader.hex(before.seq + 1))", offset: 0))
-            } else if before?.header != nil, !isBehind(header) {
+            } else if before?.header != nil, !continuesLastRecord(header) {
                 take(.damage(file: segment.name, offset: 96))
             }
             let next = number + 1 < segments.count ? segments[number + 1].header : nil
-            try read(
+            try surveySegment(
                 header, end: next?.predecessor == segment.seq ? next?.previousOrdinal : nil,
                 isLast: number + 1 == segments.count)
         }
@@ -96,12 +96,12 @@ package struct LogSurvey {
     private func checkBounds(_ names: [String], _ identity: LogIdentity) throws(LogError) {
         var isGood = false
         for name in Bounds.names where names.contains(name) {
-            guard let page = try Self.page(files, name) else { continue }
+            guard let page = try Self.firstPage(files, name) else { continue }
             guard let keys else {
                 isGood = isGood || LogIdentity(page) != nil
                 continue
             }
-            let bounds = try? Bounds.read(page, keys, identity, file: name)
+            let bounds = try? Bounds.openPage(page, keys, identity, file: name)
             isGood = isGood || bounds.map { $0.ordinal >= ordinal } ?? false
         }
         if !isGood { take(.damage(file: Bounds.names[0], offset: 0)) }
@@ -109,17 +109,19 @@ package struct LogSurvey {
 
     /// Whether the log has a tail that opens.
     private mutating func readTail(_ names: [String], _ identity: LogIdentity) throws(LogError) -> Bool {
-        guard names.contains(TailFile.name), let found = try TailFile.read(files, keys, identity) else { return false }
+        guard names.contains(TailFile.name), let found = try TailFile.readNewestPage(files, keys, identity) else {
+            return false
+        }
         witness = found.content
         take(.reached(witness.position))
         return true
     }
 
-    private func isBehind(_ header: SegmentHeader) -> Bool {
+    private func continuesLastRecord(_ header: SegmentHeader) -> Bool {
         header.previousOrdinal == ordinal && header.previousFile == file && header.previousTag == tag
     }
 
-    private mutating func read(_ header: SegmentHeader, end: UInt64?, isLast: Bool) throws(LogError) {
+    private mutating func surveySegment(_ header: SegmentHeader, end: UInt64?, isLast: Bool) throws(LogError) {
         let name = header.name
         let seal = try keys.map { (keys) throws(LogError) in
             SegmentSeal(
@@ -128,7 +130,7 @@ package struct LogSurvey {
                     header.keyID, header.fileID, header.identity, personal: SegmentHeader.personal,
                     commitment: header.commitment, name: name))
         }
-        let (bytes, unreadable) = try header.content(files)
+        let (bytes, unreadable) = try header.readSegment(files)
         take(
             .segment(
                 Segment(
@@ -139,24 +141,25 @@ package struct LogSurvey {
         var offset = LogLimits.pageBytes
         var isInFirstBatch = true
         while ordinal != end {
-            guard let head = header.record(bytes, at: offset), head.ordinal == next else {
-                let later = header.later(bytes, from: offset, ordinal: next)
+            guard let head = header.recordHead(bytes, at: offset), head.ordinal == next else {
+                let later = header.laterRecords(bytes, from: offset, ordinal: next)
                 let isStored =
                     end != nil || isInFirstBatch || later.isProof
-                    || isLast && (witness.ordinal >= next || header.hidden(bytes, from: offset, unreadable) > 0)
+                    || isLast && (witness.ordinal >= next || header.hiddenBytes(bytes, from: offset, unreadable) > 0)
                 if isStored {
                     take(.damage(file: name, offset: offset))
                 } else if isLast, later.isAny || header.seemsOurs(bytes, at: offset) {
                     take(.torn(file: name, offset: offset))
                 }
                 // Later records are shown, but their order is no longer known.
-                guard isStored, let found = header.next(bytes, from: offset + 8), found.head.ordinal <= end ?? .max
+                guard isStored, let found = header.nextIntactRecord(bytes, from: offset + 8),
+                    found.head.ordinal <= end ?? .max
                 else { break }
                 (offset, next) = (found.offset, found.head.ordinal)
                 tag = Bytes()
                 continue
             }
-            let tags = tag.isEmpty ? header.tags(bytes, before: offset) : [tag]
+            let tags = tag.isEmpty ? header.possibleTags(bytes, before: offset) : [tag]
             let opened = seal.flatMap { seal in
                 tags.lazy.compactMap { seal.open(bytes, at: offset, head, after: $0) }.first
             }
@@ -178,16 +181,18 @@ package struct LogSurvey {
 
     /// The log's owner, according to the first intact page.
     private static func identity(_ files: any SegmentFiles, _ names: [String]) throws(LogError) -> LogIdentity? {
-        for name in names where Bounds.names.contains(name) || SegmentHeader.parse(name) != nil {
-            if let page = try page(files, name), let identity = LogIdentity(page) { return identity }
+        for name in names where Bounds.names.contains(name) || SegmentHeader.parseName(name) != nil {
+            if let page = try firstPage(files, name), let identity = LogIdentity(page) { return identity }
         }
         return nil
     }
 
     /// The first page of a file; `nil`: the disk can't read it.
-    private static func page(_ files: any SegmentFiles, _ name: String) throws(LogError) -> Bytes? {
+    private static func firstPage(_ files: any SegmentFiles, _ name: String) throws(LogError) -> Bytes? {
         do throws(LogError) {
-            return try at(name) { () throws(FileError) in try files.read(name, at: 0, count: LogLimits.pageBytes) }
+            return try withFileErrors(name) { () throws(FileError) in
+                try files.read(name, at: 0, count: LogLimits.pageBytes)
+            }
         } catch {
             guard case .failed(_, FileError.unreadableCode) = error else { throw error }
             return nil

@@ -19,64 +19,66 @@ extension LogWriter {
         segmentBytes: Int = LogLimits.segmentBytes, random: any RandomNumberGenerator = SecureGenerator(),
         founding: Configuration? = nil, distrusting: LogMark? = nil, hasBegun: Bool = false
     ) throws(LogError) -> (writer: LogWriter, log: RecoveredLog) {
-        let names = try at("log") { () throws(FileError) in try files.list() }
+        let names = try withFileErrors("log") { () throws(FileError) in try files.list() }
         var random = random
-        let found = names.contains(TailFile.name) ? try TailFile.read(files, keys, identity) : nil
-        let isNew = found?.content.ordinal ?? 0 == 0 && !names.contains { SegmentHeader.parse($0) != nil }
+        let found = names.contains(TailFile.name) ? try TailFile.readNewestPage(files, keys, identity) : nil
+        let isNew = found?.content.ordinal ?? 0 == 0 && !names.contains { SegmentHeader.parseName($0) != nil }
         if hasBegun, isNew { throw .missing(file: "log") }
         let (bounds, isSure) = try readBounds(files, names, keys, identity, isNew: isNew)
-        let all = try segments(files, names, identity)
+        let all = try listSegments(files, names, identity)
         let writer = LogWriter(
             files: files, identity: identity, keys: keys, segmentBytes: segmentBytes, bounds: bounds ?? Bounds(),
             tail: TailFile(files, keys, identity, after: found, random: &random), random: random)
-        for name in names where name.hasPrefix("spare-") { try writer.adopt(name) }
+        for name in names where name.hasPrefix("spare-") { try writer.adoptSpare(name) }
         writer.voids = names.filter { $0.hasPrefix("void-") }
-        if bounds == nil { try writer.begin(names) } else { try writer.completePages(names) }
+        if bounds == nil { try writer.createLogFiles(names) } else { try writer.completePages(names) }
         var scan = Scan(writer: writer, witness: found?.content, isNew: isNew)
-        try scan.read(current(all))
+        try scan.scanSegments(withoutVoidSegments(all))
         if !isSure { writer.raiseBounds(to: scan.term) }
-        var log = try scan.finish(snapshots, founding: founding, distrusting: distrusting)
+        var log = try scan.finishRecovery(snapshots, founding: founding, distrusting: distrusting)
         // The data just read may be only in the page cache (all of it, if the folder was just copied), and must be
         // durable before anyone hears of it. After a failed sync the cache may treat the last batch as stored although
         // it never was: only writing it again makes it durable.
         if let (name, offset, batch) = scan.newest {
             do throws(LogError) {
-                try at(name) { () throws(FileError) in try batch.array.write(to: files, name, at: offset) }
+                try withFileErrors(name) { () throws(FileError) in try batch.array.write(to: files, name, at: offset) }
             } catch {
                 // A file system that needs space to overwrite is not one that loses accepted writes this way.
                 guard error == .full else { throw error }
             }
         }
-        for name in writer.segments.map(\.name) { try at(name) { () throws(FileError) in try files.sync(name) } }
-        try at("log") { () throws(FileError) in try files.syncFolder() }
-        try writer.tidy()
+        for name in writer.segments.map(\.name) {
+            try withFileErrors(name) { () throws(FileError) in try files.sync(name) }
+        }
+        try withFileErrors("log") { () throws(FileError) in try files.syncFolder() }
+        try writer.removeSurplusSpares()
         if log.damage != nil {
-            try writer.goOn()
+            try writer.continueAfterDamage()
         } else if log.termBound > log.hardState.term {
             // The term bound may come from a page that never left the page cache.
             try writer.writeBounds(writer.bounds)
             // The vote spent on this member is in the log before any entries of its term.
             try writer.append(LogBatch(hardState: log.hardState(of: identity.member)))
         }
-        try writer.discard(all.map(\.name))
+        try writer.voidSegments(all.map(\.name))
         log.life = try writer.beginLife(isSure: isSure)
         try writer.fillSpares()
         return (writer, log)
     }
 
     /// The segments in the folder, ascending.
-    static func segments(
+    static func listSegments(
         _ files: any SegmentFiles, _ names: [String], _ identity: LogIdentity
     ) throws(LogError) -> [Scan.Segment] {
         var segments: [Scan.Segment] = []
         for name in names {
-            guard let (seq, _) = SegmentHeader.parse(name) else { continue }
+            guard let (seq, _) = SegmentHeader.parseName(name) else { continue }
             guard seq < LogLimits.numbers else { throw .corrupt(file: name, offset: 0) }
-            let size = try at(name) { () throws(FileError) in try files.size(name) }
-            let page = try at(name) { () throws(FileError) in try files.readPage(name) }
+            let size = try withFileErrors(name) { () throws(FileError) in try files.size(name) }
+            let page = try withFileErrors(name) { () throws(FileError) in try files.readPage(name) }
             var segment = Scan.Segment(name: name, seq: seq, size: size)
             do throws(LogError) {
-                segment.header = try SegmentHeader.read(page, identity: identity, file: name)
+                segment.header = try SegmentHeader.parsePage(page, identity: identity, file: name)
             } catch {
                 guard case .corrupt = error else { throw error }
             }
@@ -86,7 +88,7 @@ extension LogWriter {
     }
 
     /// The segments of `all`, without those that a later segment made void and that are not yet renamed.
-    static func current(_ all: [Scan.Segment]) -> [Scan.Segment] {
+    static func withoutVoidSegments(_ all: [Scan.Segment]) -> [Scan.Segment] {
         var current: [Scan.Segment] = []
         var end = UInt64.max
         for segment in all.reversed() where segment.seq < end {
@@ -99,7 +101,7 @@ extension LogWriter {
     // MARK: - After damage
 
     /// Discards everything that was read.
-    func forget() {
+    func forgetSegments() {
         segments = []
         ordinal = 0
         tag = Bytes([UInt8](repeating: 0, count: 16))
@@ -107,23 +109,23 @@ extension LogWriter {
     }
 
     /// Begins the segment that follows damage. Until it is renamed, a restart finds the log unchanged and repeats this.
-    func goOn() throws(LogError) {
+    func continueAfterDamage() throws(LogError) {
         let voidFrom = (segments.last?.seq ?? 0) + 1
-        try reserve(hardState.term, ordinals: 1)
+        try reserveBounds(hardState.term, ordinals: 1)
         while spares.isEmpty { try addSpare() }
-        try begin([LogRecord()], voidFrom: voidFrom < nextSeq ? voidFrom : 0)
+        try beginSegment([LogRecord()], voidFrom: voidFrom < nextSeq ? voidFrom : 0)
     }
 
     /// Renames the segments in `names` that no longer count to their void names.
-    private func discard(_ names: [String]) throws(LogError) {
+    private func voidSegments(_ names: [String]) throws(LogError) {
         var isChanged = false
         for name in names where !segments.contains(where: { $0.name == name }) {
             let void = SegmentHeader.voidName(name)
-            try at(name) { () throws(FileError) in try files.rename(name, to: void) }
+            try withFileErrors(name) { () throws(FileError) in try files.rename(name, to: void) }
             if !voids.contains(void) { voids.append(void) }
             isChanged = true
         }
-        if isChanged { try at("log") { () throws(FileError) in try files.syncFolder() } }
+        if isChanged { try withFileErrors("log") { () throws(FileError) in try files.syncFolder() } }
     }
 
     /// Counts this opening and stores where the log ends, before anyone hears of either.
@@ -153,10 +155,10 @@ extension LogWriter {
         var unreadable: LogError?
         for name in Bounds.names where names.contains(name) {
             do throws(LogError) {
-                let page = try at(name) { () throws(FileError) in
+                let page = try withFileErrors(name) { () throws(FileError) in
                     try files.read(name, at: 0, count: LogLimits.pageBytes)
                 }
-                let bounds = try Bounds.read(page, keys, identity, file: name)
+                let bounds = try Bounds.openPage(page, keys, identity, file: name)
                 whole += 1
                 if bounds.generation > best?.generation ?? 0 { best = bounds }
             } catch {
@@ -173,17 +175,17 @@ extension LogWriter {
         return (best, best == nil || whole == 2)
     }
 
-    private func adopt(_ name: String) throws(LogError) {
+    private func adoptSpare(_ name: String) throws(LogError) {
         let number = UInt64(name.dropFirst(6).prefix(16), radix: 16) ?? 0
         nextSpare = max(nextSpare, number &+ 1)
-        let size = try at(name) { () throws(FileError) in try files.size(name) }
+        let size = try withFileErrors(name) { () throws(FileError) in try files.size(name) }
         // A spare whose creation was interrupted is too short.
         if size == segmentBytes, spares.count < LogLimits.spares {
             // The process that made the spare may have ended before its zeros were stored.
-            try at(name) { () throws(FileError) in try files.sync(name) }
+            try withFileErrors(name) { () throws(FileError) in try files.sync(name) }
             spares.append(name)
         } else {
-            try at(name) { () throws(FileError) in try files.remove(name) }
+            try withFileErrors(name) { () throws(FileError) in try files.remove(name) }
         }
     }
 
@@ -191,12 +193,12 @@ extension LogWriter {
     /// found, since one of its pages is written next.
     private func completePages(_ names: [String]) throws(LogError) {
         if names.contains(TailFile.name) {
-            try at(TailFile.name) { () throws(FileError) in try files.sync(TailFile.name) }
+            try withFileErrors(TailFile.name) { () throws(FileError) in try files.sync(TailFile.name) }
         } else {
             try makeTail()
         }
         for name in Bounds.names where !names.contains(name) {
-            try at(name) { () throws(FileError) in
+            try withFileErrors(name) { () throws(FileError) in
                 try files.create(name, bytes: LogLimits.pageBytes)
                 try files.sync(name)
                 try files.syncFolder()
@@ -205,7 +207,7 @@ extension LogWriter {
     }
 
     private func makeTail() throws(LogError) {
-        try at(TailFile.name) { () throws(FileError) in
+        try withFileErrors(TailFile.name) { () throws(FileError) in
             try files.create(TailFile.name, bytes: 2 * LogLimits.pageBytes)
             try files.sync(TailFile.name)
             try files.syncFolder()
@@ -213,20 +215,20 @@ extension LogWriter {
     }
 
     /// Makes the pages of a new log.
-    private func begin(_ names: [String]) throws(LogError) {
+    private func createLogFiles(_ names: [String]) throws(LogError) {
         if names.contains(TailFile.name) {
-            try at(TailFile.name) { () throws(FileError) in try files.remove(TailFile.name) }
+            try withFileErrors(TailFile.name) { () throws(FileError) in try files.remove(TailFile.name) }
         }
         try makeTail()
         for name in Bounds.names {
-            if names.contains(name) { try at(name) { () throws(FileError) in try files.remove(name) } }
-            try at(name) { () throws(FileError) in try files.create(name, bytes: LogLimits.pageBytes) }
+            if names.contains(name) { try withFileErrors(name) { () throws(FileError) in try files.remove(name) } }
+            try withFileErrors(name) { () throws(FileError) in try files.create(name, bytes: LogLimits.pageBytes) }
         }
         // Both names are durable before either page is written.
-        try at("log") { () throws(FileError) in try files.syncFolder() }
+        try withFileErrors("log") { () throws(FileError) in try files.syncFolder() }
         try writeBounds(bounds)
         try writeBounds(bounds)
         while spares.count < LogLimits.spares { try addSpare() }
-        try at("log") { () throws(FileError) in try files.syncFolder() }
+        try withFileErrors("log") { () throws(FileError) in try files.syncFolder() }
     }
 }

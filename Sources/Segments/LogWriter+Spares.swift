@@ -13,14 +13,14 @@ extension LogWriter {
     /// error here.
     package func growSpare() throws(LogError) {
         guard wantsSpare else { return }
-        try guarded { () throws(LogError) in try addPiece() }
+        try unlessBroken { () throws(LogError) in try writeSparePiece() }
     }
 
     /// Removes surplus spare segments.
-    func tidy() throws(LogError) {
+    func removeSurplusSpares() throws(LogError) {
         while spares.count > LogLimits.spares {
             let name = spares.removeLast()
-            try at(name) { () throws(FileError) in try files.remove(name) }
+            try withFileErrors(name) { () throws(FileError) in try files.remove(name) }
         }
     }
 
@@ -35,7 +35,7 @@ extension LogWriter {
 
     /// Ensures that there are spares for `rolls` new segments, and that `batch` leaves the reserve: a spare segment
     /// after commands, room for votes after other entries. `room`: the bytes left after the batch.
-    func prepare(_ rolls: Int, for batch: LogBatch, leaving room: Int) throws(LogError) {
+    func ensureSpares(_ rolls: Int, for batch: LogBatch, leaving room: Int) throws(LogError) {
         var wanted = rolls
         if let last = batch.entries.last {
             let kept = min(LogLimits.votesBytes, segmentBytes / 4)
@@ -45,17 +45,19 @@ extension LogWriter {
     }
 
     /// Frees the space of an unfinished spare segment; called when another write found the disk full.
-    package func makeRoom() throws(LogError) {
+    package func removeUnfinishedSpare() throws(LogError) {
         guard let (name, _) = growing else { return }
         growing = nil
         isSpareRefused = true
-        try guarded { () throws(LogError) in try at(name) { () throws(FileError) in try files.remove(name) } }
+        try unlessBroken { () throws(LogError) in
+            try withFileErrors(name) { () throws(FileError) in try files.remove(name) }
+        }
     }
 
     /// Removes the segments that damage made void.
     func removeVoids() throws(LogError) {
         while let name = voids.last {
-            try at(name) { () throws(FileError) in try files.remove(name) }
+            try withFileErrors(name) { () throws(FileError) in try files.remove(name) }
             voids.removeLast()
         }
     }
@@ -79,7 +81,7 @@ extension LogWriter {
         spares.append(name)
     }
 
-    private func addPiece() throws(LogError) {
+    private func writeSparePiece() throws(LogError) {
         let (name, stored) = growing ?? (newSpareName(), 0)
         let end = min(segmentBytes, stored + LogLimits.sparePieceBytes)
         do throws(FileError) {

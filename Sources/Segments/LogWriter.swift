@@ -80,9 +80,9 @@ package final class LogWriter: @unchecked Sendable {
     /// - Throws: `full` with nothing written; else a fatal error.
     package func append(_ batch: LogBatch) throws(LogError) {
         guard !batch.isEmpty else { return }
-        try guarded { () throws(LogError) in
-            let groups = split(records(of: batch))
-            try reserve(batch.hardState?.term ?? hardState.term, ordinals: groups.reduce(0) { $0 + $1.count })
+        try unlessBroken { () throws(LogError) in
+            let groups = groupBySegment(records(of: batch))
+            try reserveBounds(batch.hardState?.term ?? hardState.term, ordinals: groups.reduce(0) { $0 + $1.count })
             var room = current == nil ? 0 : segmentBytes - offset
             var rolls = 0
             for group in groups {
@@ -93,8 +93,8 @@ package final class LogWriter: @unchecked Sendable {
                 }
                 room -= size
             }
-            try prepare(rolls, for: batch, leaving: room)
-            for group in groups { try write(group) }
+            try ensureSpares(rolls, for: batch, leaving: room)
+            for group in groups { try writeRecords(group) }
             if batch.hardState != nil, hardState.doubt == nil { try removeVoids() }
         }
     }
@@ -102,8 +102,8 @@ package final class LogWriter: @unchecked Sendable {
     /// Durably records the log's position, and the other members' positions as the leader reported them. Called when
     /// the log has gone idle, at least once a second while it is busy, and before a planned stop. Appends since the
     /// last call are witnessed after a kill, but not after a power cut.
-    package func witness(_ known: [MemberID: LogPosition]) throws(LogError) {
-        try guarded { () throws(LogError) in
+    package func syncTail(_ known: [MemberID: LogPosition]) throws(LogError) {
+        try unlessBroken { () throws(LogError) in
             var content = tail.content
             content.known = known
             try tail.write(content)
@@ -112,20 +112,20 @@ package final class LogWriter: @unchecked Sendable {
     }
 
     /// Turns segments that the last snapshot mark fully covers into spares, oldest first.
-    package func recycle() throws(LogError) {
-        try guarded { () throws(LogError) in
+    package func recycleSegments() throws(LogError) {
+        try unlessBroken { () throws(LogError) in
             guard let mark else { return }
             var isChanged = false
             while segments.count > 1, segments[1].firstIndex <= mark.index + 1 {
                 let name = segments[0].name
                 let spare = newSpareName()
-                try at(name) { () throws(FileError) in try files.rename(name, to: spare) }
+                try withFileErrors(name) { () throws(FileError) in try files.rename(name, to: spare) }
                 spares.append(spare)
                 segments.removeFirst()
                 isChanged = true
             }
-            if isChanged { try at("log") { () throws(FileError) in try files.syncFolder() } }
-            try tidy()
+            if isChanged { try withFileErrors("log") { () throws(FileError) in try files.syncFolder() } }
+            try removeSurplusSpares()
         }
     }
 
@@ -141,12 +141,12 @@ package final class LogWriter: @unchecked Sendable {
         if let state = batch.hardState {
             precondition(state.term >= hardState.term, "term \(state.term) after \(hardState.term)")
         }
-        let (first, last) = opening(of: batch)
-        return pack(batch.entries, behind: last, of: batch.hardState?.term ?? hardState.term, into: first)
+        let (first, last) = firstRecord(of: batch)
+        return packEntries(batch.entries, behind: last, of: batch.hardState?.term ?? hardState.term, into: first)
     }
 
     /// A record with everything in `batch` but its entries, and the index that the entries follow.
-    private func opening(of batch: LogBatch) -> (record: LogRecord, last: Index) {
+    private func firstRecord(of batch: LogBatch) -> (record: LogRecord, last: Index) {
         var record = LogRecord()
         record.hardState = batch.hardState
         record.configuration = batch.configuration
@@ -166,7 +166,7 @@ package final class LogWriter: @unchecked Sendable {
     }
 
     /// `first` and as many records as it takes for all of `entries`.
-    private func pack(
+    private func packEntries(
         _ entries: [Entry], behind index: Index, of term: Term, into first: LogRecord
     ) -> [LogRecord] {
         // Only tests use segments smaller than the largest record.
@@ -198,7 +198,7 @@ package final class LogWriter: @unchecked Sendable {
     }
 
     /// The records in runs that one segment can hold.
-    private func split(_ records: [LogRecord]) -> [[LogRecord]] {
+    private func groupBySegment(_ records: [LogRecord]) -> [[LogRecord]] {
         var groups: [[LogRecord]] = [[]]
         var size = 0
         for record in records {
@@ -219,20 +219,20 @@ package final class LogWriter: @unchecked Sendable {
         return group.reduce(repeated) { $0 + RecordHead.recordBytes($1.encodedSize + 8) }
     }
 
-    private func write(_ group: [LogRecord]) throws(LogError) {
-        guard let current, upperBytes(group) <= segmentBytes - offset else { return try begin(group) }
+    private func writeRecords(_ group: [LogRecord]) throws(LogError) {
+        guard let current, upperBytes(group) <= segmentBytes - offset else { return try beginSegment(group) }
         buffer.removeAll(keepingCapacity: true)
-        let tag = seal(group, in: current)
+        let tag = sealRecords(group, in: current)
         precondition(offset + buffer.count <= segmentBytes, "a batch passed its segment")
         let name = current.header.name
         let end = offset + buffer.count
         fillPage(from: end)
-        try at(name) { () throws(FileError) in
+        try withFileErrors(name) { () throws(FileError) in
             try buffer.write(to: files, name, at: offset)
             try files.sync(name)
         }
         offset = end
-        try count(group, tag, in: current)
+        try advancePastRecords(group, tag, in: current)
     }
 
     /// Pads the buffer with zeros from `end` to the end of its page. To write part of an uncached page the system would
@@ -245,7 +245,7 @@ package final class LogWriter: @unchecked Sendable {
     /// Writes a new segment's header and first batch; the segment gets its name only when both are stored.
     ///
     /// `voidFrom`: the first of the segments that it makes void; 0: none.
-    func begin(_ group: [LogRecord], voidFrom: UInt64 = 0) throws(LogError) {
+    func beginSegment(_ group: [LogRecord], voidFrom: UInt64 = 0) throws(LogError) {
         precondition(!spares.isEmpty, "a roll without a spare segment")
         var group = group
         group[0].hardState = group[0].hardState ?? hardState
@@ -255,19 +255,19 @@ package final class LogWriter: @unchecked Sendable {
             group[0].snapshot = repeated
         }
         let fileID = FileID(random: &random)
-        let fileKey = LogKeys.derive(keys.current, fileID, identity, personal: SegmentHeader.personal)
+        let fileKey = LogKeys.deriveFileKey(keys.current, fileID, identity, personal: SegmentHeader.personal)
         let header = SegmentHeader(
             keyID: keys.current.id, identity: identity, fileID: fileID, seq: nextSeq, firstIndex: lastIndex + 1,
             firstOrdinal: nextOrdinal, previousOrdinal: ordinal, previousFile: file, previousTag: tag,
             salt: random.next(), commitment: fileKey.commitment, bytes: segmentBytes, voidFrom: voidFrom)
         let segment = SegmentSeal(header, fileKey)
         buffer = header.page
-        let tag = seal(group, in: segment)
+        let tag = sealRecords(group, in: segment)
         let end = buffer.count
         precondition(end <= segmentBytes, "a batch passed its segment")
         fillPage(from: end)
         let (name, spare) = (header.name, spares[0])
-        try at(name) { () throws(FileError) in
+        try withFileErrors(name) { () throws(FileError) in
             try buffer.write(to: files, spare, at: 0)
             try files.sync(spare)
             try files.rename(spare, to: name)
@@ -279,11 +279,11 @@ package final class LogWriter: @unchecked Sendable {
         current = segment
         offset = end
         nextSeq += 1
-        try count(group, tag, in: segment)
+        try advancePastRecords(group, tag, in: segment)
     }
 
     /// Appends the sealed records of `group` to the buffer, and returns the last one's tag.
-    private func seal(_ group: [LogRecord], in segment: SegmentSeal) -> Bytes {
+    private func sealRecords(_ group: [LogRecord], in segment: SegmentSeal) -> Bytes {
         var next = nextOrdinal
         var chain = tag
         for (number, record) in group.enumerated() {
@@ -297,18 +297,18 @@ package final class LogWriter: @unchecked Sendable {
     }
 
     /// Advances the writer past `group`, which is now stored.
-    private func count(_ group: [LogRecord], _ tag: Bytes, in segment: SegmentSeal) throws(LogError) {
+    private func advancePastRecords(_ group: [LogRecord], _ tag: Bytes, in segment: SegmentSeal) throws(LogError) {
         if buffer.capacity > 4 * LogLimits.recordBytes { buffer = [] }
         nextOrdinal += UInt64(group.count)
         ordinal = nextOrdinal - 1
         self.tag = tag
         file = segment.header.fileID
-        for record in group { note(record) }
+        for record in group { trackRecord(record) }
         try tail.write(Tail(ordinal: ordinal, position: reached, known: tail.content.known))
     }
 
     /// Tracks the state that the next segment repeats.
-    private func note(_ record: LogRecord) {
+    private func trackRecord(_ record: LogRecord) {
         if let state = record.hardState { hardState = state }
         if let configuration = record.configuration { self.configuration = configuration }
         if let mark = record.snapshot {
@@ -327,7 +327,7 @@ package final class LogWriter: @unchecked Sendable {
 
     // MARK: - Bounds
 
-    func reserve(_ term: Term, ordinals: Int) throws(LogError) {
+    func reserveBounds(_ term: Term, ordinals: Int) throws(LogError) {
         let last = nextOrdinal + UInt64(ordinals)
         guard term > bounds.term || last > bounds.ordinal else { return }
         var next = bounds
@@ -341,7 +341,7 @@ package final class LogWriter: @unchecked Sendable {
         next.generation = self.bounds.generation + 1
         let page = next.page(keys.current, identity, random: &random)
         let name = next.name
-        try at(name) { () throws(FileError) in
+        try withFileErrors(name) { () throws(FileError) in
             try page.write(to: files, name, at: 0)
             try files.sync(name)
         }
@@ -349,7 +349,7 @@ package final class LogWriter: @unchecked Sendable {
     }
 
     /// Runs `body` unless an earlier call failed fatally.
-    func guarded(_ body: () throws(LogError) -> Void) throws(LogError) {
+    func unlessBroken(_ body: () throws(LogError) -> Void) throws(LogError) {
         if let failure { throw failure }
         do throws(LogError) {
             try body()

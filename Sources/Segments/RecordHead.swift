@@ -25,7 +25,7 @@ struct RecordHead: Equatable {
     }
 
     /// The checksum of a whole record, excluding the checksum's own four bytes.
-    static func sum(_ record: UnsafeRawBufferPointer) -> UInt32 {
+    static func checksum(_ record: UnsafeRawBufferPointer) -> UInt32 {
         var sum = CRC32C()
         unsafe sum.update(UnsafeRawBufferPointer(rebasing: record[0..<4]))
         unsafe sum.update(UnsafeRawBufferPointer(rebasing: record[8...]))
@@ -48,14 +48,14 @@ struct RecordHead: Equatable {
 // Reading a segment's records without its key.
 extension SegmentHeader {
     /// The head of the record at `offset` of `file`, if the record belongs to this segment and its checksum is right.
-    func record(_ file: Bytes, at offset: Int) -> RecordHead? {
+    func recordHead(_ file: Bytes, at offset: Int) -> RecordHead? {
         guard isOurs(file, at: offset) else { return nil }
         let length = Int(file.number(at: offset, as: UInt32.self))
         guard (1...LogLimits.recordBytes).contains(length), RecordHead.recordBytes(length) <= file.count - offset else {
             return nil
         }
         let record = file.slice(offset..<offset + RecordHead.recordBytes(length))
-        guard unsafe record.withUnsafeBytes({ unsafe RecordHead.sum($0) }) == record.number(at: 4, as: UInt32.self)
+        guard unsafe record.withUnsafeBytes({ unsafe RecordHead.checksum($0) }) == record.number(at: 4, as: UInt32.self)
         else {
             return nil
         }
@@ -86,7 +86,7 @@ extension SegmentHeader {
 
     /// How many bytes from `offset` may belong to a stored record that the `unreadable` pages hide; 0: the bytes there
     /// are readable and show no record, or a record that was never complete.
-    func hidden(_ file: Bytes, from offset: Int, _ unreadable: [Int]) -> Int {
+    func hiddenBytes(_ file: Bytes, from offset: Int, _ unreadable: [Int]) -> Int {
         func isHidden(_ range: Range<Int>) -> Bool {
             unreadable.contains { range.overlaps($0..<$0 + LogLimits.pageBytes) }
         }
@@ -101,7 +101,7 @@ extension SegmentHeader {
     }
 
     /// The first intact record of this segment that begins at or after `offset`.
-    func next(_ file: Bytes, from offset: Int) -> (offset: Int, head: RecordHead)? {
+    func nextIntactRecord(_ file: Bytes, from offset: Int) -> (offset: Int, head: RecordHead)? {
         let salt = salt.littleEndian
         let last = file.count - RecordHead.overheadBytes
         var place = offset
@@ -115,7 +115,7 @@ extension SegmentHeader {
                 return nil
             }
             guard let found else { return nil }
-            if let head = record(file, at: found) { return (found, head) }
+            if let head = recordHead(file, at: found) { return (found, head) }
             place = found + 8
         }
         return nil
@@ -123,10 +123,10 @@ extension SegmentHeader {
 
     /// Searches this segment's intact records at or after `offset`: whether one of them proves that `ordinal` was
     /// synchronised, and whether there are any.
-    func later(_ file: Bytes, from offset: Int, ordinal: UInt64) -> (isProof: Bool, isAny: Bool) {
+    func laterRecords(_ file: Bytes, from offset: Int, ordinal: UInt64) -> (isProof: Bool, isAny: Bool) {
         var place = offset
         var isAny = false
-        while let (found, head) = next(file, from: place) {
+        while let (found, head) = nextIntactRecord(file, from: place) {
             isAny = true
             if head.durable >= ordinal, head.ordinal > head.durable { return (true, true) }
             place = found + 8
@@ -140,7 +140,7 @@ extension SegmentHeader {
     }
 
     /// The possible tags of the record before `offset`, whose length is unknown: padding is up to 7 bytes.
-    func tags(_ file: Bytes, before offset: Int) -> [Bytes] {
+    func possibleTags(_ file: Bytes, before offset: Int) -> [Bytes] {
         (0..<8).compactMap { padding in
             let end = offset - padding
             return end - RecordHead.tagBytes < LogLimits.pageBytes

@@ -26,9 +26,9 @@ struct Remains {
         position = replay.position
         hardState = replay.hardState
         mark = replay.mark
-        note(replay.configuration, from: .zero)
-        note(replay.mark?.configuration, from: replay.mark?.index ?? .zero)
-        for entry in replay.entries { note(entry) }
+        trackConfiguration(replay.configuration, from: .zero)
+        trackConfiguration(replay.mark?.configuration, from: replay.mark?.index ?? .zero)
+        for entry in replay.entries { trackConfigurationEntry(entry) }
     }
 
     /// An upper bound on the position of everything that was stored; `witness` is the tail's content.
@@ -37,7 +37,7 @@ struct Remains {
     /// as entries of the smallest size: a bound that is too high costs a wait, but one too low allows a wrong election.
     ///
     /// - Parameter term: the greatest term that the log can contain.
-    func bound(_ witness: Tail, term: Term) -> LogPosition {
+    func positionBound(_ witness: Tail, term: Term) -> LogPosition {
         let known = max(position, witness.position, hardState.doubt ?? position)
         guard unread > 0, witness.ordinal < ordinal else { return known }
         let reached = max(position.index, witness.position.index).rawValue
@@ -48,51 +48,53 @@ struct Remains {
     private static let entryBytes = 8
 
     /// Records that `count` bytes can't be read, which held records up to the ordinal `end`.
-    mutating func skip(_ count: Int, end: UInt64) {
+    mutating func skipUnreadable(_ count: Int, end: UInt64) {
         unread += count
         ordinal = max(ordinal, end)
     }
 
     /// Reads a segment's intact records at or after `offset`, up to the ordinal `end`. `tag`: the tag of the record
     /// before `offset`; `nil`: that record is damaged.
-    mutating func read(_ bytes: Bytes, _ seal: SegmentSeal, from offset: Int, after tag: Bytes?, end: UInt64 = .max) {
+    mutating func readIntactRecords(
+        _ bytes: Bytes, _ seal: SegmentSeal, from offset: Int, after tag: Bytes?, end: UInt64 = .max
+    ) {
         var (place, tag) = (offset, tag)
-        while let (found, head) = seal.header.next(bytes, from: place), head.ordinal <= end {
+        while let (found, head) = seal.header.nextIntactRecord(bytes, from: place), head.ordinal <= end {
             ordinal = max(ordinal, head.ordinal)
             unread += found - place
             let size = head.size
-            let tags = found == place && tag != nil ? [tag!] : seal.header.tags(bytes, before: found)
+            let tags = found == place && tag != nil ? [tag!] : seal.header.possibleTags(bytes, before: found)
             let record = tags.lazy.compactMap { seal.open(bytes, at: found, head, after: $0) }.first
-            if let record { take(record.plaintext) } else { unread += size }
+            if let record { absorbRecord(record.plaintext) } else { unread += size }
             place = found + size
             tag = seal.header.tag(bytes, at: found, head)
         }
     }
 
-    private mutating func take(_ plaintext: Bytes) {
+    private mutating func absorbRecord(_ plaintext: Bytes) {
         guard let record = try? LogRecord.decode(plaintext) else { return }
-        note(record.configuration, from: .zero)
+        trackConfiguration(record.configuration, from: .zero)
         if let mark = record.snapshot {
             self.mark = mark
             position = max(position, LogPosition(term: mark.term, index: mark.index))
-            note(mark.configuration, from: mark.index)
+            trackConfiguration(mark.configuration, from: mark.index)
         }
         if !record.entries.isEmpty { unread = 0 }
         if let index = record.truncateAfter { configurations.removeAll { $0.index > Index(index) } }
         for entry in record.entries {
             position = max(position, LogPosition(term: entry.term, index: entry.index))
-            if entry.kind == .configuration, let entry = entry.entry { note(entry) }
+            if entry.kind == .configuration, let entry = entry.entry { trackConfigurationEntry(entry) }
         }
         if let state = record.hardState, state.term >= hardState.term { hardState = state }
     }
 
-    private mutating func note(_ entry: Entry) {
+    private mutating func trackConfigurationEntry(_ entry: Entry) {
         guard entry.kind == .configuration, let configuration = try? Configuration.decode(entry.body) else { return }
-        note(configuration, from: entry.index)
+        trackConfiguration(configuration, from: entry.index)
     }
 
     /// Records a configuration unless a newer one is known: every segment repeats older ones.
-    private mutating func note(_ configuration: Configuration?, from index: Index) {
+    private mutating func trackConfiguration(_ configuration: Configuration?, from index: Index) {
         guard let configuration, !configuration.voters.isEmpty, index >= configurations.last?.index ?? .zero else {
             return
         }

@@ -17,10 +17,10 @@ struct Replay {
     }
 
     /// Applies one record's plaintext; `false`: no Conclave writer can have written it here.
-    mutating func take(_ plaintext: Bytes) -> Bool {
+    mutating func applyStored(_ plaintext: Bytes) -> Bool {
         guard let record = try? LogRecord.decode(plaintext) else { return false }
         if let configuration = record.configuration { self.configuration = configuration }
-        if let mark = record.snapshot { take(mark) }
+        if let mark = record.snapshot { applyStored(mark) }
         if let index = record.truncateAfter { truncate(after: Index(index)) }
         for stored in record.entries {
             guard let entry = stored.entry else { return false }
@@ -36,7 +36,7 @@ struct Replay {
         return true
     }
 
-    private mutating func take(_ mark: LogMark) {
+    private mutating func applyStored(_ mark: LogMark) {
         self.mark = mark
         if mark.reset {
             entries.removeAll()

@@ -34,32 +34,32 @@ struct Scan {
     }
 
     /// Reads `segments`, ascending, none of them void.
-    mutating func read(_ segments: [Segment]) throws(LogError) {
+    mutating func scanSegments(_ segments: [Segment]) throws(LogError) {
         for (number, segment) in segments.enumerated() {
             let next = number + 1 < segments.count ? segments[number + 1] : nil
             writer.nextSeq = segment.seq + 1
             guard let header = segment.header else {
-                fail(segment.name, 0)
+                recordDamage(segment.name, 0)
                 let end =
                     if let follower = next?.header { follower.previousOrdinal } else { try lastOrdinal(of: segment) }
-                remains?.skip(writer.segmentBytes, end: end)
+                remains?.skipUnreadable(writer.segmentBytes, end: end)
                 continue
             }
             if number > 0, header.predecessor != segments[number - 1].seq {
-                fail("seg-\(SegmentHeader.hex(segments[number - 1].seq + 1))", 0)
-                remains?.skip(writer.segmentBytes, end: header.previousOrdinal)
+                recordDamage("seg-\(SegmentHeader.hex(segments[number - 1].seq + 1))", 0)
+                remains?.skipUnreadable(writer.segmentBytes, end: header.previousOrdinal)
             }
             // A damaged or missing successor can't say where this one ends.
             let follower = next?.header.flatMap { $0.predecessor == segment.seq ? $0 : nil }
-            try read(header, size: segment.size, end: follower?.previousOrdinal, isLast: next == nil)
+            try scanSegment(header, size: segment.size, end: follower?.previousOrdinal, isLast: next == nil)
         }
-        if segments.isEmpty, witness.ordinal > 0 { fail("log", 0) }
+        if segments.isEmpty, witness.ordinal > 0 { recordDamage("log", 0) }
     }
 
     /// The greatest term in the log.
     var term: Term { remains?.hardState.term ?? replay.hardState.term }
 
-    private mutating func fail(_ file: String, _ offset: Int) {
+    private mutating func recordDamage(_ file: String, _ offset: Int) {
         guard damage == nil else { return }
         damage = RecoveredLog.Place(file: file, offset: offset)
         remains = Remains(replay)
@@ -69,13 +69,13 @@ struct Scan {
 
     /// The last ordinal of a segment without a header. After a power cut its records may go further than the tail.
     private func lastOrdinal(of segment: Segment) throws(LogError) -> UInt64 {
-        let (bytes, _) = try at(segment.name) { () throws(FileError) in
-            try writer.files.readSound(segment.name, at: 0, count: LogLimits.segmentBytes)
+        let (bytes, _) = try withFileErrors(segment.name) { () throws(FileError) in
+            try writer.files.readZeroingBadPages(segment.name, at: 0, count: LogLimits.segmentBytes)
         }
         return RecordHead.greatestOrdinal(in: bytes, seq: segment.seq, incarnation: writer.identity.incarnation)
     }
 
-    private mutating func read(
+    private mutating func scanSegment(
         _ header: SegmentHeader, size: Int, end: UInt64?, isLast: Bool
     ) throws(LogError) {
         let name = header.name
@@ -83,9 +83,9 @@ struct Scan {
             header.keyID, header.fileID, writer.identity, personal: SegmentHeader.personal,
             commitment: header.commitment, name: name)
         let seal = SegmentSeal(header, key)
-        let (bytes, unreadable) = try header.content(writer.files)
+        let (bytes, unreadable) = try header.readSegment(writer.files)
         guard damage == nil else {
-            remains?.read(
+            remains?.readIntactRecords(
                 bytes, seal, from: LogLimits.pageBytes, after: header.previousTag.copied(), end: end ?? .max)
             return
         }
@@ -99,12 +99,12 @@ struct Scan {
         else { throw .forged(file: name, offset: 96) }
         writer.segments.append(LogWriter.Kept(seq: header.seq, firstIndex: header.firstIndex, name: name))
         writer.nextOrdinal = header.firstOrdinal
-        try read(bytes, seal, unreadable, end: end, isLast: isLast)
+        try scanRecords(bytes, seal, unreadable, end: end, isLast: isLast)
         // Never append to a segment whose size has changed, since it may lack space, or that has unreadable pages.
         if size != header.bytes || !unreadable.isEmpty { writer.current = nil }
     }
 
-    private mutating func read(
+    private mutating func scanRecords(
         _ bytes: Bytes, _ seal: SegmentSeal, _ unreadable: [Int], end: UInt64?, isLast: Bool
     ) throws(LogError) {
         let name = seal.header.name
@@ -115,7 +115,7 @@ struct Scan {
         var open: [Bytes] = []
         var begin = offset
         while end.map({ writer.ordinal < $0 }) ?? true {
-            guard let head = seal.header.record(bytes, at: offset) else { break }
+            guard let head = seal.header.recordHead(bytes, at: offset) else { break }
             guard head.ordinal == ordinal, head.durable == writer.ordinal,
                 let record = seal.open(bytes, at: offset, head, after: tag)
             else { throw .forged(file: name, offset: offset) }
@@ -124,7 +124,7 @@ struct Scan {
             ordinal += 1
             offset += head.size
             guard head.isLast else { continue }
-            for plaintext in open where !replay.take(plaintext) { throw .forged(file: name, offset: offset) }
+            for plaintext in open where !replay.applyStored(plaintext) { throw .forged(file: name, offset: offset) }
             open.removeAll()
             writer.ordinal = ordinal - 1
             writer.nextOrdinal = ordinal
@@ -136,23 +136,24 @@ struct Scan {
             begin = offset
         }
         let isShort = end.map { writer.ordinal != $0 } ?? false
-        let later = isLast ? seal.header.later(bytes, from: offset, ordinal: ordinal) : (isProof: false, isAny: false)
-        let hidden = isLast ? seal.header.hidden(bytes, from: offset, unreadable) : 0
+        let later =
+            isLast ? seal.header.laterRecords(bytes, from: offset, ordinal: ordinal) : (isProof: false, isAny: false)
+        let hidden = isLast ? seal.header.hiddenBytes(bytes, from: offset, unreadable) : 0
         // A segment gets its name when its first batch is stored, and only that batch authenticates the header.
         let isEmpty = isLast && begin == LogLimits.pageBytes
         if isShort || isEmpty || later.isProof || hidden > 0 || isLast && witness.ordinal > writer.ordinal {
-            fail(name, offset)
+            recordDamage(name, offset)
             // The failed record's tag is still usable if only the record's beginning is damaged.
-            remains?.read(bytes, seal, from: offset, after: nil, end: end ?? .max)
-            if hidden > 0 { remains?.skip(hidden, end: writer.bounds.ordinal) }
-            if isEmpty, !later.isProof { remains?.skip(bytes.count, end: seal.header.firstOrdinal) }
+            remains?.readIntactRecords(bytes, seal, from: offset, after: nil, end: end ?? .max)
+            if hidden > 0 { remains?.skipUnreadable(hidden, end: writer.bounds.ordinal) }
+            if isEmpty, !later.isProof { remains?.skipUnreadable(bytes.count, end: seal.header.firstOrdinal) }
         } else if isLast {
-            close(bytes, seal, at: offset, isTorn: later.isAny || !open.isEmpty)
+            classifyEnd(bytes, seal, at: offset, isTorn: later.isAny || !open.isEmpty)
         }
     }
 
     /// Decides whether the last segment ends at `offset` in a torn batch, or writing can continue there.
-    private mutating func close(_ bytes: Bytes, _ seal: SegmentSeal, at offset: Int, isTorn: Bool) {
+    private mutating func classifyEnd(_ bytes: Bytes, _ seal: SegmentSeal, at offset: Int, isTorn: Bool) {
         if isTorn || seal.header.seemsOurs(bytes, at: offset) {
             let wholeTo = writer.file == seal.header.fileID ? writer.offset : LogLimits.pageBytes
             cut = RecoveredLog.Place(file: seal.header.name, offset: wholeTo)
@@ -170,31 +171,31 @@ struct Scan {
     /// damaged, after the part that is left.
     ///
     /// - Throws: `lost` for damage that no other voter can repair.
-    mutating func finish(
+    mutating func finishRecovery(
         _ snapshots: any SegmentFiles, founding: Configuration?, distrusting: LogMark?
     ) throws(LogError) -> RecoveredLog {
         let identity = writer.identity
         func isThere(_ mark: LogMark) throws(LogError) -> Bool {
             guard mark.file != distrusting?.file else { return false }
-            return try SnapshotFile.isThere(mark, snapshots, identity)
+            return try SnapshotFile.exists(mark, snapshots, identity)
         }
         if term > writer.bounds.term || writer.ordinal > writer.bounds.ordinal {
             throw .corrupt(file: writer.bounds.name, offset: 0)
         }
         var isWhole = true
         if let mark = replay.mark, try !isThere(mark) {
-            fail(SnapshotFile.name(mark), 0)
+            recordDamage(SnapshotFile.name(mark), 0)
             isWhole = false
         }
         if lacksBeginning {
-            fail(writer.segments[0].name, 0)
-            if replay.entries.isEmpty { remains?.skip(writer.segmentBytes, end: writer.ordinal) }
+            recordDamage(writer.segments[0].name, 0)
+            if replay.entries.isEmpty { remains?.skipUnreadable(writer.segmentBytes, end: writer.ordinal) }
             isWhole = false
         }
         if !isWitnessed, damage == nil {
             // Without the tail there is no way to tell whether more records followed.
-            fail(TailFile.name, 0)
-            remains?.skip(writer.segmentBytes, end: writer.bounds.ordinal)
+            recordDamage(TailFile.name, 0)
+            remains?.skipUnreadable(writer.segmentBytes, end: writer.bounds.ordinal)
         }
         if let damage, let remains {
             let configuration = remains.configuration ?? founding
@@ -211,13 +212,13 @@ struct Scan {
             let reached = replay.position.index
             if !isWhole || reached == .zero || newest?.index ?? .zero > reached {
                 replay = Replay(configuration: configuration, mark: newest)
-                writer.forget()
+                writer.forgetSegments()
             }
-            replay.hardState = hardState(remains)
+            replay.hardState = hardStateAfterDamage(remains)
             writer.current = nil
             writer.nextOrdinal = writer.bounds.ordinal + 1
         }
-        return settle()
+        return makeRecoveredLog()
     }
 
     /// Whether an earlier segment is missing: the snapshot does not reach the first entry that is left.
@@ -230,18 +231,18 @@ struct Scan {
     /// The hard state after damage: a vote in the greatest term may be lost, so it counts as cast for this member.
     ///
     /// The commit is the one from before the damage: later records may have replaced the entries that are left.
-    private func hardState(_ remains: Remains) -> HardState {
+    private func hardStateAfterDamage(_ remains: Remains) -> HardState {
         var state = remains.hardState
         state.commit = replay.hardState.commit
         if writer.bounds.term > state.term || state.vote == .none {
             state = HardState(term: writer.bounds.term, vote: writer.identity.member, commit: state.commit)
         }
-        let reached = remains.bound(witness, term: writer.bounds.term)
+        let reached = remains.positionBound(witness, term: writer.bounds.term)
         state.doubt = reached <= replay.position ? nil : reached
         return state
     }
 
-    private mutating func settle() -> RecoveredLog {
+    private mutating func makeRecoveredLog() -> RecoveredLog {
         let position = replay.position
         replay.hardState.commit = max(replay.mark?.index ?? .zero, min(replay.hardState.commit, position.index))
         writer.hardState = replay.hardState

@@ -44,7 +44,7 @@ extension SegmentFiles {
     /// the rest stays usable. `unreadable`: the offsets of those pages, ascending.
     ///
     /// - Throws: `unreadable` if no part of the file can be read: then the disk itself has failed.
-    func readSound(
+    func readZeroingBadPages(
         _ name: String, at offset: Int, count: Int
     ) throws(FileError) -> (bytes: Bytes, unreadable: [Int]) {
         do throws(FileError) { return (try read(name, at: offset, count: count), []) } catch {
@@ -53,7 +53,7 @@ extension SegmentFiles {
         let size = try size(name)
         var isThere = false
         for place in [0, size / 2, max(0, size - 1)] where !isThere {
-            isThere = try readPatiently(name, at: place, count: 1) != nil
+            isThere = try readWithRetries(name, at: place, count: 1) != nil
         }
         guard isThere else { throw .unreadable }
         var bytes: [UInt8] = []
@@ -61,7 +61,7 @@ extension SegmentFiles {
         while bytes.count < min(count, size - offset) {
             let place = offset + bytes.count
             let count = min(LogLimits.pageBytes, count - bytes.count, size - place)
-            if let page = try readPatiently(name, at: place, count: count), page.count == count {
+            if let page = try readWithRetries(name, at: place, count: count), page.count == count {
                 bytes.append(contentsOf: page)
             } else {
                 unreadable.append(place)
@@ -72,7 +72,7 @@ extension SegmentFiles {
     }
 
     /// Reads with retries, since some disks succeed at a second attempt; `nil`: every attempt failed.
-    private func readPatiently(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes? {
+    private func readWithRetries(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes? {
         for _ in 0..<4 {
             do throws(FileError) { return try read(name, at: offset, count: count) } catch {
                 guard error == .unreadable else { throw error }
@@ -81,8 +81,8 @@ extension SegmentFiles {
         return nil
     }
 
-    /// The first page of the file, as `readSound` reads it.
+    /// The first page of the file, as `readZeroingBadPages` reads it.
     func readPage(_ name: String) throws(FileError) -> Bytes {
-        try readSound(name, at: 0, count: LogLimits.pageBytes).bytes
+        try readZeroingBadPages(name, at: 0, count: LogLimits.pageBytes).bytes
     }
 }

@@ -34,7 +34,7 @@ struct SegmentHeader: Equatable {
     }
 
     /// The sequence number and first index in a file's name, or `nil` if it is not a segment's name.
-    static func parse(_ name: String) -> (seq: UInt64, firstIndex: Index)? {
+    static func parseName(_ name: String) -> (seq: UInt64, firstIndex: Index)? {
         let text = Array(name.utf8)
         guard text.count == 42, name.hasPrefix("seg-"), name.hasSuffix(".clog"), text[20] == UInt8(ascii: "-") else {
             return nil
@@ -67,12 +67,12 @@ struct SegmentHeader: Equatable {
         page.put(commitment, at: 144)
         page.put(UInt64(bytes), at: 176)
         page.put(voidFrom, at: 184)
-        page.putSum()
+        page.putChecksum()
         return page
     }
 
     /// Reads the header of `file`, whose name must agree with it.
-    static func read(_ page: Bytes, identity: LogIdentity, file: String) throws(LogError) -> SegmentHeader {
+    static func parsePage(_ page: Bytes, identity: LogIdentity, file: String) throws(LogError) -> SegmentHeader {
         let head = try PageHead(page, magic: magic, identity: identity, file: file)
         let header = SegmentHeader(
             keyID: head.keyID, identity: identity, fileID: head.fileID, seq: page.number(at: 72),
@@ -93,9 +93,9 @@ struct SegmentHeader: Equatable {
 
     /// The segment's bytes, and which of its pages can't be read. A file that is shorter than it was created is padded
     /// with zeros, like space that was never written.
-    func content(_ files: any SegmentFiles) throws(LogError) -> (bytes: Bytes, unreadable: [Int]) {
-        let (found, unreadable) = try at(name) { () throws(FileError) in
-            try files.readSound(name, at: 0, count: bytes)
+    func readSegment(_ files: any SegmentFiles) throws(LogError) -> (bytes: Bytes, unreadable: [Int]) {
+        let (found, unreadable) = try withFileErrors(name) { () throws(FileError) in
+            try files.readZeroingBadPages(name, at: 0, count: bytes)
         }
         guard found.count < bytes else { return (found, unreadable) }
         return (Bytes(found.array + [UInt8](repeating: 0, count: bytes - found.count)), unreadable)

@@ -52,7 +52,7 @@ final class SegmentSeal {
                     nonce: UnsafeRawBufferPointer(rebasing: record[64..<88]), associated: associated, key: key.key)
             }
             unsafe record.storeBytes(
-                of: RecordHead.sum(UnsafeRawBufferPointer(record)).littleEndian, toByteOffset: 4, as: UInt32.self)
+                of: RecordHead.checksum(UnsafeRawBufferPointer(record)).littleEndian, toByteOffset: 4, as: UInt32.self)
         }
         return Bytes(buffer[start + 88 + length..<start + 104 + length])
     }

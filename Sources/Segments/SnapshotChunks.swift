@@ -22,33 +22,34 @@ struct SnapshotChunks {
     init(_ files: any SegmentFiles, _ name: String) throws(LogError) {
         self.files = files
         self.name = name
-        size = try at(name) { () throws(FileError) in try files.size(name) }
+        size = try withFileErrors(name) { () throws(FileError) in try files.size(name) }
     }
 
     var isAtEnd: Bool { offset == size }
 
     /// The next chunk, with its lengths in bounds; `nil`: there is none.
-    mutating func next() throws(LogError) -> Chunk? {
-        guard let clear = try take(SnapshotFile.clearBytes), let kind = SnapshotFile.Kind(rawValue: clear[8]) else {
+    mutating func nextChunk() throws(LogError) -> Chunk? {
+        guard let clear = try peekBytes(SnapshotFile.clearBytes), let kind = SnapshotFile.Kind(rawValue: clear[8])
+        else {
             return nil
         }
         let length = Int(clear.number(at: 0, as: UInt32.self))
         let covers = Int(clear.number(at: 4, as: UInt32.self))
         guard length <= LogLimits.storedChunkBytes, covers <= LogLimits.chunkBytes,
             clear.slice(9..<16).allSatisfy({ $0 == 0 }),
-            let bytes = try take(SnapshotFile.clearBytes + length + SnapshotFile.tagBytes)
+            let bytes = try peekBytes(SnapshotFile.clearBytes + length + SnapshotFile.tagBytes)
         else { return nil }
         offset += bytes.count
         return Chunk(kind: kind, covers: covers, bytes: bytes)
     }
 
     /// `count` bytes from `offset` on; `nil`: there are fewer.
-    private mutating func take(_ count: Int) throws(LogError) -> Bytes? {
+    private mutating func peekBytes(_ count: Int) throws(LogError) -> Bytes? {
         if offset + count > start + window.count {
             start = offset
             let (files, name) = (files, name)
-            window = try at(name) { () throws(FileError) in
-                try files.readSound(name, at: start, count: max(count, LogLimits.snapshotReadBytes)).bytes
+            window = try withFileErrors(name) { () throws(FileError) in
+                try files.readZeroingBadPages(name, at: start, count: max(count, LogLimits.snapshotReadBytes)).bytes
             }
         }
         let place = offset - start

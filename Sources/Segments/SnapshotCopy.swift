@@ -31,7 +31,7 @@ package final class SnapshotCopy: @unchecked Sendable {
     ///
     /// - Throws: if there is no space, or the snapshot is gone or unreadable; a failed read names the snapshot's own
     ///   file. No copy is left then.
-    package func next() throws(LogError) -> Bool {
+    package func copyNextPortion() throws(LogError) -> Bool {
         var place = copy
         do throws(FileError) {
             if offset == 0 {
@@ -62,7 +62,7 @@ package final class SnapshotCopy: @unchecked Sendable {
 
     /// Replaces a damaged or missing snapshot with its copy; `false`: there is no copy.
     package static func restore(_ name: String, _ files: any SegmentFiles) throws(LogError) -> Bool {
-        try at(name) { () throws(FileError) in
+        try withFileErrors(name) { () throws(FileError) in
             guard try files.list().contains(Self.name(of: name)) else { return false }
             try files.rename(Self.name(of: name), to: name)
             try files.syncFolder()
@@ -72,7 +72,7 @@ package final class SnapshotCopy: @unchecked Sendable {
 
     /// Removes all copies, since their space is needed.
     package static func removeAll(_ files: any SegmentFiles) throws(LogError) {
-        let names = try at("snapshots") { () throws(FileError) in try files.list() }
+        let names = try withFileErrors("snapshots") { () throws(FileError) in try files.list() }
         try SnapshotFile.remove(names.filter { $0.hasSuffix(suffix) }, files)
     }
 }

@@ -34,7 +34,7 @@ package struct SnapshotFile {
         page.put(index.rawValue, at: 72)
         page.put(term.rawValue, at: 80)
         page.put(commitment, at: 88)
-        page.putSum()
+        page.putChecksum()
         return page
     }
 
@@ -55,13 +55,13 @@ package struct SnapshotFile {
     }
 
     /// Whether the snapshot that `mark` names exists, judged by its header; the rest is checked when it is read.
-    static func isThere(
+    static func exists(
         _ mark: LogMark, _ files: any SegmentFiles, _ identity: LogIdentity
     ) throws(LogError) -> Bool {
         let name = name(mark)
-        try adopt(mark, files)
+        try renameFromOldFormat(mark, files)
         do throws(LogError) {
-            let page = try at(name) { () throws(FileError) in try files.readPage(name) }
+            let page = try withFileErrors(name) { () throws(FileError) in try files.readPage(name) }
             let header = try SnapshotFile(page, identity: identity, file: name)
             guard header.mark.file == mark.file, header.index == mark.index, header.term == mark.term else {
                 throw .forged(file: name, offset: 56)
@@ -76,9 +76,9 @@ package struct SnapshotFile {
     }
 
     /// Renames a snapshot from an earlier version, whose name had only its index and term, to its current name.
-    private static func adopt(_ mark: LogMark, _ files: any SegmentFiles) throws(LogError) {
+    private static func renameFromOldFormat(_ mark: LogMark, _ files: any SegmentFiles) throws(LogError) {
         let (name, old) = (name(mark), "\(stem(mark)).csnap")
-        try at(name) { () throws(FileError) in
+        try withFileErrors(name) { () throws(FileError) in
             let names = try files.list()
             guard !names.contains(name), names.contains(old) else { return }
             try files.rename(old, to: name)
@@ -97,23 +97,25 @@ package struct SnapshotFile {
 
     /// Reads the snapshot `name` to its end and returns its header and size, for tools. Opens every chunk or, without
     /// `keys`, checks only the framing.
-    package static func read(
+    package static func verifyFile(
         _ name: String, _ files: any SegmentFiles, _ keys: LogKeys?
     ) throws(LogError) -> (file: SnapshotFile, bytes: Int) {
-        let (page, size) = try at(name) { () throws(FileError) in
+        let (page, size) = try withFileErrors(name) { () throws(FileError) in
             (try files.readPage(name), try files.size(name))
         }
         guard let identity = LogIdentity(page) else { throw .corrupt(file: name, offset: 0) }
         let file = try SnapshotFile(page, identity: identity, file: name)
         if let keys {
             let reader = try SnapshotReader(files, identity: identity, keys: keys, name: name)
-            while try reader.next() != nil {}
+            while try reader.nextPortion() != nil {}
             return (file, size)
         }
         var chunks = try SnapshotChunks(files, name)
         var last: Kind?
         while !chunks.isAtEnd {
-            guard last != .end, let chunk = try chunks.next() else { throw .corrupt(file: name, offset: chunks.offset) }
+            guard last != .end, let chunk = try chunks.nextChunk() else {
+                throw .corrupt(file: name, offset: chunks.offset)
+            }
             last = chunk.kind
         }
         guard last == .end else { throw .corrupt(file: name, offset: size) }
@@ -122,15 +124,15 @@ package struct SnapshotFile {
 
     /// Makes a file that was read durable: it may have been only in the page cache.
     package static func synchronise(_ name: String, _ files: any SegmentFiles) throws(LogError) {
-        try at(name) { () throws(FileError) in
+        try withFileErrors(name) { () throws(FileError) in
             try files.sync(name)
             try files.syncFolder()
         }
     }
 
     /// Removes the files that no mark names: other snapshots with their copies, and unfinished ones.
-    package static func tidy(_ files: any SegmentFiles, keeping keep: [String]) throws(LogError) {
-        let names = try at("snapshots") { () throws(FileError) in try files.list() }
+    package static func removeUnnamed(_ files: any SegmentFiles, keeping keep: [String]) throws(LogError) {
+        let names = try withFileErrors("snapshots") { () throws(FileError) in try files.list() }
         let kept = keep + keep.map(SnapshotCopy.name)
         let ours = [".tmp", ".csnap", SnapshotCopy.suffix]
         try remove(names.filter { name in !kept.contains(name) && ours.contains { name.hasSuffix($0) } }, files)
@@ -147,7 +149,7 @@ package struct SnapshotFile {
                 guard error == .missing else { throw LogError(error, name) }
             }
         }
-        if isChanged { try at("snapshots") { () throws(FileError) in try files.syncFolder() } }
+        if isChanged { try withFileErrors("snapshots") { () throws(FileError) in try files.syncFolder() } }
     }
 }
 

@@ -28,7 +28,7 @@ package struct SnapshotPieces {
     /// Whether the stream so far ends at a boundary between pieces.
     package var isWhole: Bool { place == pending.count }
 
-    package mutating func add(_ portion: Bytes) {
+    package mutating func addPortion(_ portion: Bytes) {
         if place > 0 {
             pending.removeSubrange(0..<place)
             place = 0
@@ -39,7 +39,7 @@ package struct SnapshotPieces {
     /// The next whole piece, `nil` when more bytes are needed.
     ///
     /// - Throws: `corrupt` for a piece over the limit, which no Conclave peer sends.
-    package mutating func next() throws(LogError) -> Piece? {
+    package mutating func nextPiece() throws(LogError) -> Piece? {
         guard pending.count - place >= 4 else { return nil }
         var word: UInt32 = 0
         for offset in 0..<4 { word |= UInt32(pending[place + offset]) << UInt32(8 * offset) }

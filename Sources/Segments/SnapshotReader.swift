@@ -25,7 +25,7 @@ package final class SnapshotReader: @unchecked Sendable {
     package init(
         _ files: any SegmentFiles, identity: LogIdentity, keys: LogKeys, name: String
     ) throws(LogError) {
-        let page = try at(name) { () throws(FileError) in try files.readPage(name) }
+        let page = try withFileErrors(name) { () throws(FileError) in try files.readPage(name) }
         header = try SnapshotFile(page, identity: identity, file: name)
         let key = try keys.fileKey(
             header.keyID, header.fileID, identity, personal: SnapshotFile.personal, commitment: header.commitment,
@@ -33,7 +33,7 @@ package final class SnapshotReader: @unchecked Sendable {
         seal = SnapshotSeal(page: page, key)
         self.name = name
         chunks = try SnapshotChunks(files, name)
-        guard let first = try chunks.next(), first.kind == .head, let text = seal.open(first.bytes),
+        guard let first = try chunks.nextChunk(), first.kind == .head, let text = seal.open(first.bytes),
             let head = try? SnapshotMark.decode(text), head.index == header.index, head.term == header.term
         else { throw .corrupt(file: name, offset: LogLimits.pageBytes) }
         self.head = head
@@ -42,10 +42,10 @@ package final class SnapshotReader: @unchecked Sendable {
     /// The next portion of the canonical stream, at most 64 KiB; `nil` at its authenticated end.
     ///
     /// - Throws: `corrupt` for a file that can't be opened all the way to its end.
-    package func next() throws(LogError) -> Bytes? {
+    package func nextPortion() throws(LogError) -> Bytes? {
         if isDone { return nil }
         let offset = chunks.offset
-        guard let chunk = try chunks.next(), let text = seal.open(chunk.bytes) else {
+        guard let chunk = try chunks.nextChunk(), let text = seal.open(chunk.bytes) else {
             throw .corrupt(file: name, offset: offset)
         }
         var portion = text

@@ -7,7 +7,7 @@ import Wire
 /// Writes a snapshot: piece by piece from the store, or portion by portion of the canonical stream from a leader.
 ///
 /// One thread at a time, and not the log's, which it would hold up. If dropped unfinished it leaves a `.tmp` file,
-/// which `discard` or `SnapshotFile.tidy` removes.
+/// which `discard` or `SnapshotFile.removeUnnamed` removes.
 package final class SnapshotWriter: @unchecked Sendable {
     private let files: any SegmentFiles
     private let identity: LogIdentity
@@ -42,7 +42,7 @@ package final class SnapshotWriter: @unchecked Sendable {
         var random = random
         let key = keys.current
         let fileID = FileID(random: &random)
-        let fileKey = LogKeys.derive(key, fileID, identity, personal: SnapshotFile.personal)
+        let fileKey = LogKeys.deriveFileKey(key, fileID, identity, personal: SnapshotFile.personal)
         header = SnapshotFile(
             keyID: key.id, fileID: fileID, index: head.index, term: head.term, commitment: fileKey.commitment)
         let page = header.page(identity)
@@ -56,10 +56,10 @@ package final class SnapshotWriter: @unchecked Sendable {
         name = SnapshotFile.name(header.mark)
         let temporary = "\(name).tmp"
         self.temporary = temporary
-        try at(temporary) { () throws(FileError) in try files.create(temporary, bytes: 0) }
+        try withFileErrors(temporary) { () throws(FileError) in try files.create(temporary, bytes: 0) }
         gathered.reserveCapacity(LogLimits.chunkBytes)
         sealed = page
-        try put(.head, head.encoded(), covers: 0)
+        try sealChunk(.head, head.encoded(), covers: 0)
     }
 
     /// Adds one piece, at most 1 MiB.
@@ -68,24 +68,24 @@ package final class SnapshotWriter: @unchecked Sendable {
     /// small secret would cost two chunks. A long run of one kind gets chunks of its own.
     package func append(_ piece: SnapshotPieces.Piece) throws(LogError) {
         if piece.isRaw != hasRaw, max(piece.content.count, hasRaw ? 0 : gathered.count) >= Self.worthBytes {
-            try flush()
+            try flushChunk()
         }
-        try gather(piece.head, isRaw: piece.isRaw)
-        try gather(piece.content, isRaw: piece.isRaw)
+        try gatherIntoChunk(piece.head, isRaw: piece.isRaw)
+        try gatherIntoChunk(piece.content, isRaw: piece.isRaw)
         count += 4 + UInt64(piece.content.count)
     }
 
     /// The smallest run of bytes that is worth a chunk of its own for the sake of compression.
     private static let worthBytes = 8192
 
-    private func gather(_ bytes: Bytes, isRaw: Bool) throws(LogError) {
+    private func gatherIntoChunk(_ bytes: Bytes, isRaw: Bool) throws(LogError) {
         var place = 0
         while place < bytes.count {
             let end = min(bytes.count, place + LogLimits.chunkBytes - gathered.count)
             gathered.append(contentsOf: bytes.slice(place..<end))
             hasRaw = hasRaw || isRaw
             place = end
-            if gathered.count == LogLimits.chunkBytes { try flush() }
+            if gathered.count == LogLimits.chunkBytes { try flushChunk() }
         }
     }
 
@@ -94,28 +94,28 @@ package final class SnapshotWriter: @unchecked Sendable {
     /// - Throws: `corrupt` if the bytes are not a canonical stream.
     package func append(stream portion: Bytes) throws(LogError) {
         syncBytes = LogLimits.receivedSyncBytes
-        incoming.add(portion)
-        while let piece = try incoming.next() { try append(piece) }
+        incoming.addPortion(portion)
+        while let piece = try incoming.nextPiece() { try append(piece) }
     }
 
     /// Stores the snapshot under its name and verifies it by reading it back. When this returns, its mark may be
     /// written to the log; after that, older snapshots and segments may be removed.
     package func finish(reset: Bool = false) throws(LogError) -> LogMark {
         guard incoming.isWhole else { throw .corrupt(file: temporary, offset: offset + sealed.count) }
-        try flush()
+        try flushChunk()
         var text = [UInt8](repeating: 0, count: 8)
         text.put(count, at: 0)
         guard let whole = hash.take() else { preconditionFailure("a snapshot is finished once") }
         text += whole.digest().bytes
-        try put(.end, Bytes(text), covers: 0)
-        try write()
+        try sealChunk(.end, Bytes(text), covers: 0)
+        try writeSealedChunks()
         let name = name
-        try at(name) { () throws(FileError) in
+        try withFileErrors(name) { () throws(FileError) in
             try files.rename(temporary, to: name)
             try files.syncFolder()
         }
         let reader = try SnapshotReader(files, identity: identity, keys: keys, name: name)
-        while try reader.next() != nil {}
+        while try reader.nextPortion() != nil {}
         var mark = header.mark
         mark.reset = reset
         mark.configuration = head.configuration
@@ -126,7 +126,7 @@ package final class SnapshotWriter: @unchecked Sendable {
     package func discard() throws(LogError) { try SnapshotFile.remove([temporary, name], files) }
 
     /// Seals the gathered bytes as a chunk.
-    private func flush() throws(LogError) {
+    private func flushChunk() throws(LogError) {
         guard !gathered.isEmpty else { return }
         let text = Bytes(gathered)
         let isRaw = hasRaw
@@ -135,20 +135,20 @@ package final class SnapshotWriter: @unchecked Sendable {
         hash?.update(text)
         if !isRaw {
             let deflated = deflater.deflate(text)
-            if deflated.count < text.count { return try put(.deflated, deflated, covers: text.count) }
+            if deflated.count < text.count { return try sealChunk(.deflated, deflated, covers: text.count) }
         }
-        try put(.plain, text, covers: text.count)
+        try sealChunk(.plain, text, covers: text.count)
     }
 
-    private func put(_ kind: SnapshotFile.Kind, _ text: Bytes, covers: Int) throws(LogError) {
+    private func sealChunk(_ kind: SnapshotFile.Kind, _ text: Bytes, covers: Int) throws(LogError) {
         seal.seal(kind, text, covers: covers, random: &random, to: &sealed)
         // Syncing a whole snapshot at once would keep the log waiting.
-        if sealed.count >= syncBytes { try write() }
+        if sealed.count >= syncBytes { try writeSealedChunks() }
     }
 
     /// Writes and synchronises the chunks that are sealed.
-    private func write() throws(LogError) {
-        try at(temporary) { () throws(FileError) in
+    private func writeSealedChunks() throws(LogError) {
+        try withFileErrors(temporary) { () throws(FileError) in
             try sealed.write(to: files, temporary, at: offset)
             try files.sync(temporary)
         }

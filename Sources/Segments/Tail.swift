@@ -36,7 +36,7 @@ final class TailFile {
 
     /// The newest page that opens, and which one it is; `nil`: neither opens or can be read. Without `keys` the page is
     /// not authenticated.
-    static func read(
+    static func readNewestPage(
         _ files: any SegmentFiles, _ keys: LogKeys?, _ identity: LogIdentity
     ) throws(LogError) -> (content: Tail, generation: UInt64, place: Int)? {
         var best: (content: Tail, generation: UInt64, place: Int)?
@@ -48,7 +48,7 @@ final class TailFile {
                 guard error == .unreadable else { throw LogError(error, name) }
                 continue
             }
-            guard let found = open(page, keys, identity), found.generation > best?.generation ?? 0 else { continue }
+            guard let found = openPage(page, keys, identity), found.generation > best?.generation ?? 0 else { continue }
             best = (found.content, found.generation, place)
         }
         return best
@@ -60,7 +60,7 @@ final class TailFile {
         after found: (content: Tail, generation: UInt64, place: Int)?, random: inout some RandomNumberGenerator
     ) {
         let fileID = FileID(random: &random)
-        key = LogKeys.derive(keys.current, fileID, identity, personal: Self.personal)
+        key = LogKeys.deriveFileKey(keys.current, fileID, identity, personal: Self.personal)
         page = Array([UInt8](page: Self.magic, keyID: keys.current.id, identity: identity, fileID: fileID)[..<112])
         page.put(key.commitment, at: 80)
         generation = found?.generation ?? 0
@@ -92,19 +92,19 @@ final class TailFile {
         unsafe tag.withUnsafeBytes { unsafe page.append(contentsOf: $0) }
         // The whole page: to write only a part, the system may have to read the rest, which the disk may fail to do.
         page.appendZeros(LogLimits.pageBytes - page.count)
-        try at(Self.name) { () throws(FileError) in
+        try withFileErrors(Self.name) { () throws(FileError) in
             try page.write(to: files, Self.name, at: place * LogLimits.pageBytes)
         }
     }
 
     /// Waits until the last write is durable; later writes go to the other page.
     func sync() throws(LogError) {
-        try at(Self.name) { () throws(FileError) in try files.sync(Self.name) }
+        try withFileErrors(Self.name) { () throws(FileError) in try files.sync(Self.name) }
         place = 1 - place
     }
 
     /// A page's content, or `nil` if the page is incomplete, belongs to another log, or its key is gone.
-    private static func open(
+    private static func openPage(
         _ page: Bytes, _ keys: LogKeys?, _ identity: LogIdentity
     ) -> (content: Tail, generation: UInt64)? {
         guard page.count == LogLimits.pageBytes, page.begins(with: magic),

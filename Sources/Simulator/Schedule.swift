@@ -27,7 +27,7 @@ package struct Schedule<Event> {
         }
     }
 
-    package mutating func next() -> Event? {
+    package mutating func popNextEvent() -> Event? {
         guard let first = heap.first else { return nil }
         let last = heap.removeLast()
         if !heap.isEmpty {

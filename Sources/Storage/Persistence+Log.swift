@@ -11,36 +11,38 @@ extension Persistence {
     /// Ticks between two attempts on a full disk.
     static let ticksBetweenTries = 20
 
-    mutating func issued(_ batch: Consensus.Batch, _ effects: inout [Effect]) {
+    mutating func batchIssued(_ batch: Consensus.Batch, _ effects: inout [Effect]) {
         var batch = batch
         if let mark = batch.snapshot {
             // At a start consensus repeats the snapshot that it was given, which the log already names.
-            if mark.index == named?.index, installing == nil { batch.snapshot = nil } else { install(mark) }
+            if mark.index == named?.index, installing == nil { batch.snapshot = nil } else { beginInstalling(mark) }
         }
         waiting.append(batch)
-        write(&effects)
+        startWriteIfIdle(&effects)
     }
 
     /// Begins a write if none is in progress and something waits.
-    mutating func write(_ effects: inout [Effect]) {
+    mutating func startWriteIfIdle(_ effects: inout [Effect]) {
         guard out == nil else { return }
         if isFull { return writeAhead(&effects) }
         let mark = dueMark()
         guard !waiting.isEmpty || mark != nil else { return }
-        write(waiting[...], mark, &effects)
+        writeBatches(waiting[...], mark, &effects)
     }
 
     /// Writes `batches`, the oldest waiting ones, or as many of them as fit in one write.
-    private mutating func write(_ batches: ArraySlice<Consensus.Batch>, _ mark: LogMark?, _ effects: inout [Effect]) {
-        let (batch, count) = join(batches, mark)
+    private mutating func writeBatches(
+        _ batches: ArraySlice<Consensus.Batch>, _ mark: LogMark?, _ effects: inout [Effect]
+    ) {
+        let (batch, count) = mergeBatches(batches, mark)
         // These batches hold only messages that waited for earlier writes, and those are done.
-        if batch.isEmpty { return store(count, &effects) }
+        if batch.isEmpty { return reportStored(count, &effects) }
         out = .batches(count, mark: batch.snapshot)
         effects.append(.write(batch))
     }
 
     /// Merges `batches` into one, without the entries that later ones undo; also returns how many were merged.
-    private func join(_ batches: ArraySlice<Consensus.Batch>, _ own: LogMark?) -> (LogBatch, Int) {
+    private func mergeBatches(_ batches: ArraySlice<Consensus.Batch>, _ own: LogMark?) -> (LogBatch, Int) {
         var joined = LogBatch(snapshot: own)
         // Entries that a leader's snapshot makes void are not written, however many there are.
         let begin = batches.lastIndex { $0.snapshot != nil } ?? batches.startIndex
@@ -65,7 +67,7 @@ extension Persistence {
         return (joined, count)
     }
 
-    mutating func written(_ effects: inout [Effect]) {
+    mutating func writeCompleted(_ effects: inout [Effect]) {
         guard let done = out else { preconditionFailure("a write was reported that is not out") }
         out = nil
         witness.isDue = true
@@ -75,26 +77,26 @@ extension Persistence {
                 isFull = false
                 effects.append(.room(true))
             }
-            name(mark, &effects)
-            store(count, &effects)
+            markStored(mark, &effects)
+            reportStored(count, &effects)
         case .ahead(let state, let count, let mark):
-            name(mark, &effects)
-            if let state { promise(state, of: count, &effects) }
+            markStored(mark, &effects)
+            if let state { reportPromised(state, of: count, &effects) }
             // The segments that the snapshot covers are free again.
-            if mark != nil { return tryAgain(&effects) }
+            if mark != nil { return retryWrite(&effects) }
         }
-        write(&effects)
+        startWriteIfIdle(&effects)
     }
 
     /// Reports the oldest `count` batches as durable.
-    private mutating func store(_ count: Int, _ effects: inout [Effect]) {
+    private mutating func reportStored(_ count: Int, _ effects: inout [Effect]) {
         for batch in waiting.prefix(count) { effects.append(.stored(batch)) }
         waiting.removeFirst(count)
     }
 
     // MARK: - A full disk
 
-    mutating func refused(_ effects: inout [Effect]) {
+    mutating func writeRefused(_ effects: inout [Effect]) {
         guard let refused = out else { preconditionFailure("a write was refused that is not out") }
         let wasAhead =
             switch refused {
@@ -121,7 +123,7 @@ extension Persistence {
     private mutating func writeAhead(_ effects: inout [Effect]) {
         if let place = waiting.lastIndex(where: { $0.snapshot != nil }) {
             // A leader's snapshot makes all entries before it void.
-            return write(waiting[...place], nil, &effects)
+            return writeBatches(waiting[...place], nil, &effects)
         }
         let mark = dueMark()
         let state = waiting.last { $0.hardState != nil }?.hardState
@@ -131,7 +133,7 @@ extension Persistence {
     }
 
     /// Releases the messages of the oldest `count` batches that waited only for the hard state, which is now on disk.
-    private mutating func promise(_ state: HardState, of count: Int, _ effects: inout [Effect]) {
+    private mutating func reportPromised(_ state: HardState, of count: Int, _ effects: inout [Effect]) {
         var messages: [RaftMessage] = []
         for place in 0..<count {
             waiting[place].hardState = nil
@@ -142,13 +144,13 @@ extension Persistence {
     }
 
     /// Retries the write, to find out whether there is space now.
-    private mutating func tryAgain(_ effects: inout [Effect]) {
+    private mutating func retryWrite(_ effects: inout [Effect]) {
         guard out == nil else { return }
         ticksFull = 0
         let mark = dueMark()
         // A leader's snapshot needs the least space when its mark is written alone.
         if waiting.contains(where: { $0.snapshot != nil }) { return writeAhead(&effects) }
-        guard waiting.isEmpty, mark == nil else { return write(waiting[...], mark, &effects) }
+        guard waiting.isEmpty, mark == nil else { return writeBatches(waiting[...], mark, &effects) }
         // No write is waiting, so only the next entry can show whether there is space.
         isFull = false
         effects.append(.room(true))
@@ -156,7 +158,7 @@ extension Persistence {
 
     // MARK: - Time
 
-    mutating func tick(_ effects: inout [Effect]) {
+    mutating func tickTimers(_ effects: inout [Effect]) {
         if pause > 0 { pause -= 1 }
         if copyPause > 0 { copyPause -= 1 }
         if refusal > 0 { refusal -= 1 }
@@ -170,12 +172,12 @@ extension Persistence {
         }
         if isFull {
             ticksFull += 1
-            if ticksFull >= Self.ticksBetweenTries { tryAgain(&effects) }
+            if ticksFull >= Self.ticksBetweenTries { retryWrite(&effects) }
         } else {
             copyIfAlone(&effects)
         }
         scrubIfDue(&effects)
         // An idle cluster applies no entry that would trigger the retry after a failure.
-        takeIfDue(&effects)
+        takeSnapshotIfDue(&effects)
     }
 }

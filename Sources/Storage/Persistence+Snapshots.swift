@@ -14,7 +14,7 @@ extension Persistence {
     /// and each transfer costs both members.
     static let ticksAfterLoss = 100
 
-    mutating func applied(_ index: Index, _ bytes: Int, _ weight: Int, _ effects: inout [Effect]) {
+    mutating func entriesApplied(_ index: Index, _ bytes: Int, _ weight: Int, _ effects: inout [Effect]) {
         applied = index
         appliedBytes += bytes
         self.weight = weight
@@ -29,7 +29,7 @@ extension Persistence {
                 effects.append(.discard)
             }
         }
-        takeIfDue(&effects)
+        takeSnapshotIfDue(&effects)
     }
 
     /// This many bytes of entries call for a snapshot, however few the entries, so that the log does not fill the disk.
@@ -52,21 +52,21 @@ extension Persistence {
     /// Whether the newest snapshot can no longer be read, so that its state is only in memory.
     private var isSpoilt: Bool { named.map { $0.file == spoilt } ?? false }
 
-    mutating func takeIfDue(_ effects: inout [Effect]) {
+    mutating func takeSnapshotIfDue(_ effects: inout [Effect]) {
         guard isSnapshotDue() else { return }
         own = .taking
         appliedBytes = 0
         effects.append(.take)
     }
 
-    mutating func taken(_ mark: LogMark, _ effects: inout [Effect]) {
+    mutating func snapshotTaken(_ mark: LogMark, _ effects: inout [Effect]) {
         guard case .taking = own else { preconditionFailure("L5: a snapshot of \(mark.index) that nobody asked for") }
         files.append(File(mark))
         own = .taken(mark)
-        write(&effects)
+        startWriteIfIdle(&effects)
     }
 
-    mutating func notTaken() {
+    mutating func snapshotFailed() {
         guard case .taking = own else { preconditionFailure("L5: a snapshot failed that nobody asked for") }
         own = .none
         pause = Self.ticksAfterFailure << min(failures, 3)
@@ -102,7 +102,7 @@ extension Persistence {
     }
 
     /// Records that the log on disk names `mark`: only now may older files be removed.
-    mutating func name(_ mark: LogMark?, _ effects: inout [Effect]) {
+    mutating func markStored(_ mark: LogMark?, _ effects: inout [Effect]) {
         guard let mark else { return }
         named = mark
         failures = 0
@@ -111,11 +111,11 @@ extension Persistence {
         if case .taken(let own) = own, own.file == mark.file || own.index < mark.index { self.own = .none }
         if installing?.file == mark.file { installing = nil }
         effects.append(.compact(Index(mark.index.rawValue - min(mark.index.rawValue, keptEntries))))
-        tidy(&effects)
+        removeOldSnapshots(&effects)
     }
 
     /// Removes each snapshot file that has no readers, once the log on disk names a newer one (L5).
-    mutating func tidy(_ effects: inout [Effect]) {
+    mutating func removeOldSnapshots(_ effects: inout [Effect]) {
         guard let named else { return }
         var kept = [SnapshotFile.name(named)]
         if case .taken(let own) = own { kept.append(SnapshotFile.name(own)) }
@@ -142,11 +142,11 @@ extension Persistence {
         guard let ticks = ticksUnscrubbed, let named, !isSpoilt else { return }
         ticksUnscrubbed = ticks < ticksBetweenScrubs ? ticks + 1 : nil
         guard ticksUnscrubbed == nil else { return }
-        read(named, by: 1)
+        changeReaders(named, by: 1)
         effects.append(.scrub(named))
     }
 
-    mutating func read(_ mark: LogMark, by change: Int) {
+    mutating func changeReaders(_ mark: LogMark, by change: Int) {
         let name = SnapshotFile.name(mark)
         guard let place = files.firstIndex(where: { $0.name == name }) else {
             preconditionFailure("L5: the snapshot of \(mark.index) is read and is not there")
@@ -158,7 +158,7 @@ extension Persistence {
 // MARK: - A leader's snapshot
 
 extension Persistence {
-    mutating func offered(
+    mutating func snapshotOffered(
         _ mark: SnapshotMark, _ offer: UInt64, _ from: MemberID, _ term: Term, _ effects: inout [Effect]
     ) {
         guard mark.index > applied, installing == nil else {
@@ -166,7 +166,7 @@ extension Persistence {
         }
         guard refusal == 0 else { return effects.append(.answer(offer: offer, isSettled: false)) }
         if let arrival, arrival.mark.index == mark.index, arrival.mark.term == mark.term {
-            return offeredAgain(offer, from, term, &effects)
+            return resumeTransfer(offer, from, term, &effects)
         }
         if let arrival {
             // A snapshot that is being read back can't be abandoned midway.
@@ -179,7 +179,7 @@ extension Persistence {
     }
 
     /// Resumes an interrupted transfer: equal states give equal streams, whichever leader sends them.
-    private mutating func offeredAgain(
+    private mutating func resumeTransfer(
         _ offer: UInt64, _ from: MemberID, _ term: Term, _ effects: inout [Effect]
     ) {
         guard var again = arrival else { return }
@@ -192,11 +192,11 @@ extension Persistence {
         case .receiving:
             effects += [.receiving(true), .accept(offer: offer, offset: again.offset, isNew: false)]
         case .loading: break
-        case .loaded: settle(&effects)
+        case .loaded: reportSnapshotReceived(&effects)
         }
     }
 
-    mutating func portion(
+    mutating func portionReceived(
         _ offer: UInt64, _ offset: UInt64, _ count: Int, _ isLast: Bool, _ effects: inout [Effect]
     ) {
         guard let arrival, arrival.offer == offer, case .receiving = arrival.stage, arrival.offset == offset else {
@@ -207,24 +207,24 @@ extension Persistence {
         effects.append(.append)
     }
 
-    mutating func loaded(_ mark: LogMark, _ effects: inout [Effect]) {
+    mutating func snapshotLoaded(_ mark: LogMark, _ effects: inout [Effect]) {
         guard let arrival, case .loading = arrival.stage else {
             preconditionFailure("L5: a snapshot of \(mark.index) that nobody sends")
         }
         files.append(File(mark))
         self.arrival?.stage = .loaded(mark)
-        settle(&effects)
+        reportSnapshotReceived(&effects)
     }
 
     /// Reports the complete snapshot: consensus decides whether it replaces the store.
-    private mutating func settle(_ effects: inout [Effect]) {
+    private mutating func reportSnapshotReceived(_ effects: inout [Effect]) {
         guard let arrival else { return }
         if let offer = arrival.offer { effects.append(.answer(offer: offer, isSettled: true)) }
         self.arrival?.offer = nil
         effects += [.receiving(false), .received(arrival.mark, from: arrival.from, term: arrival.term)]
     }
 
-    mutating func notLoaded(_ effects: inout [Effect]) {
+    mutating func snapshotNotLoaded(_ effects: inout [Effect]) {
         guard let arrival else { return }
         if let offer = arrival.offer { effects.append(.answer(offer: offer, isSettled: false)) }
         self.arrival = nil
@@ -232,14 +232,14 @@ extension Persistence {
         effects += [.discard, .receiving(false)]
     }
 
-    mutating func cut(_ offer: UInt64, _ effects: inout [Effect]) {
+    mutating func transferInterrupted(_ offer: UInt64, _ effects: inout [Effect]) {
         guard arrival?.offer == offer else { return }
         arrival?.offer = nil
         effects.append(.receiving(false))
     }
 
     /// Records that consensus replaces its log with the received snapshot.
-    mutating func install(_ mark: SnapshotMark) {
+    mutating func beginInstalling(_ mark: SnapshotMark) {
         guard let arrival, case .loaded(let file) = arrival.stage, file.index == mark.index else {
             preconditionFailure("L5: a snapshot of \(mark.index) is to be installed and is not here")
         }

@@ -52,7 +52,7 @@ package struct Persistence: Sendable {
         /// A reader begins, or finishes, reading the snapshot's file.
         case reading(LogMark)
         case read(LogMark)
-        /// `Persistence.tick` has passed.
+        /// `Persistence.tickTimers` has passed.
         case tick
         /// The member is shutting down cleanly.
         case closing
@@ -210,32 +210,32 @@ package struct Persistence: Sendable {
     /// Takes one event and appends to `effects` the actions that the driver must carry out, in order.
     package mutating func step(_ event: Event, _ effects: inout [Effect]) {
         switch event {
-        case .issued(let batch): issued(batch, &effects)
-        case .written: written(&effects)
-        case .refused: refused(&effects)
-        case .applied(let index, let bytes, let weight): applied(index, bytes, weight, &effects)
-        case .taken(let mark): taken(mark, &effects)
-        case .notTaken: notTaken()
+        case .issued(let batch): batchIssued(batch, &effects)
+        case .written: writeCompleted(&effects)
+        case .refused: writeRefused(&effects)
+        case .applied(let index, let bytes, let weight): entriesApplied(index, bytes, weight, &effects)
+        case .taken(let mark): snapshotTaken(mark, &effects)
+        case .notTaken: snapshotFailed()
         case .notCopied: (copied, copyPause) = (Bytes(), Self.ticksAfterFailure)
-        case .offered(let mark, let offer, let from, let term): offered(mark, offer, from, term, &effects)
+        case .offered(let mark, let offer, let from, let term): snapshotOffered(mark, offer, from, term, &effects)
         case .portion(let offer, let offset, let count, let isLast):
-            portion(offer, offset, count, isLast, &effects)
-        case .loaded(let mark): loaded(mark, &effects)
-        case .notLoaded: notLoaded(&effects)
-        case .cut(let offer): cut(offer, &effects)
+            portionReceived(offer, offset, count, isLast, &effects)
+        case .loaded(let mark): snapshotLoaded(mark, &effects)
+        case .notLoaded: snapshotNotLoaded(&effects)
+        case .cut(let offer): transferInterrupted(offer, &effects)
         case .unreadable(let mark):
             // A late report about an older snapshot must not hide that the newest is unreadable too.
             guard mark.file == named?.file else { return }
             spoilt = mark.file
-            takeIfDue(&effects)
+            takeSnapshotIfDue(&effects)
         case .scrubbed(let mark):
             ticksUnscrubbed = 0
             step(.read(mark), &effects)
-        case .reading(let mark): read(mark, by: 1)
+        case .reading(let mark): changeReaders(mark, by: 1)
         case .read(let mark):
-            read(mark, by: -1)
-            tidy(&effects)
-        case .tick: tick(&effects)
+            changeReaders(mark, by: -1)
+            removeOldSnapshots(&effects)
+        case .tick: tickTimers(&effects)
         case .closing: if witness.isDue { effects.append(.witness) }
         }
     }

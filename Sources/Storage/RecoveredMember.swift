@@ -50,7 +50,7 @@ package struct RecoveredMember {
                 continue
             }
             if let name { try SnapshotFile.synchronise(name, snapshots) }
-            if opened.log.damage == nil { try SnapshotFile.tidy(snapshots, keeping: name.map { [$0] } ?? []) }
+            if opened.log.damage == nil { try SnapshotFile.removeUnnamed(snapshots, keeping: name.map { [$0] } ?? []) }
             return RecoveredMember(writer: opened.writer, log: opened.log, store: store)
         }
     }

@@ -8,14 +8,16 @@ extension ReplicatedStore {
     package init(_ reader: SnapshotReader) throws(LogError) {
         var loader = StoreLoader()
         var pieces = SnapshotPieces()
-        while let portion = try reader.next() {
-            pieces.add(portion)
-            while let piece = try pieces.next() {
-                do throws(StoreError) { try loader.take(piece.content) } catch {
+        while let portion = try reader.nextPortion() {
+            pieces.addPortion(portion)
+            while let piece = try pieces.nextPiece() {
+                do throws(StoreError) { try loader.loadPortion(piece.content) } catch {
                     throw .corrupt(file: reader.name, offset: 0)
                 }
             }
         }
-        do throws(StoreError) { self = try loader.finish() } catch { throw .corrupt(file: reader.name, offset: 0) }
+        do throws(StoreError) { self = try loader.finishLoading() } catch {
+            throw .corrupt(file: reader.name, offset: 0)
+        }
     }
 }

@@ -31,10 +31,10 @@ package struct Salvage {
         of log: any SegmentFiles, _ snapshots: any SegmentFiles, _ identity: LogIdentity, _ keys: LogKeys
     ) throws(LogError) {
         let entries = Runs()
-        try LogSurvey.walk(log, keys: keys) { entries.take($0) }
+        try LogSurvey.walk(log, keys: keys) { entries.collect($0) }
         damage = entries.damage
         if !entries.hasSegments { damage = LogSummary.Place(file: "log", offset: 0) }
-        try load(snapshots, entries.mark, identity, keys)
+        try loadNewestSnapshot(snapshots, entries.mark, identity, keys)
         let runs = entries.all
         reached = max(store.index, runs.last?.last?.index ?? .zero, entries.reached)
         defer { if store.index < reached { damage = damage ?? LogSummary.Place(file: "log", offset: 0) } }
@@ -53,7 +53,7 @@ package struct Salvage {
     /// Loads the newest snapshot that opens to its end.
     ///
     /// - Parameter mark: the snapshot that the log names; a member can't start without it.
-    private mutating func load(
+    private mutating func loadNewestSnapshot(
         _ files: any SegmentFiles, _ mark: LogMark?, _ identity: LogIdentity, _ keys: LogKeys
     ) throws(LogError) {
         let names: [String]
@@ -102,12 +102,12 @@ private final class EarlierLog: SegmentFiles {
         names = (rest + voids).sorted()
     }
 
-    private func original(_ name: String) -> String { voids.contains(name) ? "void-\(name.dropFirst(4))" : name }
+    private func storedName(_ name: String) -> String { voids.contains(name) ? "void-\(name.dropFirst(4))" : name }
 
     func list() -> [String] { names }
-    func size(_ name: String) throws(FileError) -> Int { try files.size(original(name)) }
+    func size(_ name: String) throws(FileError) -> Int { try files.size(storedName(name)) }
     func read(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes {
-        try files.read(original(name), at: offset, count: count)
+        try files.read(storedName(name), at: offset, count: count)
     }
 
     func create(_ name: String, bytes: Int) { preconditionFailure("an earlier log is read-only") }
@@ -131,7 +131,7 @@ private final class Runs {
     /// Whether something between the last entry and the next can't be read.
     private var isBroken = false
 
-    func take(_ item: LogSurvey.Item) {
+    func collect(_ item: LogSurvey.Item) {
         switch item {
         case .segment: hasSegments = true
         case .torn: break
@@ -141,11 +141,11 @@ private final class Runs {
             isBroken = true
         case .record(let record):
             guard let content = record.content else { return isBroken = true }
-            take(content)
+            collect(content)
         }
     }
 
-    private func take(_ record: LogRecord) {
+    private func collect(_ record: LogRecord) {
         if let mark = record.snapshot {
             reached = max(reached, mark.index)
             self.mark = mark

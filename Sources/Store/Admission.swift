@@ -8,7 +8,7 @@ package enum Admission {
     /// apart from others.
     ///
     /// - Throws: `invalid` for anything but a host name of at most `StoreLimits.nodeNameBytes`.
-    package static func check(name: String) throws(Failure) {
+    package static func checkNodeName(name: String) throws(Failure) {
         guard name.utf8.count <= StoreLimits.nodeNameBytes else {
             throw Failure(
                 .invalid, "a node name can have at most \(StoreLimits.nodeNameBytes) bytes",
@@ -30,8 +30,8 @@ package enum Admission {
     ///   - isConnected: whether a node has a channel to the leader.
     /// - Throws: `conflict` for a name that is taken; `invalid` for a malformed name, or when the role is at its row
     ///   limit.
-    package static func check(_ joiner: Node, among rows: [Node], isConnected: (NodeID) -> Bool) throws(Failure) {
-        try check(name: joiner.name)
+    package static func checkJoiner(_ joiner: Node, among rows: [Node], isConnected: (NodeID) -> Bool) throws(Failure) {
+        try checkNodeName(name: joiner.name)
         let isManager = joiner.role == .manager
         let name = joiner.name.folded
         var count = 0

@@ -42,7 +42,7 @@ struct Footprint: Sendable {
     }
 
     /// Counts a task that was created (`sign` 1) or removed (-1).
-    mutating func count(_ task: StoredTask, _ sign: Int) {
+    mutating func countTask(_ task: StoredTask, _ sign: Int) {
         let key = Joint(task.serviceID, task.serviceRevision)
         var known = shared[key] ?? Shared(spec: task.spec, bytes: Self.bytes(ofTask: task.spec))
         stored += sign * (known.spec == task.spec ? known.bytes : Self.bytes(ofTask: task.spec))
@@ -51,7 +51,7 @@ struct Footprint: Sendable {
     }
 
     /// Lets a loaded task share the memory of its spec with its siblings, as it did before it was saved.
-    func share(_ task: inout StoredTask) {
+    func shareSpec(_ task: inout StoredTask) {
         guard let known = shared[Joint(task.serviceID, task.serviceRevision)], known.spec == task.spec else { return }
         task.spec = known.spec
     }

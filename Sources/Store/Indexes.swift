@@ -65,19 +65,19 @@ struct Indexes: Sendable {
             serviceNames[old.name.folded] = nil
             for id in old.namedSecrets { servicesBySecret[Joint(id, old.id)] = nil }
             for id in old.namedConfigs { servicesByConfig[Joint(id, old.id)] = nil }
-            count(old.userOrdinal, -1)
+            countOrdinal(old.userOrdinal, -1)
         }
         if let new {
             serviceNames[new.name.folded] = new.id
             for id in new.namedSecrets { servicesBySecret[Joint(id, new.id)] = Present() }
             for id in new.namedConfigs { servicesByConfig[Joint(id, new.id)] = Present() }
-            count(new.userOrdinal, 1)
+            countOrdinal(new.userOrdinal, 1)
         }
     }
 
     mutating func replace(_ old: StoredTask?, _ new: StoredTask?) {
-        if let old, new == nil { footprint.count(old, -1) }
-        if let new, old == nil { footprint.count(new, 1) }
+        if let old, new == nil { footprint.countTask(old, -1) }
+        if let new, old == nil { footprint.countTask(new, 1) }
         let oldNode = old?.nodeID ?? .none
         let newNode = new?.nodeID ?? .none
         if let old, oldNode != newNode, oldNode != .none { tasksByNode[Joint(oldNode, old.id)] = nil }
@@ -89,10 +89,10 @@ struct Indexes: Sendable {
         guard wasAlive != isAlive, let task = new ?? old else { return }
         for id in task.spec.secretIDs { tasksBySecret[Joint(id, task.id)] = isAlive ? Present() : nil }
         for id in task.spec.configIDs { tasksByConfig[Joint(id, task.id)] = isAlive ? Present() : nil }
-        count(task.userOrdinal, isAlive ? 1 : -1)
+        countOrdinal(task.userOrdinal, isAlive ? 1 : -1)
     }
 
-    private mutating func count(_ ordinal: UInt32, _ change: Int) {
+    private mutating func countOrdinal(_ ordinal: UInt32, _ change: Int) {
         let count = (ordinals[ordinal] ?? 0) + change
         ordinals[ordinal] = count == 0 ? nil : count
     }
@@ -100,7 +100,7 @@ struct Indexes: Sendable {
 
 extension Shelf where Value == Present {
     /// The second keys that are paired with `first`, ascending.
-    func seconds<First, Second>(of first: First, from lowest: Second) -> [Second] where Key == Joint<First, Second> {
+    func secondKeys<First, Second>(of first: First, from lowest: Second) -> [Second] where Key == Joint<First, Second> {
         var found: [Second] = []
         scan(from: Joint(first, lowest)) { key, _ in
             guard key.first == first else { return false }

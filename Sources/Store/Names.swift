@@ -8,7 +8,7 @@ enum Names {
     }
 
     /// Checks the name of a secret or a config.
-    static func check(_ name: String) throws(Failure) {
+    static func checkName(_ name: String) throws(Failure) {
         guard !name.isEmpty else { throw Failure(.invalid, "name must be provided") }
         let units = name.utf8
         guard units.count <= StoreLimits.nameBytes, let first = units.first, let last = units.last,
@@ -47,7 +47,7 @@ enum Names {
         return name.utf8.allSatisfy { isAlphanumeric($0) || "-_.".utf8.contains($0) }
     }
 
-    static func check(labels: StringMap) throws(Failure) {
+    static func checkLabels(labels: StringMap) throws(Failure) {
         let bytes = labels.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
         guard bytes <= StoreLimits.labelBytes else {
             throw Failure(

@@ -23,7 +23,7 @@ extension ReplicatedStore {
     }
 
     /// Whether the cluster was not recreated between the two member IDs.
-    package static func areOfOneBeginning(_ one: MemberID, _ other: MemberID) -> Bool {
+    package static func areOfSameFounding(_ one: MemberID, _ other: MemberID) -> Bool {
         one.rawValue / members == other.rawValue / members
     }
 
@@ -49,7 +49,7 @@ extension ReplicatedStore {
         let founder = manager.member
         let epoch = nextCertificateEpoch
         let last = cluster?.lastMember ?? .none
-        let isNew = founder > last && !Self.areOfOneBeginning(founder, last)
+        let isNew = founder > last && !Self.areOfSameFounding(founder, last)
         precondition(canBeginAnew && isNew, "S4: member \(founder) begins a cluster")
         term = Term(term.rawValue + 1)
         index = Index((index.rawValue / Self.indexes + 1) * Self.indexes)
@@ -60,7 +60,7 @@ extension ReplicatedStore {
             var command = RemoveNode()
             command.id = node.id
             command.force = true
-            do throws(Failure) { _ = try remove(command, at) } catch {
+            do throws(Failure) { _ = try removeNode(command, at) } catch {
                 preconditionFailure("S4: node \(node.id) can't be removed: \(error.message)")
             }
         }
@@ -94,7 +94,7 @@ extension ReplicatedStore {
 
 extension ReplicatedStore {
     /// Records the latest backup outcome of each kind, so that anyone can see how old it is.
-    mutating func note(_ command: NoteBackup, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func recordBackup(_ command: NoteBackup, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var cluster else { throw Failure(.unavailable, "This node is not part of a swarm") }
         var record = cluster.backups ?? BackupRecord()
         switch command.news {
@@ -114,6 +114,6 @@ extension ReplicatedStore {
         }
         cluster.backups = record
         put(cluster, at, spec: false)
-        return Self.done(cluster.id, at)
+        return Self.successOutcome(cluster.id, at)
     }
 }

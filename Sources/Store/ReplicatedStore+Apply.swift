@@ -24,7 +24,7 @@ extension ReplicatedStore {
             configuration = try Self.decode(Configuration.self, entry)
             applied = Applied(index: entry.index, outcome: Outcome())
         case .command:
-            applied = try command(entry)
+            applied = try applyCommand(entry)
         default:
             throw .undecodable(entry.index, nil)
         }
@@ -33,7 +33,7 @@ extension ReplicatedStore {
         changes.removeAll()
         index = entry.index
         term = entry.term
-        fold(entry, applied)
+        foldIntoStateHash(entry, applied)
         return applied
     }
 
@@ -51,7 +51,7 @@ extension ReplicatedStore {
         try unsafe body.withUnsafeBytes { (buffer) throws(WireError) in try unsafe M.decode(buffer, elements: .max) }
     }
 
-    private mutating func fold(_ entry: Entry, _ applied: Applied) {
+    private mutating func foldIntoStateHash(_ entry: Entry, _ applied: Applied) {
         var hash = RollingHash(stateHash)
         hash.fold(entry.index.rawValue)
         hash.fold(entry.term.rawValue)
@@ -67,11 +67,11 @@ extension ReplicatedStore {
 
     // MARK: Requests
 
-    private mutating func command(_ entry: Entry) throws(StoreError) -> Applied {
+    private mutating func applyCommand(_ entry: Entry) throws(StoreError) -> Applied {
         let proposal = try Self.decode(Proposal.self, entry)
         guard let command = proposal.command else { throw .undecodable(entry.index, nil) }
         time = proposal.time
-        if let outcome = remembered(proposal) {
+        if let outcome = rememberedOutcome(proposal) {
             return Applied(index: entry.index, outcome: outcome)
         }
         let at = Circumstances(
@@ -79,18 +79,18 @@ extension ReplicatedStore {
             footprintBytes: proposal.footprintBytes == 0 ? nil : Int(clamping: proposal.footprintBytes))
         var outcome: Outcome
         do throws(Failure) {
-            outcome = try execute(command, at)
+            outcome = try executeCommand(command, at)
         } catch {
             precondition(changes.isEmpty, "S1: a refused command changed \(changes.count) objects")
             outcome = Outcome()
             outcome.failure = error.bounded
         }
-        if proposal.request != .none { remember(proposal, outcome, entry.index) }
+        if proposal.request != .none { rememberRequest(proposal, outcome, entry.index) }
         return Applied(index: entry.index, outcome: outcome)
     }
 
     /// The answer to a request that was executed before, or that may have been; `nil`: it is to be executed (S5).
-    package func remembered(_ proposal: Proposal) -> Outcome? {
+    package func rememberedOutcome(_ proposal: Proposal) -> Outcome? {
         guard proposal.request != .none else { return nil }
         var outcome = Outcome()
         if let record = requests[proposal.request] {
@@ -112,7 +112,7 @@ extension ReplicatedStore {
         return outcome
     }
 
-    private mutating func remember(_ proposal: Proposal, _ outcome: Outcome, _ index: Index) {
+    private mutating func rememberRequest(_ proposal: Proposal, _ outcome: Outcome, _ index: Index) {
         var record = RequestRecord()
         record.id = proposal.request
         record.digest = proposal.digest.copied()
@@ -132,33 +132,33 @@ extension ReplicatedStore {
 
     // MARK: Commands
 
-    private mutating func execute(_ command: Command, _ at: Circumstances) throws(Failure) -> Outcome {
+    private mutating func executeCommand(_ command: Command, _ at: Circumstances) throws(Failure) -> Outcome {
         if case .bootstrap(let command) = command { return try bootstrap(command, at) }
         guard cluster != nil else { throw Failure(.unavailable, "This node is not part of a swarm") }
         switch command {
         case .bootstrap: preconditionFailure("a bootstrap command is handled before this switch")
         case .createSecret(let command): return try create(command, at)
-        case .updateSecret(let command): return try update(command, at)
+        case .updateSecret(let command): return try updateSecret(command, at)
         case .removeSecret(let command): return try remove(command, at)
         case .createConfig(let command): return try create(command, at)
         case .removeConfig(let command): return try remove(command, at)
-        case .createService(let command): return try create(command, at)
-        case .updateService(let command): return try update(command, at)
-        case .removeService(let command): return try remove(command, at)
-        case .addNode(let command): return try add(command, at)
-        case .updateNode(let command): return try update(command, at)
-        case .removeNode(let command): return try remove(command, at)
-        case .observeNodes(let command): return observe(command, at)
-        case .approveMember(let command): return try approve(command, at)
-        case .changeTasks(let command): return change(command, at)
-        case .rotateToken(let command): return try rotate(command, at)
-        case .stagePiece(let command): return try stage(command, at)
-        case .publishStack(let command): return try publish(command, at)
-        case .noteBackup(let command): return try note(command, at)
+        case .createService(let command): return try createService(command, at)
+        case .updateService(let command): return try updateService(command, at)
+        case .removeService(let command): return try removeService(command, at)
+        case .addNode(let command): return try addNode(command, at)
+        case .updateNode(let command): return try updateNode(command, at)
+        case .removeNode(let command): return try removeNode(command, at)
+        case .observeNodes(let command): return observeNodes(command, at)
+        case .approveMember(let command): return try approveMember(command, at)
+        case .changeTasks(let command): return changeTasks(command, at)
+        case .rotateToken(let command): return try rotateToken(command, at)
+        case .stagePiece(let command): return try stagePiece(command, at)
+        case .publishStack(let command): return try publishStack(command, at)
+        case .noteBackup(let command): return try recordBackup(command, at)
         }
     }
 
-    static func done<Kind>(_ id: ID<Kind>, _ at: Circumstances) -> Outcome {
+    static func successOutcome<Kind>(_ id: ID<Kind>, _ at: Circumstances) -> Outcome {
         var outcome = Outcome()
         outcome.id = unsafe id.withUnsafeBytes { unsafe Bytes($0) }
         outcome.revision = at.index

@@ -14,7 +14,7 @@ extension ReplicatedStore {
     }
 
     /// Whether the duty's object still exists unchanged.
-    package func calls(for duty: Duty) -> Bool {
+    package func hasWork(for duty: Duty) -> Bool {
         guard duty.object != .none else { return true }
         switch duty.kind {
         case .listening: return nodes[duty.node] != nil
@@ -30,7 +30,7 @@ extension ReplicatedStore {
     }
 
     /// The skipped saving duties that still apply: while there is one, the whole state can't be saved.
-    package func unsaved(_ caution: Caution) -> [Duty] {
-        caution.omitted.filter { $0.kind == .saving && calls(for: $0) }
+    package func skippedSavingDuties(_ caution: Caution) -> [Duty] {
+        caution.omitted.filter { $0.kind == .saving && hasWork(for: $0) }
     }
 }

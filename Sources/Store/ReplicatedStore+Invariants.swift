@@ -2,7 +2,7 @@ import Model
 
 extension ReplicatedStore {
     /// The name of a broken invariant and the object that breaks it; `nil`: all hold. Walks the whole store.
-    package func fault() -> String? {
+    package func brokenInvariant() -> String? {
         var names: Set<String> = []
         for (id, secret) in secrets {
             guard secret.id == id, names.insert(secret.name.folded).inserted else { return "S2: secret \(id)" }
@@ -52,6 +52,6 @@ extension ReplicatedStore {
     /// Stops the process when an invariant of the store is broken; see the architecture page. For tests and the
     /// simulator: it walks the whole store.
     package func checkInvariants() {
-        if let fault = fault() { preconditionFailure(fault) }
+        if let fault = brokenInvariant() { preconditionFailure(fault) }
     }
 }

@@ -15,13 +15,13 @@ extension ReplicatedStore {
         // No entry carries the configuration that the founder's log begins with.
         configuration = Configuration(voters: [node.member])
         put(cluster, at, spec: true)
-        put(Self.completed(node), at, spec: true)
-        var outcome = Self.done(cluster.id, at)
+        put(Self.withSpecDefaults(node), at, spec: true)
+        var outcome = Self.successOutcome(cluster.id, at)
         outcome.member = node.member
         return outcome
     }
 
-    mutating func add(_ command: AddNode, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func addNode(_ command: AddNode, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var node = command.node, node.id != .none, node.role == .worker || node.role == .manager else {
             throw Failure(.invalid, "a node must have an ID and a role")
         }
@@ -38,40 +38,40 @@ extension ReplicatedStore {
         node.member = .none
         node.memberState = .unspecified
         node.keyringCommitment = Bytes()
-        var outcome = Self.done(node.id, at)
+        var outcome = Self.successOutcome(node.id, at)
         if node.role == .manager {
-            node.member = enlist(command.issuingKey, at)
+            node.member = allocateMember(command.issuingKey, at)
             node.memberState = .learner
             outcome.member = node.member
         }
-        put(Self.completed(node), at, spec: true)
+        put(Self.withSpecDefaults(node), at, spec: true)
         return outcome
     }
 
-    mutating func update(_ command: UpdateNode, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func updateNode(_ command: UpdateNode, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var node = nodes[command.id] else { throw Self.notFound("node", command.id) }
-        try Self.check(command.expected, node.meta?.specRevision ?? .zero, "node", shownName(node))
+        try Self.checkRevision(command.expected, node.meta?.specRevision ?? .zero, "node", shownName(node))
         if let spec = command.spec {
-            try Names.check(labels: spec.labels)
+            try Names.checkLabels(labels: spec.labels)
             try checkFootprint(of: spec, replacing: node.spec, at)
             let wasManager = node.spec?.role == .manager
             node.spec = spec
-            node = Self.completed(node)
+            node = Self.withSpecDefaults(node)
             if wasManager, node.spec?.role == .worker, !isAnyManager(but: node.id) {
                 throw Failure(.conflict, "attempting to demote the last manager of the swarm")
             }
         }
         if let accepted = command.accepted { node.accepted = accepted }
         if let address = command.address { node.address = address }
-        var outcome = Self.done(node.id, at)
+        var outcome = Self.successOutcome(node.id, at)
         switch command.role {
         case .manager where node.role != .manager:
             node.role = .manager
-            node.member = enlist(nil, at)
+            node.member = allocateMember(nil, at)
             node.memberState = .learner
             outcome.member = node.member
         case .worker where node.role != .worker:
-            guard !counts(node.member) else {
+            guard !isInConfiguration(node.member) else {
                 throw Failure(
                     .conflict, "node \(shownName(node)) is a member of the raft cluster, and can't become a worker yet")
             }
@@ -87,9 +87,9 @@ extension ReplicatedStore {
     }
 
     /// Removes a node and orphans its tasks: how they ended will never be known.
-    mutating func remove(_ command: RemoveNode, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func removeNode(_ command: RemoveNode, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let node = nodes[command.id] else { throw Self.notFound("node", command.id) }
-        guard !counts(node.member) else {
+        guard !isInConfiguration(node.member) else {
             throw Failure(
                 .conflict,
                 "node \(node.id) is a cluster manager and is a member of the raft cluster.",
@@ -114,8 +114,8 @@ extension ReplicatedStore {
             cluster.issuingKeys.removeAll { $0.nodeID == node.id }
             put(cluster, at, spec: false)
         }
-        remove(.node(node.id), at)
-        return Self.done(node.id, at)
+        removeObject(.node(node.id), at)
+        return Self.successOutcome(node.id, at)
     }
 
     @inline(never)
@@ -124,7 +124,7 @@ extension ReplicatedStore {
         return status.state == .ready
     }
 
-    mutating func observe(_ command: ObserveNodes, _ at: Circumstances) -> Outcome {
+    mutating func observeNodes(_ command: ObserveNodes, _ at: Circumstances) -> Outcome {
         for observation in command.nodes {
             guard var node = nodes[observation.id] else { continue }
             let before = node
@@ -138,7 +138,7 @@ extension ReplicatedStore {
         return outcome
     }
 
-    mutating func approve(_ command: ApproveMember, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func approveMember(_ command: ApproveMember, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var node = nodes[command.id] else { throw Self.notFound("node", command.id) }
         guard node.role == .manager, node.member != .none else {
             throw Failure(.conflict, "node \(shownName(node)) is not a manager")
@@ -149,12 +149,12 @@ extension ReplicatedStore {
         node.memberState = .voter
         node.keyringCommitment = command.commitment
         put(node, at, spec: false)
-        var outcome = Self.done(node.id, at)
+        var outcome = Self.successOutcome(node.id, at)
         outcome.member = node.member
         return outcome
     }
 
-    mutating func rotate(_ command: RotateToken, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func rotateToken(_ command: RotateToken, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var cluster, var token = command.token, token.role == .worker || token.role == .manager,
             token.handle != .none, token.publicKey.count == 32
         else {
@@ -169,7 +169,7 @@ extension ReplicatedStore {
         cluster.tokens.append(token)
         cluster.tokens.sort { $0.role.rawValue < $1.role.rawValue }
         put(cluster, at, spec: false)
-        return Self.done(cluster.id, at)
+        return Self.successOutcome(cluster.id, at)
     }
 }
 
@@ -177,7 +177,7 @@ extension ReplicatedStore {
 
 extension ReplicatedStore {
     /// Whether consensus counts the member, now or in the configuration that is being entered.
-    private func counts(_ member: MemberID) -> Bool {
+    private func isInConfiguration(_ member: MemberID) -> Bool {
         member != .none
             && [configuration.voters, configuration.outgoing, configuration.learners, configuration.learnersNext]
                 .contains { $0.contains(member) }
@@ -188,7 +188,7 @@ extension ReplicatedStore {
     }
 
     /// Allocates the next member ID (S4) and stores the manager's issuing key.
-    private mutating func enlist(_ key: IssuingKey?, _ at: Circumstances) -> MemberID {
+    private mutating func allocateMember(_ key: IssuingKey?, _ at: Circumstances) -> MemberID {
         guard var cluster else { preconditionFailure("a member without a cluster") }
         cluster.lastMember = MemberID(cluster.lastMember.rawValue + 1)
         if let key { cluster.issuingKeys.append(key) }
@@ -197,7 +197,7 @@ extension ReplicatedStore {
     }
 
     /// The node with defaults filled in for availability and desired role.
-    private static func completed(_ node: Node) -> Node {
+    private static func withSpecDefaults(_ node: Node) -> Node {
         var node = node
         var spec = node.spec ?? NodeSpec()
         if spec.availability == .unspecified { spec.availability = .active }

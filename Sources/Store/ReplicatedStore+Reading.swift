@@ -33,22 +33,22 @@ extension ReplicatedStore {
 
     /// Every task that is assigned to the node, including ended ones, by ID.
     package func tasks(on node: NodeID) -> [StoredTask] {
-        indexes.tasksByNode.seconds(of: node, from: TaskID.none).compactMap { tasks[$0] }
+        indexes.tasksByNode.secondKeys(of: node, from: TaskID.none).compactMap { tasks[$0] }
     }
 
     /// Every task of the service, even if the service was removed, by ID.
     package func tasks(of service: ServiceID) -> [StoredTask] {
-        indexes.tasksByService.seconds(of: service, from: TaskID.none).compactMap { tasks[$0] }
+        indexes.tasksByService.secondKeys(of: service, from: TaskID.none).compactMap { tasks[$0] }
     }
 
     /// The tasks that name the secret, have not ended and are assigned, by ID.
     package func tasks(using secret: SecretID) -> [StoredTask] {
-        assigned(indexes.tasksBySecret.seconds(of: secret, from: TaskID.none))
+        assigned(indexes.tasksBySecret.secondKeys(of: secret, from: TaskID.none))
     }
 
     /// The tasks that name the config, have not ended and are assigned, by ID.
     package func tasks(using config: ConfigID) -> [StoredTask] {
-        assigned(indexes.tasksByConfig.seconds(of: config, from: TaskID.none))
+        assigned(indexes.tasksByConfig.secondKeys(of: config, from: TaskID.none))
     }
 
     private func assigned(_ ids: [TaskID]) -> [StoredTask] {
@@ -65,7 +65,7 @@ extension ReplicatedStore {
     package func findSecret(_ reference: String) throws(Failure) -> Secret {
         if let id = SecretID(reference), let found = secrets[id] { return found }
         if let id = indexes.secretNames[reference.folded], let found = secrets[id] { return found }
-        return try find("secret", reference, secrets)
+        return try findByPrefix("secret", reference, secrets)
     }
 
     /// The secret with this exact name, or `nil`.
@@ -76,18 +76,18 @@ extension ReplicatedStore {
     package func findConfig(_ reference: String) throws(Failure) -> Config {
         if let id = ConfigID(reference), let found = configs[id] { return found }
         if let id = indexes.configNames[reference.folded], let found = configs[id] { return found }
-        return try find("config", reference, configs)
+        return try findByPrefix("config", reference, configs)
     }
 
     package func findService(_ reference: String) throws(Failure) -> Service {
         if let id = ServiceID(reference), let found = services[id] { return found }
         if let id = indexes.serviceNames[reference.folded], let found = services[id] { return found }
-        return try find("service", reference, services)
+        return try findByPrefix("service", reference, services)
     }
 
     /// The rows with this name, ignoring case, by ID: a manager that joined again leaves its old row behind.
     package func nodes(named name: String) -> [Node] {
-        indexes.nodesByName.seconds(of: name.folded, from: NodeID.none).compactMap { nodes[$0] }
+        indexes.nodesByName.secondKeys(of: name.folded, from: NodeID.none).compactMap { nodes[$0] }
     }
 
     /// A node's name in messages and beside tasks: `NAME#SHORTID` while another row has the same name.
@@ -108,7 +108,7 @@ extension ReplicatedStore {
         if let id = NodeID(reference), let found = nodes[id] { return found }
         let namesakes = nodes(named: String(reference.prefix { $0 != "#" }))
         let named = nodes(named: reference) + namesakes.filter { reference.hasSuffix("#\($0.id.short)") }
-        return try find("node", reference, nodes, named: named.map(\.id))
+        return try findByPrefix("node", reference, nodes, named: named.map(\.id))
     }
 
     /// A task's name is `web.1`, or `web.` and a node's ID. If several tasks share it, it means the oldest active one,
@@ -128,7 +128,7 @@ extension ReplicatedStore {
             if let best { return best }
         }
         do throws(Failure) {
-            return try find("task", reference, tasks)
+            return try findByPrefix("task", reference, tasks)
         } catch  where error.code == .notFound {
             throw missingTask(reference) ?? error
         }
@@ -150,7 +150,7 @@ extension ReplicatedStore {
     }
 
     /// The one object whose ID begins with `reference` or is among `named`.
-    private func find<Kind, Object: Sendable>(
+    private func findByPrefix<Kind, Object: Sendable>(
         _ kind: String, _ reference: String, _ shelf: Shelf<ID<Kind>, Object>, named: [ID<Kind>] = []
     ) throws(Failure) -> Object {
         var found = Set(named)

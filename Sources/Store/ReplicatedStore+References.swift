@@ -5,19 +5,19 @@ extension ReplicatedStore {
     /// Fills in the IDs of secrets and configs that are referenced only by name.
     ///
     /// - Throws: `notFound` with all names that are missing.
-    package func resolved(_ spec: ServiceSpec?) throws(Failure) -> ServiceSpec {
+    package func resolvingReferences(_ spec: ServiceSpec?) throws(Failure) -> ServiceSpec {
         guard var spec, var task = spec.task, var program = task.program else {
             throw Failure(
                 .invalid, "a service needs a program to run",
                 try: "conclave service create --name NAME --process -- /path/to/app")
         }
         var missing: [String] = []
-        for place in program.secrets.indices { resolve(&program.secrets[place], &missing) }
+        for place in program.secrets.indices { resolveSecret(&program.secrets[place], &missing) }
         if var registry = task.container?.registry {
-            resolve(&registry, &missing)
+            resolveSecret(&registry, &missing)
             task.container?.registry = registry
         }
-        if !missing.isEmpty { throw Self.missing("secret", missing) }
+        if !missing.isEmpty { throw Self.missingFailure("secret", missing) }
         for place in program.configs.indices where program.configs[place].configID == .none {
             let name = program.configs[place].configName
             if let config = named(name) as Config? {
@@ -27,7 +27,7 @@ extension ReplicatedStore {
                 missing.append(name)
             }
         }
-        if !missing.isEmpty { throw Self.missing("config", missing) }
+        if !missing.isEmpty { throw Self.missingFailure("config", missing) }
         task.program = program
         spec.task = task
         return spec
@@ -37,7 +37,7 @@ extension ReplicatedStore {
     private func named(_ name: String) -> Secret? { SecretID(name).flatMap { secrets[$0] } ?? secret(named: name) }
     private func named(_ name: String) -> Config? { ConfigID(name).flatMap { configs[$0] } ?? config(named: name) }
 
-    private func resolve(_ reference: inout SecretReference, _ missing: inout [String]) {
+    private func resolveSecret(_ reference: inout SecretReference, _ missing: inout [String]) {
         guard reference.secretID == .none else { return }
         if let secret = named(reference.secretName) as Secret? {
             reference.secretID = secret.id
@@ -47,7 +47,7 @@ extension ReplicatedStore {
         }
     }
 
-    private static func missing(_ kind: String, _ names: [String]) -> Failure {
+    private static func missingFailure(_ kind: String, _ names: [String]) -> Failure {
         let list = names.joined(separator: ", ")
         return Failure(
             .notFound, names.count == 1 ? "\(kind) not found: \(list)" : "\(kind)s not found: \(list)",

@@ -6,8 +6,8 @@ import Wire
 extension ReplicatedStore {
     mutating func create(_ command: CreateSecret, _ at: Circumstances) throws(Failure) -> Outcome {
         let spec = command.spec ?? SecretSpec()
-        try Self.check(spec)
-        try Self.check(envelope: at.sealed)
+        try Self.checkSecretSpec(spec)
+        try Self.checkEnvelope(envelope: at.sealed)
         guard indexes.secretNames[spec.name.folded] == nil else {
             throw Failure(.conflict, "secret \(spec.name) already exists")
         }
@@ -17,35 +17,35 @@ extension ReplicatedStore {
         var secret = Secret()
         secret.id = command.id
         secret.spec = spec
-        secret.versions = [Self.version(1, at)]
+        secret.versions = [Self.makeVersion(1, at)]
         put(secret, at, spec: true)
-        var outcome = Self.done(secret.id, at)
+        var outcome = Self.successOutcome(secret.id, at)
         outcome.version = 1
         return outcome
     }
 
-    mutating func update(_ command: UpdateSecret, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func updateSecret(_ command: UpdateSecret, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
         let revision = secret.meta?.specRevision ?? .zero
-        try Self.check(command.expected, revision, "secret", secret.name)
+        try Self.checkRevision(command.expected, revision, "secret", secret.name)
         if let spec = command.spec {
             guard spec.name == secret.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
-            try Self.check(spec)
+            try Self.checkSecretSpec(spec)
             try checkFootprint(of: spec, replacing: secret.spec, at)
             secret.spec = spec
         }
         if !at.sealed.isEmpty {
-            try Self.check(envelope: at.sealed)
+            try Self.checkEnvelope(envelope: at.sealed)
             try checkRoom(at.sealed.count)
             let (number, isOver) = (secret.current?.number ?? 0).addingReportingOverflow(1)
             guard !isOver else {
                 throw Failure(.conflict, "secret \(secret.name) has used up its version numbers", try: "a new secret")
             }
-            secret.versions.append(Self.version(number, at))
+            secret.versions.append(Self.makeVersion(number, at))
         } else if command.spec == nil {
             throw Failure(.invalid, "the request changes nothing in secret \(secret.name)")
         }
-        prune(&secret)
+        pruneVersions(&secret)
         guard at.footprintBytes == nil || secret.versions.count <= StoreLimits.versionsPinnedMost else {
             throw Failure(
                 .conflict, "secret \(secret.name) can't have more than \(StoreLimits.versionsPinnedMost) versions",
@@ -53,7 +53,7 @@ extension ReplicatedStore {
             )
         }
         put(secret, at, spec: true)
-        var outcome = Self.done(secret.id, at)
+        var outcome = Self.successOutcome(secret.id, at)
         outcome.version = secret.current?.number ?? 0
         return outcome
     }
@@ -61,17 +61,17 @@ extension ReplicatedStore {
     mutating func remove(_ command: RemoveSecret, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
         try checkUnused("secret", secret.name, by: users(of: secret.id), tasks(using: secret.id), at)
-        remove(.secret(secret.id), at)
-        spoilPrevious(at) { $0.task.secretIDs.contains(secret.id) }
-        return Self.done(secret.id, at)
+        removeObject(.secret(secret.id), at)
+        markPreviousUnusable(at) { $0.task.secretIDs.contains(secret.id) }
+        return Self.successOutcome(secret.id, at)
     }
 
     mutating func create(_ command: CreateConfig, _ at: Circumstances) throws(Failure) -> Outcome {
         let spec = command.spec ?? ConfigSpec()
-        try Names.check(spec.name)
-        try Names.check(labels: spec.labels)
-        try Self.check(templating: spec.templating)
-        try Self.check(data: command.data)
+        try Names.checkName(spec.name)
+        try Names.checkLabels(labels: spec.labels)
+        try Self.checkTemplating(templating: spec.templating)
+        try Self.checkConfigData(data: command.data)
         guard indexes.configNames[spec.name.folded] == nil else {
             throw Failure(.conflict, "config \(spec.name) already exists")
         }
@@ -83,22 +83,22 @@ extension ReplicatedStore {
         config.spec = spec
         config.data = command.data.copied()
         put(config, at)
-        return Self.done(config.id, at)
+        return Self.successOutcome(config.id, at)
     }
 
     mutating func remove(_ command: RemoveConfig, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let config = configs[command.id] else { throw Self.notFound("config", command.id) }
         try checkUnused("config", config.name, by: users(of: config.id), tasks(using: config.id), at)
-        remove(.config(config.id), at)
-        spoilPrevious(at) { $0.task.configIDs.contains(config.id) }
-        return Self.done(config.id, at)
+        removeObject(.config(config.id), at)
+        markPreviousUnusable(at) { $0.task.configIDs.contains(config.id) }
+        return Self.successOutcome(config.id, at)
     }
 }
 
 // MARK: - Versions
 
 extension ReplicatedStore {
-    private static func version(_ number: UInt64, _ at: Circumstances) -> SecretVersion {
+    private static func makeVersion(_ number: UInt64, _ at: Circumstances) -> SecretVersion {
         var version = SecretVersion()
         version.number = number
         version.created = at.time
@@ -108,7 +108,7 @@ extension ReplicatedStore {
     }
 
     /// Keeps the newest `keep` versions, and every version that a service or a live task pins.
-    private func prune(_ secret: inout Secret) {
+    private func pruneVersions(_ secret: inout Secret) {
         let keep = secret.spec.map { $0.keep == 0 ? StoreLimits.versionsKept : Int($0.keep) } ?? 0
         guard secret.versions.count > keep else { return }
         let id = secret.id
@@ -118,13 +118,13 @@ extension ReplicatedStore {
                 pinned.append(reference.version)
             }
         }
-        for service in indexes.servicesBySecret.seconds(of: id, from: ServiceID.none) {
+        for service in indexes.servicesBySecret.secondKeys(of: id, from: ServiceID.none) {
             collect(services[service]?.spec?.task)
             if services[service]?.updateStatus?.state == .updating {
                 collect(services[service]?.previousSpec?.task)
             }
         }
-        for task in indexes.tasksBySecret.seconds(of: id, from: TaskID.none) { collect(tasks[task]?.spec) }
+        for task in indexes.tasksBySecret.secondKeys(of: id, from: TaskID.none) { collect(tasks[task]?.spec) }
         let surplus = secret.versions.count - max(1, keep)
         secret.versions = secret.versions.enumerated()
             .filter { $0.offset >= surplus || pinned.contains($0.element.number) }.map(\.element)
@@ -134,10 +134,10 @@ extension ReplicatedStore {
 // MARK: - Checks
 
 extension ReplicatedStore {
-    private static func check(_ spec: SecretSpec) throws(Failure) {
-        try Names.check(spec.name)
-        try Names.check(labels: spec.labels)
-        try check(templating: spec.templating)
+    private static func checkSecretSpec(_ spec: SecretSpec) throws(Failure) {
+        try Names.checkName(spec.name)
+        try Names.checkLabels(labels: spec.labels)
+        try checkTemplating(templating: spec.templating)
         if let driver = spec.driver {
             guard !driver.name.isEmpty else { throw Failure(.invalid, "secret driver must have a name") }
             throw Failure(.notFound, "plugin \"\(driver.name)\" not found")
@@ -147,19 +147,19 @@ extension ReplicatedStore {
         }
     }
 
-    private static func check(templating driver: Driver?) throws(Failure) {
+    private static func checkTemplating(templating driver: Driver?) throws(Failure) {
         guard let driver else { return }
         throw Failure(
             .invalid, "template driver '\(driver.name)' is not known", why: "this version has no template drivers")
     }
 
-    static func check(data: Bytes) throws(Failure) {
+    static func checkConfigData(data: Bytes) throws(Failure) {
         guard (1..<StoreLimits.configBytes).contains(data.count) else {
             throw Failure(.invalid, "config data must be larger than 0 and less than \(StoreLimits.configBytes) bytes")
         }
     }
 
-    static func check(envelope: Bytes) throws(Failure) {
+    static func checkEnvelope(envelope: Bytes) throws(Failure) {
         guard (1...StoreLimits.envelopeBytes).contains(envelope.count) else {
             throw Failure(.invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes")
         }
@@ -183,7 +183,7 @@ extension ReplicatedStore {
     }
 
     /// Refuses a change that is based on a stale spec revision.
-    static func check(
+    static func checkRevision(
         _ expected: Revision, _ revision: Revision, _ kind: String, _ name: String
     ) throws(Failure) {
         guard expected == .zero || expected == revision else {
@@ -196,19 +196,19 @@ extension ReplicatedStore {
 
     /// The sorted names of the services that use the secret in their current spec or in a task that has not ended.
     package func users(of secret: SecretID) -> [String] {
-        names(
-            indexes.servicesBySecret.seconds(of: secret, from: ServiceID.none),
-            indexes.tasksBySecret.seconds(of: secret, from: TaskID.none))
+        sortedServiceNames(
+            indexes.servicesBySecret.secondKeys(of: secret, from: ServiceID.none),
+            indexes.tasksBySecret.secondKeys(of: secret, from: TaskID.none))
     }
 
     /// The sorted names of the services that use the config, by the same rule.
     package func users(of config: ConfigID) -> [String] {
-        names(
-            indexes.servicesByConfig.seconds(of: config, from: ServiceID.none),
-            indexes.tasksByConfig.seconds(of: config, from: TaskID.none))
+        sortedServiceNames(
+            indexes.servicesByConfig.secondKeys(of: config, from: ServiceID.none),
+            indexes.tasksByConfig.secondKeys(of: config, from: TaskID.none))
     }
 
-    private func names(_ services: [ServiceID], _ tasks: [TaskID]) -> [String] {
+    private func sortedServiceNames(_ services: [ServiceID], _ tasks: [TaskID]) -> [String] {
         let names = services.compactMap { self.services[$0]?.name } + tasks.compactMap { self.tasks[$0]?.serviceName }
         return Set(names).sorted()
     }
@@ -237,7 +237,7 @@ extension ReplicatedStore {
     }
 
     /// Marks the previous specs that name the object just removed: a rollback to them would destroy the service.
-    private mutating func spoilPrevious(_ at: Circumstances, where names: (ServiceSpec) -> Bool) {
+    private mutating func markPreviousUnusable(_ at: Circumstances, where names: (ServiceSpec) -> Bool) {
         let spoilt = services.filter { pair in
             !pair.value.previousUnusable && pair.value.previousSpec.map(names) ?? false
         }

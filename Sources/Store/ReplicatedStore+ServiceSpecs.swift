@@ -4,9 +4,9 @@ import Wire
 
 extension ReplicatedStore {
     /// Checks a service's spec and normalises its targets.
-    func check(_ spec: inout ServiceSpec) throws(Failure) {
-        try Names.check(labels: spec.labels)
-        try ServiceRules.check(spec)
+    func checkAndNormaliseSpec(_ spec: inout ServiceSpec) throws(Failure) {
+        try Names.checkLabels(labels: spec.labels)
+        try ServiceRules.checkServiceSpec(spec)
         guard var task = spec.task, var program = task.program else {
             throw Failure(.invalid, "TaskSpec: missing runtime")
         }
@@ -24,7 +24,7 @@ extension ReplicatedStore {
             targets.append(Targets.Use(kind: .config, name: program.configs[place].configName, path: target.name))
             program.configs[place].target = target
         }
-        try Targets.check(targets)
+        try Targets.checkConflicts(targets)
         task.program = program
         spec.task = task
         try checkPresent(task)
@@ -66,8 +66,8 @@ extension ReplicatedStore {
 extension ReplicatedStore {
     /// Refuses references to objects that do not exist, or that exist under another name.
     private func checkPresent(_ task: TaskSpec) throws(Failure) {
-        try Self.check(missing: missingSecrets(task), "secret")
-        try Self.check(missing: missingConfigs(task), "config")
+        try Self.checkNoneMissing(missing: missingSecrets(task), "secret")
+        try Self.checkNoneMissing(missing: missingConfigs(task), "config")
         var versions: [SecretID: UInt64] = [:]
         for reference in task.secrets {
             guard hasVersion(reference) else {
@@ -115,7 +115,7 @@ extension ReplicatedStore {
         return secrets[reference.secretID]?.versions.contains { $0.number == reference.version } ?? false
     }
 
-    private static func check(missing names: [String], _ kind: String) throws(Failure) {
+    private static func checkNoneMissing(missing names: [String], _ kind: String) throws(Failure) {
         guard !names.isEmpty else { return }
         throw Failure(.notFound, "\(kind)\(names.count == 1 ? "" : "s") not found: \(names.joined(separator: ", "))")
     }

@@ -3,10 +3,10 @@ import Model
 import Wire
 
 extension ReplicatedStore {
-    mutating func create(_ command: CreateService, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func createService(_ command: CreateService, _ at: Circumstances) throws(Failure) -> Outcome {
         var spec = command.spec ?? ServiceSpec()
         try Names.checkService(spec.name)
-        try check(&spec)
+        try checkAndNormaliseSpec(&spec)
         if let other = indexes.serviceNames[spec.name.folded] {
             let name = services[other]?.name ?? spec.name
             throw Failure(.conflict, "name conflicts with an existing object: service \(name) already exists")
@@ -25,12 +25,12 @@ extension ReplicatedStore {
         service.userOrdinal = ordinal
         try checkFootprint(of: service, at)
         put(service, at, spec: true)
-        return Self.done(service.id, at)
+        return Self.successOutcome(service.id, at)
     }
 
-    mutating func update(_ command: UpdateService, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func updateService(_ command: UpdateService, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var service = services[command.id] else { throw Self.notFound("service", command.id) }
-        try Self.check(command.expected, service.meta?.specRevision ?? .zero, "service", service.name)
+        try Self.checkRevision(command.expected, service.meta?.specRevision ?? .zero, "service", service.name)
         if command.rollback { return try rollBack(service, at) }
         var spec = command.spec ?? ServiceSpec()
         // Swift may treat strings with different bytes as equal; the index compares bytes.
@@ -41,7 +41,7 @@ extension ReplicatedStore {
         guard (spec.global == nil) == (service.spec?.global == nil) else {
             throw Failure(.unimplemented, "service mode change is not allowed")
         }
-        try check(&spec)
+        try checkAndNormaliseSpec(&spec)
         switch service.updateStatus?.state {
         case _ where spec != service.spec:
             service.replaceSpec(by: spec)
@@ -51,13 +51,13 @@ extension ReplicatedStore {
         // A request for the current spec is not told about an earlier rollback.
         case .rollbackCompleted: service.updateStatus?.state = .completed
         default:
-            var outcome = Self.done(service.id, at)
+            var outcome = Self.successOutcome(service.id, at)
             outcome.revision = service.meta?.revision ?? .zero
             return outcome
         }
         try checkFootprint(of: service, at)
         put(service, at, spec: true)
-        return Self.done(service.id, at)
+        return Self.successOutcome(service.id, at)
     }
 
     /// Swaps the spec with the previous one, so that a second rollback undoes the first.
@@ -76,22 +76,22 @@ extension ReplicatedStore {
         service.updateStatus = status
         try checkFootprint(of: service, at)
         put(service, at, spec: true)
-        return Self.done(service.id, at)
+        return Self.successOutcome(service.id, at)
     }
 
     /// Removes a service. Its tasks are asked to stop, and forgotten once they have: see `change(_:_:)`.
-    mutating func remove(_ command: RemoveService, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func removeService(_ command: RemoveService, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let service = services[command.id] else { throw Self.notFound("service", command.id) }
-        remove(.service(service.id), at)
+        removeObject(.service(service.id), at)
         for var task in tasks(of: service.id) {
             if task.hasEnded || task.nodeID == .none {
-                remove(.task(task.id), at)
+                removeObject(.task(task.id), at)
             } else if task.desired != .remove {
                 task.desired = .remove
                 put(task, at)
             }
         }
-        return Self.done(service.id, at)
+        return Self.successOutcome(service.id, at)
     }
 
     private func hasTasks(_ service: ServiceID) -> Bool {

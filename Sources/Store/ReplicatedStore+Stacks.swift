@@ -6,12 +6,12 @@ import Wire
 // publishes them all, or is refused and leaves everything as it was.
 
 extension ReplicatedStore {
-    mutating func stage(_ command: StagePiece, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func stagePiece(_ command: StagePiece, _ at: Circumstances) throws(Failure) -> Outcome {
         guard command.deployment != .none, let content = command.piece else {
             throw Failure(.invalid, "a piece of a stack must say which deployment it belongs to, and what it is")
         }
-        if case .config(let config) = content { try Self.check(data: config.data) }
-        if !at.sealed.isEmpty { try Self.check(envelope: at.sealed) }
+        if case .config(let config) = content { try Self.checkConfigData(data: config.data) }
+        if !at.sealed.isEmpty { try Self.checkEnvelope(envelope: at.sealed) }
         let piece = Deployment.Piece(content: content.owned, sealed: Bytes(at.sealed.array).copied())
         let kept = deployments.filter { !Self.isExpired($0.value, at.time) }
         var deployment = kept.first { $0.key == command.deployment }?.value ?? Deployment(begun: at.time)
@@ -25,16 +25,16 @@ extension ReplicatedStore {
         }
         try checkRoom(piece.weight)
         try checkFootprint(adding: piece.specBytes, for: "this stack", at)
-        drop(expiredAt: at.time)
+        dropDeployments(expiredAt: at.time)
         deployment.pieces.append(piece)
         weight += piece.weight
         deployments[command.deployment] = deployment
-        return Self.done(command.deployment, at)
+        return Self.successOutcome(command.deployment, at)
     }
 
     /// All or nothing: the pieces are carried out on a copy, which replaces the store only if no piece was refused. The
     /// staged pieces are dropped either way.
-    mutating func publish(_ command: PublishStack, _ at: Circumstances) throws(Failure) -> Outcome {
+    mutating func publishStack(_ command: PublishStack, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let deployment = deployments[command.deployment], !Self.isExpired(deployment, at.time) else {
             throw Failure(
                 .notFound, "the deployment of stack \(command.stack) was not found",
@@ -42,26 +42,26 @@ extension ReplicatedStore {
         }
         guard deployment.pieces.count == command.pieces else {
             // The pieces would only take up room that other deployments need.
-            forget(command.deployment)
+            forgetDeployment(command.deployment)
             throw Failure(
                 .conflict, "the deployment of stack \(command.stack) is incomplete",
                 why: "\(deployment.pieces.count) of \(command.pieces) pieces arrived", try: "deploy the stack again")
         }
         var trial = self
-        trial.forget(command.deployment)
+        trial.forgetDeployment(command.deployment)
         do throws(Failure) {
-            try trial.carryOut(deployment, command, at)
+            try trial.publishPieces(deployment, command, at)
         } catch {
             // A retry starts from scratch; these pieces would only take up room that other deployments need.
-            forget(command.deployment)
+            forgetDeployment(command.deployment)
             throw error
         }
-        trial.drop(expiredAt: at.time)
+        trial.dropDeployments(expiredAt: at.time)
         self = trial
-        return Self.done(command.deployment, at)
+        return Self.successOutcome(command.deployment, at)
     }
 
-    private mutating func carryOut(
+    private mutating func publishPieces(
         _ deployment: Deployment, _ command: PublishStack, _ at: Circumstances
     ) throws(Failure) {
         var named: Set<ServiceID> = []
@@ -70,7 +70,7 @@ extension ReplicatedStore {
             switch piece.content {
             case .secret(let secret):
                 try naming(piece: "secret \(secret.spec?.name ?? "")") { () throws(Failure) in
-                    try publish(secret, piece.sealed, command.stack, at)
+                    try publishSecret(secret, piece.sealed, command.stack, at)
                 }
             case .config(let config):
                 try naming(piece: "config \(config.spec?.name ?? "")") { () throws(Failure) in
@@ -86,7 +86,7 @@ extension ReplicatedStore {
             }
             named.insert(id)
         }
-        if command.prune { try prune(command.stack, keeping: named, at) }
+        if command.prune { try pruneServices(command.stack, keeping: named, at) }
     }
 
     /// A deployment from the future also expires: it began while a clock was ahead, and would otherwise never end.
@@ -95,11 +95,11 @@ extension ReplicatedStore {
         return max(begun, now) - min(begun, now) > StoreLimits.stagedNanoseconds
     }
 
-    private mutating func drop(expiredAt time: Timestamp) {
-        for (id, deployment) in deployments where Self.isExpired(deployment, time) { forget(id) }
+    private mutating func dropDeployments(expiredAt time: Timestamp) {
+        for (id, deployment) in deployments where Self.isExpired(deployment, time) { forgetDeployment(id) }
     }
 
-    private mutating func forget(_ id: DeploymentID) {
+    private mutating func forgetDeployment(_ id: DeploymentID) {
         weight -= deployments[id]?.weight ?? 0
         deployments[id] = nil
     }
@@ -108,14 +108,14 @@ extension ReplicatedStore {
 // MARK: - One piece
 
 extension ReplicatedStore {
-    private mutating func publish(
+    private mutating func publishSecret(
         _ staged: StagedSecret, _ sealed: Bytes, _ stack: String, _ at: Circumstances
     ) throws(Failure) {
         var at = at
         at.sealed = sealed
         let spec = staged.spec ?? SecretSpec()
         guard let held = indexes.secretNames[spec.name.folded].flatMap({ secrets[$0] }) else {
-            guard staged.current == 0 else { throw Self.moved("secret", spec.name) }
+            guard staged.current == 0 else { throw Self.changedMeanwhileFailure("secret", spec.name) }
             var command = CreateSecret()
             command.id = staged.id
             command.spec = spec
@@ -124,7 +124,7 @@ extension ReplicatedStore {
         }
         try Self.checkOwner(held.spec?.labels, stack, "secret", spec.name)
         guard held.id == staged.id, held.current?.number == staged.current else {
-            throw Self.moved("secret", spec.name)
+            throw Self.changedMeanwhileFailure("secret", spec.name)
         }
         guard spec != held.spec || !sealed.isEmpty else { return }
         var command = UpdateSecret()
@@ -135,7 +135,7 @@ extension ReplicatedStore {
         kept.keep = held.spec?.keep ?? 0
         command.spec = kept
         guard kept != held.spec || !sealed.isEmpty else { return }
-        _ = try update(command, at)
+        _ = try updateSecret(command, at)
     }
 
     private mutating func publish(_ staged: StagedConfig, _ stack: String, _ at: Circumstances) throws(Failure) {
@@ -149,7 +149,7 @@ extension ReplicatedStore {
             return
         }
         try Self.checkOwner(held.spec?.labels, stack, "config", spec.name)
-        try Names.check(labels: spec.labels)
+        try Names.checkLabels(labels: spec.labels)
         guard held.data != staged.data || held.spec?.labels != spec.labels else { return }
         try checkRoom(staged.data.count)
         held.spec?.labels = spec.labels
@@ -161,24 +161,24 @@ extension ReplicatedStore {
     private mutating func publish(
         _ staged: StagedService, _ stack: String, _ at: Circumstances
     ) throws(Failure) -> ServiceID {
-        var spec = try resolved(staged.spec ?? ServiceSpec())
+        var spec = try resolvingReferences(staged.spec ?? ServiceSpec())
         guard let held = indexes.serviceNames[spec.name.folded].flatMap({ services[$0] }) else {
             var command = CreateService()
             command.id = staged.id
             command.spec = spec
-            _ = try create(command, at)
+            _ = try createService(command, at)
             return staged.id
         }
         try Self.checkOwner(held.spec?.labels, stack, "service", spec.name)
         var command = UpdateService()
         command.id = held.id
-        spec.task?.keepRequests(of: held.spec?.task)
+        spec.task?.keepOneOffRequests(of: held.spec?.task)
         command.spec = spec
-        _ = try update(command, at)
+        _ = try updateService(command, at)
         return held.id
     }
 
-    private mutating func prune(
+    private mutating func pruneServices(
         _ stack: String, keeping named: Set<ServiceID>, _ at: Circumstances
     ) throws(Failure) {
         let surplus = services.filter { pair in
@@ -187,7 +187,7 @@ extension ReplicatedStore {
         for pair in surplus {
             var command = RemoveService()
             command.id = pair.key
-            _ = try remove(command, at)
+            _ = try removeService(command, at)
         }
     }
 
@@ -201,7 +201,7 @@ extension ReplicatedStore {
         }
     }
 
-    private static func moved(_ kind: String, _ name: String) -> Failure {
+    private static func changedMeanwhileFailure(_ kind: String, _ name: String) -> Failure {
         Failure(
             .conflict, "\(kind) \(name) was changed while the stack was being deployed", try: "deploy the stack again")
     }

@@ -4,18 +4,18 @@ import Wire
 extension ReplicatedStore {
     /// Carries out a batch in order. Changes that no longer apply are skipped, so a batch that was planned on an older
     /// store does no harm.
-    mutating func change(_ command: ChangeTasks, _ at: Circumstances) -> Outcome {
+    mutating func changeTasks(_ command: ChangeTasks, _ at: Circumstances) -> Outcome {
         for change in command.changes {
-            if let task = change.create { create(task, change.id, at) }
+            if let task = change.create { createTask(task, change.id, at) }
             guard var task = tasks[change.id] else { continue }
             let before = task
-            assign(&task, change.nodeID, at)
+            assignTask(&task, change.nodeID, at)
             if task.desired < change.desired { task.desired = change.desired }
             if let status = change.status { take(status, &task) }
             // The task of a removed service is forgotten here: no later command would remove it.
             let isUnwanted = task.desired == .remove && services[task.serviceID] == nil
             if change.remove || isUnwanted, !task.isAlive {
-                remove(.task(task.id), at)
+                removeObject(.task(task.id), at)
             } else if task != before {
                 put(task, at)
             }
@@ -27,7 +27,7 @@ extension ReplicatedStore {
         return outcome
     }
 
-    private mutating func create(_ task: StoredTask, _ id: TaskID, _ at: Circumstances) {
+    private mutating func createTask(_ task: StoredTask, _ id: TaskID, _ at: Circumstances) {
         var task = task
         guard id != .none, tasks[id] == nil, let service = services[task.serviceID] else { return }
         guard (task.slot > 0) != (task.boundNode != .none) else { return }
@@ -56,7 +56,7 @@ extension ReplicatedStore {
         put(task, at)
     }
 
-    private func assign(_ task: inout StoredTask, _ node: NodeID, _ at: Circumstances) {
+    private func assignTask(_ task: inout StoredTask, _ node: NodeID, _ at: Circumstances) {
         guard node != .none, task.nodeID == .none, task.isAlive, nodes[node] != nil else { return }
         guard task.boundNode == .none || task.boundNode == node else { return }
         task.nodeID = node

@@ -69,7 +69,7 @@ extension ReplicatedStore {
         if let known = old?.description, let claims = object.description?.claims(against: known) {
             look.claims = claims.joined(separator: "; ").prefix(bytes: StoreLimits.claimsBytes)
         }
-        note(.node(object.id), old == nil ? .created : .updated, at, look)
+        recordChange(.node(object.id), old == nil ? .created : .updated, at, look)
     }
 
     mutating func put(_ object: Secret, _ at: Circumstances, spec: Bool) {
@@ -79,7 +79,7 @@ extension ReplicatedStore {
         weight += Self.weight(object) - (old.map(Self.weight) ?? 0)
         indexes.replace(old, object)
         secrets[object.id] = object
-        note(.secret(object.id), old == nil ? .created : .updated, at, Look(object.spec?.name))
+        recordChange(.secret(object.id), old == nil ? .created : .updated, at, Look(object.spec?.name))
     }
 
     mutating func put(_ object: Config, _ at: Circumstances) {
@@ -89,7 +89,7 @@ extension ReplicatedStore {
         weight += Self.weight(object) - (old.map(Self.weight) ?? 0)
         indexes.replace(old, object)
         configs[object.id] = object
-        note(.config(object.id), old == nil ? .created : .updated, at, Look(object.spec?.name))
+        recordChange(.config(object.id), old == nil ? .created : .updated, at, Look(object.spec?.name))
     }
 
     mutating func put(_ object: Service, _ at: Circumstances, spec: Bool) {
@@ -98,7 +98,7 @@ extension ReplicatedStore {
         object.meta = Self.meta(old?.meta, at, spec: spec)
         indexes.replace(old, object)
         services[object.id] = object
-        note(.service(object.id), old == nil ? .created : .updated, at, Look(object.spec?.name))
+        recordChange(.service(object.id), old == nil ? .created : .updated, at, Look(object.spec?.name))
     }
 
     mutating func put(_ object: StoredTask, _ at: Circumstances) {
@@ -107,7 +107,7 @@ extension ReplicatedStore {
         object.meta = Self.meta(old?.meta, at, spec: old == nil)
         indexes.replace(old, object)
         tasks[object.id] = object
-        note(.task(object.id), old == nil ? .created : .updated, at, Self.look(object))
+        recordChange(.task(object.id), old == nil ? .created : .updated, at, Self.look(object))
     }
 
     mutating func put(_ object: Cluster, _ at: Circumstances, spec: Bool) {
@@ -115,10 +115,10 @@ extension ReplicatedStore {
         let old = cluster
         object.meta = Self.meta(old?.meta, at, spec: spec)
         cluster = object
-        note(.cluster, old == nil ? .created : .updated, at, Look(object.spec?.name))
+        recordChange(.cluster, old == nil ? .created : .updated, at, Look(object.spec?.name))
     }
 
-    mutating func remove(_ object: Change.Object, _ at: Circumstances) {
+    mutating func removeObject(_ object: Change.Object, _ at: Circumstances) {
         var look: Look
         switch object {
         case .cluster:
@@ -146,7 +146,7 @@ extension ReplicatedStore {
             indexes.replace(tasks[id], nil)
             tasks[id] = nil
         }
-        note(object, .removed, at, look)
+        recordChange(object, .removed, at, look)
     }
 
     /// The details that a change reports about an object, besides its ID.
@@ -174,7 +174,7 @@ extension ReplicatedStore {
         return look
     }
 
-    private mutating func note(
+    private mutating func recordChange(
         _ object: Change.Object, _ action: Change.Action, _ at: Circumstances, _ look: Look
     ) {
         changes.append(

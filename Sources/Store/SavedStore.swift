@@ -46,7 +46,7 @@ package struct SavedStore: Sendable {
 
     init(_ store: ReplicatedStore, _ caution: Caution) {
         self.caution = caution
-        omitted = store.unsaved(caution).map(\.service).filter { $0 != .none }
+        omitted = store.skippedSavingDuties(caution).map(\.service).filter { $0 != .none }
         var head = StoreHead()
         head.format = Self.format
         head.index = store.index
@@ -78,7 +78,7 @@ package struct SavedStore: Sendable {
     /// `StoreLimits.mostPieceBytes`; `nil`: the stream has ended.
     ///
     /// - Throws: `integrity`, naming the object that could not be loaded again; the stream is of no use then.
-    package mutating func next() throws(Failure) -> SavedPiece? {
+    package mutating func nextPiece() throws(Failure) -> SavedPiece? {
         guard !caution.omits(Self.duty) else {
             throw Failure(
                 .integrity, "the cluster's state can't be saved",
@@ -87,19 +87,19 @@ package struct SavedStore: Sendable {
         }
         while pending.count < StoreLimits.pieceBytes {
             guard let envelope = sealed.first else {
-                guard try caution.during(Self.duty, { () throws(Failure) in try advance() }) else { break }
+                guard try caution.during(Self.duty, { () throws(Failure) in try addNextRecords() }) else { break }
                 continue
             }
             // Pending records go first, to keep the stream's order.
-            if let piece = flush() { return piece }
+            if let piece = flushPending() { return piece }
             sealed.removeFirst()
-            try add(.sealed, envelope, of: "a sealed value")
-            return flush(isRaw: true)
+            try addRecord(.sealed, envelope, of: "a sealed value")
+            return flushPending(isRaw: true)
         }
-        return flush()
+        return flushPending()
     }
 
-    private mutating func flush(isRaw: Bool = false) -> SavedPiece? {
+    private mutating func flushPending(isRaw: Bool = false) -> SavedPiece? {
         guard !pending.isEmpty else { return nil }
         guard pending.count > StoreLimits.mostPieceBytes else {
             defer { pending = [] }
@@ -111,17 +111,17 @@ package struct SavedStore: Sendable {
     }
 
     /// Adds the next records; false: there are no more.
-    private mutating func advance() throws(Failure) -> Bool {
+    private mutating func addNextRecords() throws(Failure) -> Bool {
         switch step {
         case .head:
-            try add(.head, head.encoded(), of: "the list of managers")
+            try addRecord(.head, head.encoded(), of: "the list of managers")
             step = .cluster
         case .cluster:
-            if let cluster { try add(.cluster, cluster.encoded(), of: "the cluster's settings") }
+            if let cluster { try addRecord(.cluster, cluster.encoded(), of: "the cluster's settings") }
             step = .nodes
         case .nodes:
             if let (id, node) = nodes.next() {
-                try add(.node, node.encoded(), of: "node \(id)")
+                try addRecord(.node, node.encoded(), of: "node \(id)")
             } else {
                 step = .secrets
             }
@@ -129,25 +129,26 @@ package struct SavedStore: Sendable {
             if var secret = secrets.next()?.value {
                 sealed = secret.versions.map(\.sealed)[...]
                 for place in secret.versions.indices { secret.versions[place].sealed = Bytes() }
-                try add(.secret, secret.encoded(), of: "secret \(secret.id)")
+                try addRecord(.secret, secret.encoded(), of: "secret \(secret.id)")
             } else {
                 step = .configs
             }
         case .configs:
             if let (id, config) = configs.next() {
-                try add(.config, config.encoded(), of: "config \(id)")
+                try addRecord(.config, config.encoded(), of: "config \(id)")
             } else {
                 step = .services
             }
         case .services:
             if let (id, service) = services.next() {
-                try add(.service, service, Duty(.saving, id, service.meta?.specRevision), of: "service \(id)")
+                try addRecordUnlessOmitted(
+                    .service, service, Duty(.saving, id, service.meta?.specRevision), of: "service \(id)")
             } else {
                 step = .tasks
             }
         case .tasks:
             if let (id, task) = tasks.next() {
-                try add(.task, task, Duty(.saving, task), of: "task \(id)")
+                try addRecordUnlessOmitted(.task, task, Duty(.saving, task), of: "task \(id)")
             } else {
                 step = .requests
             }
@@ -159,15 +160,19 @@ package struct SavedStore: Sendable {
             if batch.requests.isEmpty {
                 step = .staged
             } else {
-                try add(.requests, batch.encoded(), of: "a stored reply")
+                try addRecord(.requests, batch.encoded(), of: "a stored reply")
             }
         case .staged:
-            if let next = staged.popFirst() { try add(next.piece, of: next.id, begun: next.begun) } else { step = .end }
+            if let next = staged.popFirst() {
+                try addStagedPiece(next.piece, of: next.id, begun: next.begun)
+            } else {
+                step = .end
+            }
         case .end:
             var end = StoreEnd()
             end.records = UInt64(loader.records)
             end.hash = loader.hash.value
-            try add(.end, end.encoded(), of: "the snapshot's end marker")
+            try addRecord(.end, end.encoded(), of: "the snapshot's end marker")
             step = .done
         case .done:
             return false
@@ -175,7 +180,8 @@ package struct SavedStore: Sendable {
         return true
     }
 
-    private mutating func add(_ staged: Deployment.Piece, of deployment: DeploymentID, begun: Timestamp) throws(Failure)
+    private mutating func addStagedPiece(_ staged: Deployment.Piece, of deployment: DeploymentID, begun: Timestamp)
+        throws(Failure)
     {
         var piece = StagePiece()
         piece.deployment = deployment
@@ -185,18 +191,20 @@ package struct SavedStore: Sendable {
         saved.begun = begun
         saved.sealed = !staged.sealed.isEmpty
         if saved.sealed { sealed = [staged.sealed] }
-        try add(.staged, saved.encoded(), of: "a stack that is being deployed")
+        try addRecord(.staged, saved.encoded(), of: "a stack that is being deployed")
     }
 
-    private mutating func add(
+    private mutating func addRecordUnlessOmitted(
         _ kind: SavedKind, _ message: some Message, _ duty: Duty, of object: @autoclosure () -> String
     ) throws(Failure) {
         guard !omitted.contains(duty.service) else { return }
-        try caution.during(duty) { () throws(Failure) in try add(kind, message.encoded(), of: object()) }
+        try caution.during(duty) { () throws(Failure) in try addRecord(kind, message.encoded(), of: object()) }
     }
 
-    private mutating func add(_ kind: SavedKind, _ body: Bytes, of object: @autoclosure () -> String) throws(Failure) {
-        do throws(StoreError) { try loader.record(kind, body) } catch {
+    private mutating func addRecord(_ kind: SavedKind, _ body: Bytes, of object: @autoclosure () -> String)
+        throws(Failure)
+    {
+        do throws(StoreError) { try loader.loadRecord(kind, body) } catch {
             throw Failure(
                 .integrity, "the cluster's state can't be saved",
                 why: "\(object()), of \(body.count) bytes, could not be loaded again: \(error)",

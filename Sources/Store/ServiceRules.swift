@@ -3,7 +3,7 @@ import Wire
 
 /// The rules for a service's spec apart from its task: bounds and incompatible settings. The messages are Swarm's.
 enum ServiceRules {
-    static func check(_ spec: ServiceSpec) throws(Failure) {
+    static func checkServiceSpec(_ spec: ServiceSpec) throws(Failure) {
         let bytes = spec.encodedSize
         guard bytes <= StoreLimits.specBytes else {
             throw Failure(
@@ -32,7 +32,7 @@ extension ServiceSpec {
     /// node could mount.
     ///
     /// Called before a spec is proposed, not by apply, so that entries from versions without these bounds still apply.
-    package func admit() throws(Failure) {
+    package func checkAdmissible() throws(Failure) {
         let placement = task?.placement ?? Placement()
         let longest = (placement.constraints + placement.spread).map(\.utf8.count).max() ?? 0
         let bounds = [
@@ -48,6 +48,6 @@ extension ServiceSpec {
         guard task?.program?.hosts.contains(where: { $0.utf8.contains(UInt8(ascii: "\n")) }) != true else {
             throw Failure(.invalid, "an entry for /etc/hosts must be one line")
         }
-        try Targets.admit(self)
+        try Targets.admitTargets(self)
     }
 }

@@ -39,7 +39,7 @@ package struct StoreLoader: Sendable {
     /// Takes the next bytes.
     ///
     /// - Throws: `StoreError.saved`; the loader is of no use afterwards.
-    package mutating func take(_ portion: Bytes) throws(StoreError) {
+    package mutating func loadPortion(_ portion: Bytes) throws(StoreError) {
         pending.append(contentsOf: portion)
         var start = 0
         while pending.count - start >= 8 {
@@ -48,7 +48,7 @@ package struct StoreLoader: Sendable {
                 throw .saved(.malformed(record: records))
             }
             guard pending.count - start - 8 >= length else { break }
-            try record(kind, Bytes(pending[(start + 8)..<(start + 8 + length)]))
+            try loadRecord(kind, Bytes(pending[(start + 8)..<(start + 8 + length)]))
             start += 8 + length
         }
         pending.removeSubrange(..<start)
@@ -56,11 +56,11 @@ package struct StoreLoader: Sendable {
 
     /// The store, once the whole stream was taken.
     ///
-    /// Invariants between objects are not checked (`ReplicatedStore.fault`): some manager held exactly this state, and
+    /// Invariants between objects are not checked (`ReplicatedStore.brokenInvariant`): some manager held exactly this state, and
     /// refusing it would leave this one with nothing.
     ///
     /// - Throws: `StoreError.saved`.
-    package consuming func finish() throws(StoreError) -> ReplicatedStore {
+    package consuming func finishLoading() throws(StoreError) -> ReplicatedStore {
         guard ended, pending.isEmpty else { throw .saved(.length) }
         store.watched = ChangeRing(from: store.index)
         store.changes = []
@@ -85,40 +85,40 @@ package struct StoreLoader: Sendable {
     }
 
     /// Takes the next record, without its frame.
-    mutating func record(_ kind: SavedKind, _ body: Bytes) throws(StoreError) {
+    mutating func loadRecord(_ kind: SavedKind, _ body: Bytes) throws(StoreError) {
         guard !ended else { throw .saved(.length) }
         guard body.count <= StoreLimits.recordBytes else { throw .saved(.malformed(record: records)) }
         try checkOrder(kind)
         switch kind {
-        case .head: try head(decode(StoreHead.self, body))
+        case .head: try loadHead(decode(StoreHead.self, body))
         case .cluster: store.cluster = try decode(Cluster.self, body)
         case .node:
             let node = try decode(Node.self, body)
-            try checkAscending(store.nodes[node.id] == nil)
+            try checkIsNew(store.nodes[node.id] == nil)
             store.nodes[node.id] = node
             store.indexes.replace(nil, node)
         case .secret:
             let secret = try decode(Secret.self, body)
-            try checkAscending(store.secrets[secret.id] == nil && !secret.versions.isEmpty)
+            try checkIsNew(store.secrets[secret.id] == nil && !secret.versions.isEmpty)
             self.secret = secret
             values = 0
-        case .sealed: try staged == nil ? value(body) : keep(body)
+        case .sealed: try staged == nil ? loadSecretEnvelope(body) : keep(body)
         case .config:
             var loaded = try decode(Config.self, body)
             if !keepsContent { loaded.data = Bytes() }
-            try config(loaded)
-        case .service: try service(decode(Service.self, body))
+            try loadConfig(loaded)
+        case .service: try loadService(decode(Service.self, body))
         case .task:
             var task = try decode(StoredTask.self, body)
-            if keepsContent { store.indexes.footprint.share(&task) } else { task.spec = nil }
-            try checkAscending(store.tasks[task.id] == nil)
+            if keepsContent { store.indexes.footprint.shareSpec(&task) } else { task.spec = nil }
+            try checkIsNew(store.tasks[task.id] == nil)
             store.tasks[task.id] = task
             store.indexes.replace(nil, task)
         case .requests: for request in try decode(RequestBatch.self, body).requests { try keep(request) }
         case .staged:
             staged = try decode(SavedStaged.self, body)
             if staged?.sealed != true { try keep(Bytes()) }
-        case .end: try end(decode(StoreEnd.self, body))
+        case .end: try loadEnd(decode(StoreEnd.self, body))
         }
         records += 1
         hash.fold(UInt64(kind.rawValue))
@@ -134,16 +134,16 @@ package struct StoreLoader: Sendable {
         case (_, .sealed): isNext = secret != nil || staged != nil
         case (.cluster, .cluster): isNext = false
         case (let last?, _):
-            isNext = secret == nil && staged == nil && kind.rawValue >= previous(last).rawValue
+            isNext = secret == nil && staged == nil && kind.rawValue >= owningKind(last).rawValue
         }
         guard isNext else { throw .saved(.malformed(record: records)) }
     }
 
-    private func checkAscending(_ isNew: Bool) throws(StoreError) {
+    private func checkIsNew(_ isNew: Bool) throws(StoreError) {
         guard isNew else { throw .saved(.malformed(record: records)) }
     }
 
-    private mutating func head(_ head: StoreHead) throws(StoreError) {
+    private mutating func loadHead(_ head: StoreHead) throws(StoreError) {
         guard head.format == SavedStore.format else { throw .saved(.format(head.format)) }
         store.index = head.index
         store.term = head.term
@@ -153,16 +153,16 @@ package struct StoreLoader: Sendable {
         store.time = head.time
     }
 
-    private mutating func config(_ config: Config) throws(StoreError) {
-        try checkAscending(store.configs[config.id] == nil)
+    private mutating func loadConfig(_ config: Config) throws(StoreError) {
+        try checkIsNew(store.configs[config.id] == nil)
         guard store.indexes.configNames[config.name.folded] == nil else { throw .saved(.inconsistent("S2")) }
         store.configs[config.id] = config
         store.indexes.replace(nil, config)
         store.weight += ReplicatedStore.weight(config)
     }
 
-    private mutating func service(_ service: Service) throws(StoreError) {
-        try checkAscending(store.services[service.id] == nil)
+    private mutating func loadService(_ service: Service) throws(StoreError) {
+        try checkIsNew(store.services[service.id] == nil)
         guard store.indexes.serviceNames[service.name.folded] == nil else { throw .saved(.inconsistent("S2")) }
         store.services[service.id] = service
         store.indexes.replace(nil, service)
@@ -178,7 +178,7 @@ package struct StoreLoader: Sendable {
         store.requests.append(request)
     }
 
-    private mutating func value(_ sealed: Bytes) throws(StoreError) {
+    private mutating func loadSecretEnvelope(_ sealed: Bytes) throws(StoreError) {
         guard var secret else { throw .saved(.malformed(record: records)) }
         secret.versions[values].sealed = sealed
         values += 1
@@ -194,7 +194,7 @@ package struct StoreLoader: Sendable {
     }
 
     /// An envelope belongs to the record before it.
-    private func previous(_ last: SavedKind) -> SavedKind {
+    private func owningKind(_ last: SavedKind) -> SavedKind {
         guard last == .sealed else { return last }
         return store.deployments.isEmpty ? .secret : .staged
     }
@@ -211,7 +211,7 @@ package struct StoreLoader: Sendable {
         self.staged = nil
     }
 
-    private mutating func end(_ end: StoreEnd) throws(StoreError) {
+    private mutating func loadEnd(_ end: StoreEnd) throws(StoreError) {
         guard end.records == UInt64(records), end.hash == hash.value else { throw .saved(.hash) }
         ended = true
     }

@@ -11,7 +11,7 @@ extension Targets {
     /// Called before a spec is proposed and never by apply: logs hold specs that older builds accepted.
     ///
     /// - Throws: `invalid`, naming the target.
-    package static func admit(_ spec: ServiceSpec?) throws(Failure) {
+    package static func admitTargets(_ spec: ServiceSpec?) throws(Failure) {
         guard let task = spec?.task, let program = task.program else { return }
         let references =
             program.secrets.map { (kind: Kind.secret, name: $0.secretName, target: $0.target) }
@@ -27,13 +27,13 @@ extension Targets {
                     why: "a target can have at most \(FilePlace.mostParts) path components", try: "a shorter path")
             }
             let use = Use(kind: kind, name: name, path: path)
-            try admit(use, beside: mounts)
+            try admitTarget(use, beside: mounts)
             uses.append(use)
             for second in FilePlace.all(of: path, in: kind.tree).dropFirst() {
                 uses.append(Use(kind: kind, name: name, path: "\(second.tree.folder)/\(second.path)"))
             }
         }
-        try check(uses)
+        try checkConflicts(uses)
         for tree in FileTree.allCases where uses.contains(where: { $0.absolute.hasPrefix(tree.folder + "/") }) {
             guard let inside = mounts.first(where: { resolved($0.parts).starts(with: tree.folder.pathParts) }) else {
                 continue
@@ -45,7 +45,7 @@ extension Targets {
         }
     }
 
-    private static func admit(_ use: Use, beside mounts: [(parts: [String], mount: Mount)]) throws(Failure) {
+    private static func admitTarget(_ use: Use, beside mounts: [(parts: [String], mount: Mount)]) throws(Failure) {
         let own = use.absolute.pathParts
         func folderFailure(_ why: String) -> Failure {
             Failure(

@@ -61,7 +61,7 @@ package enum Targets {
     }
 
     /// Refuses two files at one path, and a file where another needs a directory.
-    static func check(_ uses: [Use]) throws(Failure) {
+    static func checkConflicts(_ uses: [Use]) throws(Failure) {
         let sorted = uses.sorted { $0.absolute.utf8.lexicographicallyPrecedes($1.absolute.utf8) }
         var places: [String: Use] = [:]
         for use in sorted {

@@ -10,10 +10,10 @@ enum TaskRules {
                 !name.isEmpty, variable.utf8.contains(UInt8(ascii: "=")), !variable.utf8.contains(0)
             else { throw Failure(.invalid, "ProgramSpec: an environment variable must be NAME=value") }
         }
-        try checkSurroundings(program)
+        try checkDirectoryAndSignal(program)
         try check(task.limits)
         try check(task.reservations)
-        for constraint in task.placement?.constraints ?? [] { try check(constraint: constraint) }
+        for constraint in task.placement?.constraints ?? [] { try checkConstraint(constraint: constraint) }
         for label in task.placement?.spread ?? [] { _ = try SpreadLabel(label) }
         guard program.secrets.count + program.configs.count <= StoreLimits.references else {
             throw Failure(
@@ -21,7 +21,7 @@ enum TaskRules {
         }
         try check(program.health)
         for ulimit in program.ulimits { try check(ulimit) }
-        for name in program.capabilitiesAdded + program.capabilitiesDropped { try check(capability: name) }
+        for name in program.capabilitiesAdded + program.capabilitiesDropped { try checkCapability(capability: name) }
         try check(task.networks)
     }
 
@@ -45,7 +45,7 @@ enum TaskRules {
                 try: container.image.hasPrefix("/") || container.image.hasPrefix(".")
                     ? "--process, to run a program of the host" : "an image name in lower case, such as nginx:latest")
         }
-        try Names.check(labels: container.labels)
+        try Names.checkLabels(labels: container.labels)
     }
 
     /// A host program has no image and no network of its own; unsupported settings are refused, not ignored.
@@ -67,7 +67,7 @@ enum TaskRules {
 
     // MARK: - Parts
 
-    private static func checkSurroundings(_ program: ProgramSpec) throws(Failure) {
+    private static func checkDirectoryAndSignal(_ program: ProgramSpec) throws(Failure) {
         guard program.directory.isEmpty || program.directory.hasPrefix("/") else {
             throw Failure(
                 .invalid, "the working directory '\(program.directory)' is invalid, it needs to be an absolute path")
@@ -78,7 +78,7 @@ enum TaskRules {
     }
 
     /// Refuses an unknown key. Swarm accepts one, and the service then waits for ever.
-    private static func check(constraint text: String) throws(Failure) {
+    private static func checkConstraint(constraint text: String) throws(Failure) {
         guard try Constraint(text).key == .unknown else { return }
         throw Failure(
             .invalid, "no node can match the constraint '\(text)'",
@@ -144,7 +144,7 @@ enum TaskRules {
         "SYS_TTY_CONFIG", "WAKE_ALARM",
     ]
 
-    private static func check(capability name: String) throws(Failure) {
+    private static func checkCapability(capability name: String) throws(Failure) {
         let bare = name.hasPrefix("CAP_") ? String(name.dropFirst(4)) : name
         guard capabilities.contains(bare) else { throw Failure(.invalid, "invalid capability: \"\(name)\"") }
     }

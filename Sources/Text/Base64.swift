@@ -24,7 +24,7 @@ package enum Base64 {
         var output: [UInt8] = []
         var (bits, count): (UInt32, UInt32) = (0, 0)
         for digit in text.utf8.prefix(while: { $0 != UInt8(ascii: "=") }) {
-            guard let value = value(digit) else { return nil }
+            guard let value = digitValue(digit) else { return nil }
             bits = bits << 6 | value
             count += 6
             guard count >= 8 else { continue }
@@ -35,7 +35,7 @@ package enum Base64 {
         return count < 6 && bits == 0 ? output : nil
     }
 
-    private static func value(_ digit: UInt8) -> UInt32? {
+    private static func digitValue(_ digit: UInt8) -> UInt32? {
         switch digit {
         case UInt8(ascii: "A")...UInt8(ascii: "Z"): UInt32(digit - UInt8(ascii: "A"))
         case UInt8(ascii: "a")...UInt8(ascii: "z"): UInt32(digit - UInt8(ascii: "a") + 26)

@@ -40,13 +40,13 @@ struct JSONReader {
 
     mutating func document() throws(TextError) -> JSON {
         guard text.count <= limits.bytes else { throw failure("longer than \(limits.bytes) bytes") }
-        let value = try value(depth: 0)
+        let value = try readValue(depth: 0)
         skipSpace()
         guard offset == text.count else { throw failure("unexpected text after the value") }
         return value
     }
 
-    private mutating func value(depth: Int) throws(TextError) -> JSON {
+    private mutating func readValue(depth: Int) throws(TextError) -> JSON {
         skipSpace()
         guard let byte = peek else { throw failure("a value was expected, but the text ends") }
         switch byte {
@@ -66,12 +66,12 @@ struct JSONReader {
         offset += 1
         var elements: [JSON] = []
         skipSpace()
-        if take("]") { return .array([]) }
+        if consumeIfNext("]") { return .array([]) }
         while true {
-            elements.append(try value(depth: depth))
+            elements.append(try readValue(depth: depth))
             skipSpace()
-            if take("]") { return .array(elements) }
-            guard take(",") else { throw failure("\",\" or \"]\" was expected") }
+            if consumeIfNext("]") { return .array(elements) }
+            guard consumeIfNext(",") else { throw failure("\",\" or \"]\" was expected") }
         }
     }
 
@@ -81,7 +81,7 @@ struct JSONReader {
         var object = JSONObject()
         var seen: Set<String> = []
         skipSpace()
-        if take("}") { return .object(object) }
+        if consumeIfNext("}") { return .object(object) }
         while true {
             skipSpace()
             guard peek == UInt8(ascii: "\"") else { throw failure("a key in quotes was expected") }
@@ -89,11 +89,11 @@ struct JSONReader {
             let key = try string()
             guard seen.insert(key).inserted else { throw failure("duplicate key", at: start) }
             skipSpace()
-            guard take(":") else { throw failure("\":\" was expected") }
-            object.append(key, try value(depth: depth))
+            guard consumeIfNext(":") else { throw failure("\":\" was expected") }
+            object.append(key, try readValue(depth: depth))
             skipSpace()
-            if take("}") { return .object(object) }
-            guard take(",") else { throw failure("\",\" or \"}\" was expected") }
+            if consumeIfNext("}") { return .object(object) }
+            guard consumeIfNext(",") else { throw failure("\",\" or \"}\" was expected") }
         }
     }
 
@@ -107,15 +107,15 @@ struct JSONReader {
     private mutating func number() throws(TextError) -> JSON {
         let start = offset
         var isInteger = true
-        _ = take("-")
-        if !take("0") { try digits() }
-        if take(".") {
+        _ = consumeIfNext("-")
+        if !consumeIfNext("0") { try digits() }
+        if consumeIfNext(".") {
             isInteger = false
             try digits()
         }
-        if take("e") || take("E") {
+        if consumeIfNext("e") || consumeIfNext("E") {
             isInteger = false
-            if !take("+") { _ = take("-") }
+            if !consumeIfNext("+") { _ = consumeIfNext("-") }
             try digits()
         }
         let literal = String(decoding: text[start..<offset], as: UTF8.self)
@@ -176,7 +176,7 @@ struct JSONReader {
         let start = offset
         var code = try hexadecimal()
         if (0xD800..<0xDC00).contains(code) {
-            guard take("\\"), take("u") else { throw failure("half of a surrogate pair", at: start) }
+            guard consumeIfNext("\\"), consumeIfNext("u") else { throw failure("half of a surrogate pair", at: start) }
             let low = try hexadecimal()
             guard (0xDC00..<0xE000).contains(low) else { throw failure("half of a surrogate pair", at: start) }
             code = 0x10000 + (code - 0xD800) << 10 + (low - 0xDC00)
@@ -201,7 +201,7 @@ struct JSONReader {
 
     private var peek: UInt8? { offset < text.count ? text[offset] : nil }
 
-    private mutating func take(_ scalar: Unicode.Scalar) -> Bool {
+    private mutating func consumeIfNext(_ scalar: Unicode.Scalar) -> Bool {
         guard peek == UInt8(ascii: scalar) else { return false }
         offset += 1
         return true

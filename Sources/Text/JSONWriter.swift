@@ -2,19 +2,19 @@ extension JSON {
     /// The value on one line, without spaces.
     package var text: String {
         var output = ""
-        write(to: &output, indent: nil)
+        writeJSON(to: &output, indent: nil)
         return output
     }
 
     /// The value as `inspect` prints it: four spaces a level, no newline at the end.
     package var indentedText: String {
         var output = ""
-        write(to: &output, indent: 0)
+        writeJSON(to: &output, indent: 0)
         return output
     }
 
     /// `indent`: the level of this value; `nil` writes everything on one line.
-    private func write(to output: inout String, indent: Int?) {
+    private func writeJSON(to output: inout String, indent: Int?) {
         switch self {
         case .null: output += "null"
         case .bool(let value): output += value ? "true" : "false"
@@ -22,19 +22,19 @@ extension JSON {
         case .number(let value): output += JSON.literal(value)
         case .string(let value): JSON.quote(value, to: &output)
         case .array(let values):
-            JSON.list("[", "]", values.count, &output, indent) { place, output, indent in
-                values[place].write(to: &output, indent: indent)
+            JSON.writeList("[", "]", values.count, &output, indent) { place, output, indent in
+                values[place].writeJSON(to: &output, indent: indent)
             }
         case .object(let object):
-            JSON.list("{", "}", object.count, &output, indent) { place, output, indent in
+            JSON.writeList("{", "}", object.count, &output, indent) { place, output, indent in
                 JSON.quote(object.keys[place], to: &output)
                 output += indent == nil ? ":" : ": "
-                object.values[place].write(to: &output, indent: indent)
+                object.values[place].writeJSON(to: &output, indent: indent)
             }
         }
     }
 
-    private static func list(
+    private static func writeList(
         _ open: String, _ close: String, _ count: Int, _ output: inout String, _ indent: Int?,
         _ element: (Int, inout String, Int?) -> Void
     ) {

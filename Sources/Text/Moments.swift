@@ -34,13 +34,14 @@ package enum Moments {
         var (days, rest) = seconds.quotientAndRemainder(dividingBy: 86_400)
         if rest < 0 { (days, rest) = (days - 1, rest + 86_400) }
         let date = civil(days)
-        let clock = "\(two(rest / 3600)):\(two(rest / 60 % 60)):\(two(rest % 60))"
-        return "\(padded(date.year, 4))-\(two(date.month))-\(two(date.day))T\(clock)\(tail(fraction, 9))Z"
+        let clock = "\(twoDigits(rest / 3600)):\(twoDigits(rest / 60 % 60)):\(twoDigits(rest % 60))"
+        return
+            "\(padded(date.year, 4))-\(twoDigits(date.month))-\(twoDigits(date.day))T\(clock)\(fractionText(fraction, 9))Z"
     }
 
     /// Nanoseconds since 1970 of an RFC 3339 time, with any offset, from 1678 to 2261.
     package static func read(timestamp text: String) throws(TextError) -> Int64 {
-        guard let moment = parse(Array(text.utf8)) else {
+        guard let moment = parseTimestamp(Array(text.utf8)) else {
             throw .invalid("\"\(text.printable)\" is not a time such as 2026-11-24T00:00:00Z")
         }
         return moment
@@ -52,10 +53,10 @@ package enum Moments {
         let sign = nanoseconds < 0 ? "-" : ""
         if size == 0 { return "0s" }
         if size < 1000 { return "\(sign)\(size)ns" }
-        if size < 1_000_000 { return "\(sign)\(size / 1000)\(tail(Int64(size % 1000), 3))µs" }
-        if size < 1_000_000_000 { return "\(sign)\(size / 1_000_000)\(tail(Int64(size % 1_000_000), 6))ms" }
+        if size < 1_000_000 { return "\(sign)\(size / 1000)\(fractionText(Int64(size % 1000), 3))µs" }
+        if size < 1_000_000_000 { return "\(sign)\(size / 1_000_000)\(fractionText(Int64(size % 1_000_000), 6))ms" }
         let seconds = size / 1_000_000_000
-        var text = "\(seconds % 60)\(tail(Int64(size % 1_000_000_000), 9))s"
+        var text = "\(seconds % 60)\(fractionText(Int64(size % 1_000_000_000), 9))s"
         if seconds >= 60 { text = "\(seconds / 60 % 60)m" + text }
         if seconds >= 3600 { text = "\(seconds / 3600)h" + text }
         return sign + text
@@ -110,14 +111,14 @@ package enum Moments {
     }
 
     /// A fraction of `digits` digits with its point and without trailing zeros; nothing for zero.
-    private static func tail(_ fraction: Int64, _ digits: Int) -> String {
+    private static func fractionText(_ fraction: Int64, _ digits: Int) -> String {
         guard fraction > 0 else { return "" }
         var text = padded(fraction, digits)
         while text.last == "0" { text.removeLast() }
         return "." + text
     }
 
-    private static func two(_ value: Int64) -> String { padded(value, 2) }
+    private static func twoDigits(_ value: Int64) -> String { padded(value, 2) }
 
     private static func padded(_ value: Int64, _ digits: Int) -> String {
         let text = "\(value)"
@@ -147,7 +148,7 @@ package enum Moments {
         return era * 146_097 + yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear - 719_468
     }
 
-    private static func parse(_ text: [UInt8]) -> Int64? {
+    private static func parseTimestamp(_ text: [UInt8]) -> Int64? {
         var offset = 0
         func number(_ digits: Int) -> Int64? {
             guard offset + digits <= text.count else { return nil }

@@ -30,7 +30,7 @@ extension Decoder {
     /// Reads the next tag of this message, or 0 at its end.
     @inlinable
     @inline(__always)
-    mutating func advance() throws(WireError) {
+    mutating func readNextTag() throws(WireError) {
         unsafe tagStart = next
         guard unsafe next < end else {
             tag = 0
@@ -213,16 +213,16 @@ extension Decoder {
         var count = 0
         repeat {
             count &+= 1
-            guard let length = unsafe Self.peek(&place, end), unsafe UInt64(length) <= UInt64(end - place) else {
+            guard let length = unsafe Self.peekVarint(&place, end), unsafe UInt64(length) <= UInt64(end - place) else {
                 break
             }
             unsafe place += Int(length)
-        } while unsafe Self.peek(&place, end) == mine
+        } while unsafe Self.peekVarint(&place, end) == mine
         return count
     }
 
     /// Reads a varint of at most four bytes; `nil` if it is longer or truncated.
-    private static func peek(_ place: inout UnsafeRawPointer, _ end: UnsafeRawPointer) -> UInt32? {
+    private static func peekVarint(_ place: inout UnsafeRawPointer, _ end: UnsafeRawPointer) -> UInt32? {
         var value: UInt32 = 0
         var shift: UInt32 = 0
         while shift < 28, unsafe place < end {
@@ -239,18 +239,18 @@ extension Decoder {
 
     /// Keeps the pending field, tag and value, byte for byte.
     @usableFromInline
-    mutating func keep(_ value: inout UnknownFields) throws(WireError) {
+    mutating func keepUnknownField(_ value: inout UnknownFields) throws(WireError) {
         let first = unsafe tagStart
-        try skip(tag)
+        try skipValue(tag)
         let field = unsafe UnsafeRawBufferPointer(start: first, count: next - first)
         guard value.raw.count + field.count <= Limits.unknownBytes else { throw failure(.tooLarge) }
         unsafe value.append(field)
-        try advance()
+        try readNextTag()
     }
 
     /// Skips the value of a field with `tag`.
     @usableFromInline
-    mutating func skip(_ tag: UInt32) throws(WireError) {
+    mutating func skipValue(_ tag: UInt32) throws(WireError) {
         switch tag & 7 {
         case WireType.varint: _ = try varint()
         case WireType.eight: _ = try fixed(UInt64.self)
@@ -279,7 +279,7 @@ extension Decoder {
                 groupDepth += 1
                 return
             }
-            try skip(tag)
+            try skipValue(tag)
         }
     }
 }

@@ -41,15 +41,15 @@ public struct Decoder: Coder, OneOfCoder {
 
     /// Reads up to `end` into `message` and checks it.
     @inlinable
-    mutating func run<M: Message>(_ message: inout M) throws(WireError) {
+    mutating func readMessage<M: Message>(_ message: inout M) throws(WireError) {
         do throws(WireError) {
-            try advance()
+            try readNextTag()
             while tag != 0 {
                 unsafe passStart = tagStart
                 try message.fields(&self)
                 if tag != 0, unsafe tagStart == passStart {
-                    try skip(tag)
-                    try advance()
+                    try skipValue(tag)
+                    try readNextTag()
                 }
             }
             try message.check()
@@ -60,10 +60,10 @@ public struct Decoder: Coder, OneOfCoder {
 
     /// Reads a length and the message of that length.
     @inlinable
-    mutating func nested<M: Message>(_ message: inout M) throws(WireError) {
+    mutating func readNestedMessage<M: Message>(_ message: inout M) throws(WireError) {
         let outer = unsafe (end: end, pass: passStart)
         try descend()
-        try run(&message)
+        try readMessage(&message)
         depth &+= 1
         unsafe end = outer.end
         unsafe passStart = outer.pass
@@ -88,7 +88,7 @@ public struct Decoder: Coder, OneOfCoder {
     ) throws(WireError) {
         guard tag == number << 3 | K.wire else { return }
         try K.read(&self, into: &value)
-        try advance()
+        try readNextTag()
     }
 
     @inlinable
@@ -100,7 +100,7 @@ public struct Decoder: Coder, OneOfCoder {
         // Not `== nil`, which compares, and copies to compare.
         if case .none = value { value = K.zero }
         try K.read(&self, into: &value!)
-        try advance()
+        try readNextTag()
     }
 
     @inlinable
@@ -110,7 +110,7 @@ public struct Decoder: Coder, OneOfCoder {
     ) throws(WireError) {
         if K.isNumber {
             if tag == number << 3 | WireType.length { try packedRun(kind, &value) }
-            if tag == number << 3 | K.wire { try numbers(kind, number, &value) }
+            if tag == number << 3 | K.wire { try readUnpackedNumbers(kind, number, &value) }
         } else if tag == number << 3 | WireType.length {
             try runOfElements(kind, number, &value)
         }
@@ -128,17 +128,19 @@ public struct Decoder: Coder, OneOfCoder {
             try countElement()
             value.append(K.zero)
             try K.read(&self, into: &value[value.count &- 1])
-            try advance()
+            try readNextTag()
         } while tag == mine
     }
 
     @inlinable
-    mutating func numbers<K: Kind>(_ kind: K.Type, _ number: UInt32, _ value: inout [K.Value]) throws(WireError) {
+    mutating func readUnpackedNumbers<K: Kind>(_ kind: K.Type, _ number: UInt32, _ value: inout [K.Value])
+        throws(WireError)
+    {
         repeat {
             var element = K.zero
             try K.read(&self, into: &element)
             value.append(element)
-            try advance()
+            try readNextTag()
         } while tag == number << 3 | K.wire
     }
 
@@ -150,7 +152,7 @@ public struct Decoder: Coder, OneOfCoder {
         if value.isEmpty {
             // Only the last byte of a varint has no high bit.
             let width = K.wire == WireType.four ? 4 : 8
-            value.reserveCapacity(K.wire == WireType.varint ? unsafe Self.ends(next, length) : length / width)
+            value.reserveCapacity(K.wire == WireType.varint ? unsafe Self.countVarints(next, length) : length / width)
         }
         while unsafe next < end {
             var element = K.zero
@@ -158,11 +160,11 @@ public struct Decoder: Coder, OneOfCoder {
             value.append(element)
         }
         unsafe end = outer
-        try advance()
+        try readNextTag()
     }
 
     @inlinable
-    static func ends(_ base: UnsafeRawPointer, _ count: Int) -> Int {
+    static func countVarints(_ base: UnsafeRawPointer, _ count: Int) -> Int {
         var ends = 0
         for place in 0..<count { unsafe ends &+= Int(~base.load(fromByteOffset: place, as: UInt8.self) >> 7) }
         return ends
@@ -181,7 +183,7 @@ public struct Decoder: Coder, OneOfCoder {
             try descend()
             var pair = (key: K.zero, value: V.zero)
             do throws(WireError) {
-                try entry(key, element, &pair)
+                try readMapEntry(key, element, &pair)
             } catch {
                 // The error names the map field, not the entry's key or value.
                 tag = mine
@@ -190,26 +192,26 @@ public struct Decoder: Coder, OneOfCoder {
             depth &+= 1
             unsafe end = outer
             value[pair.key] = pair.value
-            try advance()
+            try readNextTag()
         }
     }
 
     /// Reads the key and the value of a map's entry up to its end.
     @inlinable
     @inline(__always)
-    mutating func entry<K: Kind, V: Kind>(
+    mutating func readMapEntry<K: Kind, V: Kind>(
         _ key: K.Type, _ element: V.Type, _ pair: inout (key: K.Value, value: V.Value)
     ) throws(WireError) {
-        try advance()
+        try readNextTag()
         while tag != 0 {
             if tag == 1 << 3 | K.wire {
                 try K.read(&self, into: &pair.key)
             } else if tag == 2 << 3 | V.wire {
                 try V.read(&self, into: &pair.value)
             } else {
-                try skip(tag)
+                try skipValue(tag)
             }
-            try advance()
+            try readNextTag()
         }
     }
 
@@ -217,7 +219,7 @@ public struct Decoder: Coder, OneOfCoder {
     public mutating func secret(_ number: UInt32, _ name: StaticString, _ value: inout SecretBox?) throws(WireError) {
         guard tag == number << 3 | WireType.length else { return }
         try readSecret(&value)
-        try advance()
+        try readNextTag()
     }
 
     @inlinable
@@ -238,12 +240,12 @@ public struct Decoder: Coder, OneOfCoder {
         if let set = value, let same = get(set) { payload = same }
         try K.read(&self, into: &payload)
         value = make(consume payload)
-        try advance()
+        try readNextTag()
     }
 
     @inlinable
     @inline(__always)
     public mutating func unknown(_ value: inout UnknownFields) throws(WireError) {
-        if tag != 0, unsafe tagStart == passStart { try keep(&value) }
+        if tag != 0, unsafe tagStart == passStart { try keepUnknownField(&value) }
     }
 }

@@ -53,7 +53,7 @@ public struct Encoder: Coder, OneOfCoder {
         let isPacked = K.isNumber && packed
         if isPacked {
             tag(number, WireType.length)
-            varint(UInt64(truncatingIfNeeded: noted() ?? Self.run(kind, value)))
+            varint(UInt64(truncatingIfNeeded: nextRecordedLength() ?? Self.packedRunSize(kind, value)))
         }
         // Elements in place: iterating an array copies and retains each.
         unsafe value.withUnsafeBufferPointer { elements in
@@ -73,7 +73,8 @@ public struct Encoder: Coder, OneOfCoder {
         unsafe value.pairs.withUnsafeBufferPointer { pairs in
             for place in pairs.indices {
                 tag(number, WireType.length)
-                unsafe varint(UInt64(truncatingIfNeeded: noted() ?? Self.pair(key, element, pairs[place])))
+                unsafe varint(
+                    UInt64(truncatingIfNeeded: nextRecordedLength() ?? Self.mapEntrySize(key, element, pairs[place])))
                 tag(1, K.wire)
                 unsafe withUnsafePointer(to: pairs[place].key) { unsafe K.write($0, to: &self) }
                 tag(2, V.wire)
@@ -111,7 +112,7 @@ public struct Encoder: Coder, OneOfCoder {
     @inline(__always)
     public mutating func unknown(_ value: inout UnknownFields) throws(WireError) {
         if value.raw.isEmpty { return }
-        unsafe value.raw.withUnsafeBytes { unsafe raw($0) }
+        unsafe value.raw.withUnsafeBytes { unsafe writeRawBytes($0) }
     }
 
     // MARK: Lengths of composite values
@@ -119,20 +120,20 @@ public struct Encoder: Coder, OneOfCoder {
     /// The next length that the sizer recorded, or `nil` if the sizer had no room for it.
     @inlinable
     @inline(__always)
-    mutating func noted() -> Int? {
+    mutating func nextRecordedLength() -> Int? {
         guard unsafe taken < notes.count else { return nil }
         defer { taken &+= 1 }
         return unsafe Int(notes[taken])
     }
 
     @inlinable
-    static func run<K: Kind>(_ kind: K.Type, _ value: [K.Value]) -> Int {
+    static func packedRunSize<K: Kind>(_ kind: K.Type, _ value: [K.Value]) -> Int {
         var sizer = Sizer()
-        return sizer.run(kind, value)
+        return sizer.elementsSize(kind, value)
     }
 
     @inlinable
-    static func pair<K: Kind, V: Kind>(
+    static func mapEntrySize<K: Kind, V: Kind>(
         _ key: K.Type, _ element: V.Type, _ pair: (key: K.Value, value: V.Value)
     ) -> Int {
         var sizer = Sizer()
@@ -144,7 +145,7 @@ public struct Encoder: Coder, OneOfCoder {
 
     @inlinable
     @inline(__always)
-    func room(_ count: Int) {
+    func requireRoom(_ count: Int) {
         let left = unsafe end - next
         precondition(count <= left, "a message grew while it was encoded: \(count) bytes, room for \(left)")
     }
@@ -159,11 +160,11 @@ public struct Encoder: Coder, OneOfCoder {
     @inline(__always)
     mutating func varint(_ value: UInt64) {
         if value < 0x80 {
-            room(1)
+            requireRoom(1)
             unsafe next.storeBytes(of: UInt8(truncatingIfNeeded: value), as: UInt8.self)
             unsafe next += 1
         } else if value < 0x4000 {
-            room(2)
+            requireRoom(2)
             let pair = UInt16(truncatingIfNeeded: value & 0x7f | 0x80 | value << 1 & 0x7f00)
             unsafe next.storeBytes(of: pair.littleEndian, as: UInt16.self)
             unsafe next += 2
@@ -205,7 +206,7 @@ public struct Encoder: Coder, OneOfCoder {
     @inline(__always)
     mutating func fixed<Pattern: FixedWidthInteger & BitwiseCopyable>(_ value: Pattern) {
         let count = Pattern.bitWidth / 8
-        room(count)
+        requireRoom(count)
         unsafe next.storeBytes(of: value.littleEndian, as: Pattern.self)
         unsafe next += count
     }
@@ -214,13 +215,13 @@ public struct Encoder: Coder, OneOfCoder {
     @inline(__always)
     mutating func lengthAndBytes(_ bytes: UnsafeRawBufferPointer) {
         varint(UInt64(truncatingIfNeeded: bytes.count))
-        unsafe raw(bytes)
+        unsafe writeRawBytes(bytes)
     }
 
     @inlinable
     @inline(__always)
-    mutating func raw(_ bytes: UnsafeRawBufferPointer) {
-        room(bytes.count)
+    mutating func writeRawBytes(_ bytes: UnsafeRawBufferPointer) {
+        requireRoom(bytes.count)
         if let base = bytes.baseAddress { unsafe next.copyMemory(from: base, byteCount: bytes.count) }
         unsafe next += bytes.count
     }
@@ -230,7 +231,7 @@ public struct Encoder: Coder, OneOfCoder {
     mutating func string(_ value: String) {
         varint(UInt64(truncatingIfNeeded: value.utf8.count))
         let isDone: Void? = unsafe value.utf8.withContiguousStorageIfAvailable {
-            unsafe raw(UnsafeRawBufferPointer($0))
+            unsafe writeRawBytes(UnsafeRawBufferPointer($0))
         }
         if isDone == nil { unitByUnit(value) }
     }

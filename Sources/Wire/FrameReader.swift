@@ -36,7 +36,7 @@ public struct FrameReader: Sendable {
 
     private var left: Int { piece.count - offset }
 
-    /// Accepts the next piece. Call `next` until it returns `nil` before appending another.
+    /// Accepts the next piece. Call `nextFrame` until it returns `nil` before appending another.
     public mutating func append(_ piece: Bytes) {
         precondition(left == 0, "\(left) bytes were not read before the next piece came")
         self.piece = piece
@@ -44,7 +44,7 @@ public struct FrameReader: Sendable {
     }
 
     /// The next whole frame, or `nil` until more bytes come.
-    public mutating func next() throws(FrameError) -> Frame? {
+    public mutating func nextFrame() throws(FrameError) -> Frame? {
         do throws(FrameError) {
             if header == nil { header = try readHeader() }
         } catch {
@@ -68,9 +68,9 @@ public struct FrameReader: Sendable {
     private mutating func readHeader() throws(FrameError) -> FrameHeader? {
         let bytes: Bytes
         if begun.isEmpty, left >= FrameHeader.byteCount {
-            bytes = take(FrameHeader.byteCount)
+            bytes = takeBytes(FrameHeader.byteCount)
         } else {
-            begun += take(min(left, FrameHeader.byteCount - begun.count))
+            begun += takeBytes(min(left, FrameHeader.byteCount - begun.count))
             guard begun.count == FrameHeader.byteCount else { return nil }
             bytes = Bytes(begun)
             begun = []
@@ -83,10 +83,10 @@ public struct FrameReader: Sendable {
     }
 
     private mutating func readBody(_ count: Int) -> Bytes? {
-        if body.isEmpty, left >= count { return take(count) }
+        if body.isEmpty, left >= count { return takeBytes(count) }
         // Reserve the whole body at once: a growing array would leave copies in freed memory.
         if body.isEmpty { body.reserveCapacity(count) }
-        let part = take(min(left, count - body.count))
+        let part = takeBytes(min(left, count - body.count))
         body += part
         if isWiping { part.wipe() }
         guard body.count == count else { return nil }
@@ -95,7 +95,7 @@ public struct FrameReader: Sendable {
     }
 
     /// A view of the next `count` bytes of the piece, which is released once it is used up.
-    private mutating func take(_ count: Int) -> Bytes {
+    private mutating func takeBytes(_ count: Int) -> Bytes {
         let view = piece.slice(offset..<offset + count)
         offset += count
         if left == 0 {

@@ -3,7 +3,7 @@ import Bytes
 // A random message is refused at its first name field. A valid message that is then stretched gets past the checks.
 extension Generator {
     /// The message with each number replaced, with a chance of one in `odds`, by an extreme of an integer type.
-    package mutating func withEnds<M: Message>(_ message: M, odds: Int) -> M {
+    package mutating func withExtremeNumbers<M: Message>(_ message: M, odds: Int) -> M {
         drawsEnds = true
         defer { drawsEnds = false }
         var stretcher = Stretcher(generator: self, odds: odds)

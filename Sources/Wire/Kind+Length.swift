@@ -111,19 +111,19 @@ public enum MessageKind<M: Message>: Kind {
     @inlinable
     @inline(__always)
     public static func read(_ decoder: inout Decoder, into value: inout M) throws(WireError) {
-        try decoder.nested(&value)
+        try decoder.readNestedMessage(&value)
     }
 
     @inlinable
     @inline(__always)
     public static func size(_ value: UnsafePointer<M>, in sizer: inout Sizer) -> Int {
-        unsafe Varint.sizeWithLength(sizer.nested(value))
+        unsafe Varint.sizeWithLength(sizer.nestedMessageSize(value))
     }
 
     @inlinable
     @inline(__always)
     public static func write(_ value: UnsafePointer<M>, to encoder: inout Encoder) {
-        unsafe encoder.varint(UInt64(truncatingIfNeeded: encoder.noted() ?? value.pointee.encodedSize))
+        unsafe encoder.varint(UInt64(truncatingIfNeeded: encoder.nextRecordedLength() ?? value.pointee.encodedSize))
         unsafe M.walk(value, &encoder)
     }
 

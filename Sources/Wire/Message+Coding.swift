@@ -49,7 +49,7 @@ extension Message {
             throw WireError(.tooLarge, message: messageName, offset: Limits.encodedBytes)
         }
         var decoder = unsafe Decoder(buffer, base, source: source, elements: elements)
-        try decoder.run(&message)
+        try decoder.readMessage(&message)
         return message
     }
 }

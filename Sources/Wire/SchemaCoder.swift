@@ -6,7 +6,7 @@ struct SchemaCoder: Coder, OneOfCoder {
     private(set) var unknown: UnknownPolicy?
     private var oneof = ""
 
-    private mutating func add(
+    private mutating func addField(
         _ number: UInt32, _ name: StaticString, _ label: FieldSchema.Label, _ type: FieldType
     ) {
         fields.append(FieldSchema(number: number, name: "\(name)", label: label, type: type))
@@ -15,7 +15,7 @@ struct SchemaCoder: Coder, OneOfCoder {
     mutating func singular<K: Kind>(
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout K.Value
     ) throws(WireError) {
-        add(number, name, .singular, K.type)
+        addField(number, name, .singular, K.type)
     }
 
     mutating func optional<K: Kind>(
@@ -23,9 +23,9 @@ struct SchemaCoder: Coder, OneOfCoder {
     ) throws(WireError) {
         // A message field always has presence, without the keyword `optional`.
         if case .message = K.type {
-            add(number, name, .singular, K.type)
+            addField(number, name, .singular, K.type)
         } else {
-            add(number, name, .optional, K.type)
+            addField(number, name, .optional, K.type)
         }
     }
 
@@ -33,18 +33,18 @@ struct SchemaCoder: Coder, OneOfCoder {
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout [K.Value], packed: Bool
     ) throws(WireError) {
         // A kind that can't be packed is never marked `[packed = false]`.
-        add(number, name, .repeated(packed: packed || !K.isNumber), K.type)
+        addField(number, name, .repeated(packed: packed || !K.isNumber), K.type)
     }
 
     mutating func map<K: Kind, V: Kind>(
         _ key: K.Type, _ element: V.Type, _ number: UInt32, _ name: StaticString,
         _ value: inout SortedMap<K.Value, V.Value>
     ) throws(WireError) where K.Value: MapKey {
-        add(number, name, .singular, .map(key: K.type, value: V.type))
+        addField(number, name, .singular, .map(key: K.type, value: V.type))
     }
 
     mutating func secret(_ number: UInt32, _ name: StaticString, _ value: inout SecretBox?) throws(WireError) {
-        add(number, name, .singular, .bytes)
+        addField(number, name, .singular, .bytes)
         fields[fields.count - 1].isSecret = true
     }
 
@@ -57,7 +57,7 @@ struct SchemaCoder: Coder, OneOfCoder {
         _ kind: K.Type, _ number: UInt32, _ name: StaticString, _ value: inout T?,
         _ make: (consuming K.Value) -> T, _ get: (T) -> K.Value?
     ) throws(WireError) {
-        add(number, name, .oneof(oneof), K.type)
+        addField(number, name, .oneof(oneof), K.type)
     }
 
     mutating func unknown(_ value: inout UnknownFields) throws(WireError) { unknown = .kept }

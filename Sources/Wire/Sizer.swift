@@ -28,33 +28,33 @@ public struct Sizer: Coder, OneOfCoder {
 
     @inlinable
     @inline(__always)
-    static func tag(_ number: UInt32) -> Int { Varint.size(UInt64(number) << 3) }
+    static func tagSize(_ number: UInt32) -> Int { Varint.size(UInt64(number) << 3) }
 
     // MARK: Lengths of composite values
 
     /// Returns and records the size of `message`, without adding it to `size`.
     @inlinable
-    mutating func nested<M: Message>(_ message: UnsafePointer<M>) -> Int {
-        let place = open()
+    mutating func nestedMessageSize<M: Message>(_ message: UnsafePointer<M>) -> Int {
+        let place = reserveLength()
         let outer = size
         size = 0
         unsafe M.walk(message, &self)
         let inner = size
         size = outer
-        close(place, inner)
+        recordLength(place, inner)
         return inner
     }
 
     @inlinable
     @inline(__always)
-    mutating func open() -> Int {
+    mutating func reserveLength() -> Int {
         defer { noted &+= 1 }
         return noted
     }
 
     @inlinable
     @inline(__always)
-    func close(_ place: Int, _ length: Int) {
+    func recordLength(_ place: Int, _ length: Int) {
         // Truncation is harmless: a length of more than 32 bits is never encoded.
         if unsafe place < notes.count { unsafe notes[place] = UInt32(truncatingIfNeeded: length) }
     }
@@ -69,7 +69,7 @@ public struct Sizer: Coder, OneOfCoder {
         // One addition on all paths, or the sum would go through memory from field to field.
         let own =
             K.isZero(value)
-            ? 0 : unsafe Self.tag(number) &+ withUnsafePointer(to: &value) { unsafe K.size($0, in: &self) }
+            ? 0 : unsafe Self.tagSize(number) &+ withUnsafePointer(to: &value) { unsafe K.size($0, in: &self) }
         size &+= own
     }
 
@@ -80,7 +80,7 @@ public struct Sizer: Coder, OneOfCoder {
     ) throws(WireError) {
         if case .none = value { return }
         // In place: binding the value would copy it and retain its references.
-        size &+= unsafe Self.tag(number) &+ withUnsafePointer(to: &value!) { unsafe K.size($0, in: &self) }
+        size &+= unsafe Self.tagSize(number) &+ withUnsafePointer(to: &value!) { unsafe K.size($0, in: &self) }
     }
 
     @inlinable
@@ -90,20 +90,20 @@ public struct Sizer: Coder, OneOfCoder {
     ) throws(WireError) {
         if value.isEmpty { return }
         if K.isNumber && packed {
-            let place = open()
-            let run = run(kind, value)
-            close(place, run)
-            size &+= Self.tag(number) &+ Varint.sizeWithLength(run)
+            let place = reserveLength()
+            let run = elementsSize(kind, value)
+            recordLength(place, run)
+            size &+= Self.tagSize(number) &+ Varint.sizeWithLength(run)
         } else {
-            let run = run(kind, value)
-            size &+= Self.tag(number) &* value.count &+ run
+            let run = elementsSize(kind, value)
+            size &+= Self.tagSize(number) &* value.count &+ run
         }
     }
 
     /// The elements' bytes without tags.
     @inlinable
     @inline(__always)
-    mutating func run<K: Kind>(_ kind: K.Type, _ value: [K.Value]) -> Int {
+    mutating func elementsSize<K: Kind>(_ kind: K.Type, _ value: [K.Value]) -> Int {
         unsafe value.withUnsafeBufferPointer { elements in
             var run = 0
             guard let first = elements.baseAddress else { return run }
@@ -119,19 +119,19 @@ public struct Sizer: Coder, OneOfCoder {
     ) throws(WireError) where K.Value: MapKey {
         unsafe value.pairs.withUnsafeBufferPointer { pairs in
             for place in pairs.indices {
-                let note = open()
+                let note = reserveLength()
                 let key = unsafe withUnsafePointer(to: pairs[place].key) { unsafe K.size($0, in: &self) }
                 let value = unsafe withUnsafePointer(to: pairs[place].value) { unsafe V.size($0, in: &self) }
                 let length = 2 &+ key &+ value
-                close(note, length)
-                size &+= Self.tag(number) &+ Varint.sizeWithLength(length)
+                recordLength(note, length)
+                size &+= Self.tagSize(number) &+ Varint.sizeWithLength(length)
             }
         }
     }
 
     @inlinable
     public mutating func secret(_ number: UInt32, _ name: StaticString, _ value: inout SecretBox?) throws(WireError) {
-        if let value { size &+= Self.tag(number) &+ Varint.sizeWithLength(value.count) }
+        if let value { size &+= Self.tagSize(number) &+ Varint.sizeWithLength(value.count) }
     }
 
     @inlinable
@@ -148,7 +148,7 @@ public struct Sizer: Coder, OneOfCoder {
         _ make: (consuming K.Value) -> T, _ get: (T) -> K.Value?
     ) throws(WireError) {
         guard let set = value, let payload = get(set) else { return }
-        size &+= unsafe Self.tag(number) &+ withUnsafePointer(to: payload) { unsafe K.size($0, in: &self) }
+        size &+= unsafe Self.tagSize(number) &+ withUnsafePointer(to: payload) { unsafe K.size($0, in: &self) }
     }
 
     @inlinable

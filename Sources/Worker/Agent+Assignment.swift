@@ -5,10 +5,10 @@ import Wire
 // MARK: - Assignments
 
 extension Agent {
-    mutating func assigned(_ assignment: Assignment, at now: Moment, _ effects: inout [Effect]) {
+    mutating func assignmentReceived(_ assignment: Assignment, at now: Moment, _ effects: inout [Effect]) {
         // A link may outlive a session, and still bring parts of its assignment.
         if !isActive, assignment.session == lastSession, lastSession != .none { return }
-        guard session == .active(assignment.session) else { return breach(at: now, &effects) }
+        guard session == .active(assignment.session) else { return hangUpOnViolation(at: now, &effects) }
         let isInOrder =
             switch assignment.kind {
             case .complete: true
@@ -16,14 +16,14 @@ extension Agent {
             default: false
             }
         guard isInOrder, assignment.number > 0, parts.count + assignment.changes.count <= Self.mostChanges else {
-            return breach(at: now, &effects)
+            return hangUpOnViolation(at: now, &effects)
         }
         parts.append(contentsOf: assignment.changes)
         if assignment.more { return }
         let changes = parts
         parts = []
         if assignment.kind == .complete { removeAbsent(changes, at: now, &effects) }
-        for change in changes { apply(change, at: now, &effects) }
+        for change in changes { applyChange(change, at: now, &effects) }
         applied = assignment.number
         acknowledging = assignment.number
         finishAssignment(at: now, &effects)
@@ -40,14 +40,14 @@ extension Agent {
             if case .task(let task) = change.thing { named.insert(task.id) }
             if case .config(let config) = change.thing { namedConfigs.insert(config.configID) }
         }
-        for id in order where !named.contains(id) { remove(id, at: now, &effects) }
+        for id in order where !named.contains(id) { removeTask(id, at: now, &effects) }
         configs = configs.filter { namedConfigs.contains($0.key) }
     }
 
-    private mutating func apply(_ change: AssignmentChange, at now: Moment, _ effects: inout [Effect]) {
+    private mutating func applyChange(_ change: AssignmentChange, at now: Moment, _ effects: inout [Effect]) {
         switch change.thing {
-        case .task(let task): take(task, at: now, &effects)
-        case .removedTask(let removed): remove(removed.taskID, at: now, &effects)
+        case .task(let task): acceptTask(task, at: now, &effects)
+        case .removedTask(let removed): removeTask(removed.taskID, at: now, &effects)
         case .value(let value):
             // Values are opened in any order: an earlier version must not replace this one.
             opening[OpeningKey(task: value.taskID, secret: value.secretID)] = value.version
@@ -69,7 +69,7 @@ extension Agent {
         }
     }
 
-    mutating func opened(
+    mutating func valueOpened(
         _ id: TaskID, _ secret: SecretID, _ version: UInt64, _ value: SecretBox?, at now: Moment,
         _ effects: inout [Effect]
     ) {
@@ -106,7 +106,7 @@ extension Agent {
     /// All values of one assignment become visible to a task together, in one generation.
     private mutating func finishAssignment(at now: Moment, _ effects: inout [Effect]) {
         guard opening.isEmpty else { return }
-        for id in order { advance(id, at: now, &effects) }
+        for id in order { advanceTask(id, at: now, &effects) }
         guard acknowledging != 0, case .active(let id) = session else { return }
         var applied = AssignmentApplied()
         applied.session = id

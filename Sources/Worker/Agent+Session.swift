@@ -3,11 +3,11 @@ import Model
 // MARK: - The session and its lease
 
 extension Agent {
-    mutating func connected(at now: Moment, _ effects: inout [Effect]) {
-        if session == .dialling { register(at: now, &effects) }
+    mutating func managerConnected(at now: Moment, _ effects: inout [Effect]) {
+        if session == .dialling { sendRegistration(at: now, &effects) }
     }
 
-    private mutating func register(at now: Moment, _ effects: inout [Effect]) {
+    private mutating func sendRegistration(at now: Moment, _ effects: inout [Effect]) {
         session = .registering
         owesDescription = false
         nextHeartbeat = nil
@@ -21,12 +21,12 @@ extension Agent {
         // Live tasks go first: the dispatcher takes an unreported task for new, and may leave it out of the assignment.
         dirty = liveTasks + order.filter { tasks[$0]?.isLive == false }
         dirtyHeld = order.flatMap { tasks[$0]?.shown ?? [] }
-        (register.tasks, register.held) = takeNews()
+        (register.tasks, register.held) = takeUnreported()
         effects.append(.register(register))
     }
 
-    mutating func registered(_ answer: Registered, at now: Moment, _ effects: inout [Effect]) {
-        guard session == .registering, answer.session != .none else { return breach(at: now, &effects) }
+    mutating func registrationAnswered(_ answer: Registered, at now: Moment, _ effects: inout [Effect]) {
+        guard session == .registering, answer.session != .none else { return hangUpOnViolation(at: now, &effects) }
         session = .active(answer.session)
         lastSession = answer.session
         backOff = Self.firstPause
@@ -38,39 +38,39 @@ extension Agent {
         heldChanges = []
         reporting = 0
         extendLease(milliseconds: answer.leaseMilliseconds)
-        learn(answer.managers, &effects)
+        updateManagers(answer.managers, &effects)
     }
 
     mutating func heartbeatAnswered(_ answer: HeartbeatAnswer, at now: Moment, _ effects: inout [Effect]) {
-        guard session == .active(answer.session) else { return breach(at: now, &effects) }
+        guard session == .active(answer.session) else { return hangUpOnViolation(at: now, &effects) }
         extendLease(milliseconds: answer.leaseMilliseconds)
-        learn(answer.managers, &effects)
+        updateManagers(answer.managers, &effects)
         // Tasks that waited for the lease can start now.
-        for id in order where tasks[id]?.phase == .ready { advance(id, at: now, &effects) }
+        for id in order where tasks[id]?.phase == .ready { advanceTask(id, at: now, &effects) }
     }
 
     mutating func unregistered(_ answer: Unregistered, at now: Moment, _ effects: inout [Effect]) {
         guard session == .active(answer.session) else { return }
         effects.append(.hangUp)
-        lost(at: now, &effects)
+        connectionLost(at: now, &effects)
     }
 
     mutating func redirected(_ redirect: Redirect, at now: Moment, _ effects: inout [Effect]) {
         leader = redirect.leader
-        learn(redirect.managers, &effects)
+        updateManagers(redirect.managers, &effects)
         effects.append(.hangUp)
-        lost(at: now, &effects)
+        connectionLost(at: now, &effects)
         // A leader that is known is dialled at once.
         if leader != nil { redial = now }
     }
 
     /// The peer broke the protocol. That is input, not a bug: end the connection.
-    mutating func breach(at now: Moment, _ effects: inout [Effect]) {
+    mutating func hangUpOnViolation(at now: Moment, _ effects: inout [Effect]) {
         effects.append(.hangUp)
-        lost(at: now, &effects)
+        connectionLost(at: now, &effects)
     }
 
-    mutating func lost(at now: Moment, _ effects: inout [Effect]) {
+    mutating func connectionLost(at now: Moment, _ effects: inout [Effect]) {
         session = .idle
         nextHeartbeat = nil
         answerDue = nil
@@ -80,7 +80,7 @@ extension Agent {
         backOff = min(backOff * 2, Self.longestPause)
     }
 
-    mutating func described(_ description: NodeDescription) {
+    mutating func descriptionChanged(_ description: NodeDescription) {
         guard description != self.description else { return }
         self.description = description
         owesDescription = true
@@ -90,7 +90,7 @@ extension Agent {
     ///
     /// An outstanding answer is awaited first, since the lease runs from the one request that is under way (D2).
     mutating func sendDescription(at now: Moment, _ effects: inout [Effect]) {
-        if owesDescription, isActive, answerDue == nil { register(at: now, &effects) }
+        if owesDescription, isActive, answerDue == nil { sendRegistration(at: now, &effects) }
     }
 
     mutating func dialNext(at now: Moment, _ effects: inout [Effect]) {
@@ -110,11 +110,11 @@ extension Agent {
         effects.append(.dial(target))
     }
 
-    mutating func wake(at now: Moment, _ effects: inout [Effect]) {
+    mutating func handleDeadlines(at now: Moment, _ effects: inout [Effect]) {
         if let redial, redial <= now { dialNext(at: now, &effects) }
         if let answerDue, answerDue <= now, session != .idle {
             effects.append(.hangUp)
-            lost(at: now, &effects)
+            connectionLost(at: now, &effects)
         }
         if let nextHeartbeat, nextHeartbeat <= now, case .active(let id) = session {
             var heartbeat = Heartbeat()
@@ -125,10 +125,10 @@ extension Agent {
             answerDue = now + Self.answerTimeout
             effects.append(.heartbeat(heartbeat))
         }
-        check(at: now, &effects)
+        beginHealthChecks(at: now, &effects)
         if let lapse, lapse <= now {
             self.lapse = nil
-            for id in order where tasks[id]?.task.spec?.onPartition == .stop { end(id, at: now, &effects) }
+            for id in order where tasks[id]?.task.spec?.onPartition == .stop { endTask(id, at: now, &effects) }
         }
     }
 
@@ -143,7 +143,7 @@ extension Agent {
         nextHeartbeat = asked + (third - .milliseconds(jitter))
     }
 
-    private mutating func learn(_ fresh: [ManagerAddress], _ effects: inout [Effect]) {
+    private mutating func updateManagers(_ fresh: [ManagerAddress], _ effects: inout [Effect]) {
         guard !fresh.isEmpty, fresh != managers else { return }
         managers = fresh
         candidate = 0

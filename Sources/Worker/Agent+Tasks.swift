@@ -10,7 +10,7 @@ import Wire
 // A program that may be alive is first stopped; only its end leads to `cleaning` (W2).
 
 extension Agent {
-    mutating func adopt(_ adopted: AdoptedTask, at now: Moment, _ effects: inout [Effect]) {
+    mutating func adoptTask(_ adopted: AdoptedTask, at now: Moment, _ effects: inout [Effect]) {
         let id = adopted.task.id
         guard tasks[id] == nil else { return }
         var held = HeldTask(adopted.task)
@@ -22,55 +22,55 @@ extension Agent {
             held.wasHealthy = adopted.isHealthy
             tasks[id] = held
             // A task that was running is assumed to be still running: its start time matters for restarts.
-            note(id, held.status.state == .running ? .running : .starting, "waiting for the container engine")
+            setTaskState(id, held.status.state == .running ? .running : .starting, "waiting for the container engine")
         case .running(let pid):
             held.phase = .running
             held.status.pid = pid
             tasks[id] = held
-            runs(id, isHealthy: adopted.isHealthy, at: now)
+            programStarted(id, isHealthy: adopted.isHealthy, at: now)
         case .exited(let code, let message):
             held.phase = .running
             tasks[id] = held
-            ended(id, code: code, message: message, &effects)
+            programExited(id, code: code, message: message, &effects)
         case .lost where held.status.state.rawValue < TaskState.running.rawValue:
             // The daemon stopped while the task was starting. That is not the service's fault, and must not stop an
             // update.
             tasks[id] = held
-            note(id, .shutdown, "the node's daemon stopped before the task started")
-            clean(id, &effects)
+            setTaskState(id, .shutdown, "the node's daemon stopped before the task started")
+            cleanUpTask(id, &effects)
         case .lost(let why):
             tasks[id] = held
-            fail(id, .failed, why, &effects)
+            failTask(id, .failed, why, &effects)
         case .over:
             held.shown = []
             tasks[id] = held
-            clean(id, &effects)
+            cleanUpTask(id, &effects)
         }
     }
 
-    mutating func take(_ task: StoredTask, at now: Moment, _ effects: inout [Effect]) {
+    mutating func acceptTask(_ task: StoredTask, at now: Moment, _ effects: inout [Effect]) {
         if tasks[task.id] == nil {
             var held = HeldTask(task)
             held.status = TaskStatus()
             order.append(task.id)
             tasks[task.id] = held
-            note(task.id, .accepted, "accepted")
+            setTaskState(task.id, .accepted, "accepted")
         } else if let known = tasks[task.id], task.desired.rawValue >= known.task.desired.rawValue {
             // Desired states only advance; the status is this node's to report, so the dispatcher's is ignored.
             tasks[task.id]?.task.desired = task.desired
             tasks[task.id]?.isRemoved = false
         }
-        if task.desired.rawValue >= TaskState.shutdown.rawValue { end(task.id, at: now, &effects) }
+        if task.desired.rawValue >= TaskState.shutdown.rawValue { endTask(task.id, at: now, &effects) }
     }
 
-    mutating func remove(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
+    mutating func removeTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
         guard let held = tasks[id] else { return }
         tasks[id]?.isRemoved = true
-        if held.phase == .cleaned { forget(id, &effects) } else { end(id, at: now, &effects) }
+        if held.phase == .cleaned { forgetTask(id, &effects) } else { endTask(id, at: now, &effects) }
     }
 
     /// Moves a task to its next phase if that phase's prerequisites are met.
-    mutating func advance(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
+    mutating func advanceTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
         guard let held = tasks[id], !held.isStopping else { return }
         switch held.phase {
         case .accepted:
@@ -80,7 +80,7 @@ extension Agent {
             tasks[id]?.phase = .preparing
             tasks[id]?.generation = 1
             tasks[id]?.isStale = false
-            note(id, .preparing, "preparing")
+            setTaskState(id, .preparing, "preparing")
             effects.append(.prepare(held.task, files, credentials: credentials))
         case .ready:
             // Without a lease, or before a new session's first assignment, the slot may have moved to another node:
@@ -90,26 +90,26 @@ extension Agent {
             else { return }
             // Values that arrived during the image fetch are published first: many programs read their secrets only
             // once.
-            if held.isStale, let files = files(of: held) { publish(id, files, &effects) }
+            if held.isStale, let files = files(of: held) { publishGeneration(id, files, &effects) }
             tasks[id]?.phase = .starting
-            note(id, .starting, "starting")
+            setTaskState(id, .starting, "starting")
             effects.append(.start(id))
         case .running, .starting:
             // All changes of one assignment become visible together.
             guard applied > 0, opening.isEmpty, held.isStale, let files = files(of: held) else { return }
-            publish(id, files, &effects)
+            publishGeneration(id, files, &effects)
         case .preparing, .cleaning, .cleaned: return
         }
     }
 
-    private mutating func publish(_ id: TaskID, _ files: [PublishedFile], _ effects: inout [Effect]) {
+    private mutating func publishGeneration(_ id: TaskID, _ files: [PublishedFile], _ effects: inout [Effect]) {
         tasks[id]?.isStale = false
         tasks[id]?.generation += 1
         effects.append(.publish(id, generation: tasks[id]?.generation ?? 0, files))
     }
 
     /// Ends a task: stops its program if it may be alive, else cleans up at once.
-    mutating func end(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
+    mutating func endTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
         guard let held = tasks[id], !held.isStopping else { return }
         switch held.phase {
         case .starting, .running:
@@ -119,40 +119,40 @@ extension Agent {
             tasks[id]?.isStopping = true  // `prepared` or `failed` will come, and then it is cleaned.
         case .accepted, .ready:
             tasks[id]?.isStopping = true
-            note(id, .shutdown, "shutdown")
-            clean(id, &effects)
+            setTaskState(id, .shutdown, "shutdown")
+            cleanUpTask(id, &effects)
         case .cleaning, .cleaned: return
         }
     }
 
-    mutating func runner(_ id: TaskID, _ event: RunnerEvent, at now: Moment, _ effects: inout [Effect]) {
+    mutating func handleRunnerEvent(_ id: TaskID, _ event: RunnerEvent, at now: Moment, _ effects: inout [Effect]) {
         guard let held = tasks[id] else { return }
         switch event {
         case .prepared(let prepared):
             guard held.phase == .preparing else { return }
             tasks[id]?.phase = .ready
-            learn(prepared, of: id)
-            if !held.isStale { show(id) }
-            note(id, .ready, "prepared")
+            recordPreparation(prepared, of: id)
+            if !held.isStale { recordShownVersions(id) }
+            setTaskState(id, .ready, "prepared")
             if held.isStopping {
-                note(id, .shutdown, "shutdown")
-                clean(id, &effects)
+                setTaskState(id, .shutdown, "shutdown")
+                cleanUpTask(id, &effects)
             } else {
-                advance(id, at: now, &effects)
+                advanceTask(id, at: now, &effects)
             }
         case .started(let pid):
             guard held.phase == .starting else { return }
             tasks[id]?.phase = .running
             tasks[id]?.status.pid = pid
-            runs(id, isHealthy: held.wasHealthy, at: now)
-            advance(id, at: now, &effects)
-        case .exited(let code, let message): ended(id, code: code, message: message, &effects)
+            programStarted(id, isHealthy: held.wasHealthy, at: now)
+            advanceTask(id, at: now, &effects)
+        case .exited(let code, let message): programExited(id, code: code, message: message, &effects)
         case .failed(let why):
             guard held.phase == .preparing || held.phase == .starting else { return }
-            fail(id, held.phase == .preparing ? .rejected : .failed, why, &effects)
+            failTask(id, held.phase == .preparing ? .rejected : .failed, why, &effects)
         case .published(let generation):
             guard generation == held.generation, !held.isStale else { return }
-            show(id)
+            recordShownVersions(id)
         case .publishFailed(let generation, let why):
             guard generation == held.generation else { return }
             for value in held.values {
@@ -167,12 +167,12 @@ extension Agent {
         case .cleaned:
             guard held.phase == .cleaning else { return }
             tasks[id]?.phase = .cleaned
-            if held.isRemoved { forget(id, &effects) }
+            if held.isRemoved { forgetTask(id, &effects) }
         }
     }
 
     /// Records that the task's files now show the held values.
-    private mutating func show(_ id: TaskID) {
+    private mutating func recordShownVersions(_ id: TaskID) {
         guard let held = tasks[id] else { return }
         var shown: [HeldVersion] = []
         for value in held.values {
@@ -187,35 +187,35 @@ extension Agent {
         dirtyHeld.append(contentsOf: shown)
     }
 
-    private mutating func ended(_ id: TaskID, code: Int32, message: String, _ effects: inout [Effect]) {
+    private mutating func programExited(_ id: TaskID, code: Int32, message: String, _ effects: inout [Effect]) {
         guard let held = tasks[id], held.isLive else { return }
         tasks[id]?.status.exitCode = code
         if held.isStopping {
-            note(id, .shutdown, "shutdown")
+            setTaskState(id, .shutdown, "shutdown")
         } else if let complaint = held.complaint {
             tasks[id]?.status.error = complaint
-            note(id, .failed, "started")
+            setTaskState(id, .failed, "started")
         } else if code == 0 {
-            note(id, .complete, "finished")
+            setTaskState(id, .complete, "finished")
         } else {
             tasks[id]?.status.error = message.isEmpty ? "task: non-zero exit (\(code))" : message
-            note(id, .failed, "started")
+            setTaskState(id, .failed, "started")
         }
-        clean(id, &effects)
+        cleanUpTask(id, &effects)
     }
 
-    private mutating func fail(_ id: TaskID, _ state: TaskState, _ why: String, _ effects: inout [Effect]) {
+    private mutating func failTask(_ id: TaskID, _ state: TaskState, _ why: String, _ effects: inout [Effect]) {
         if tasks[id]?.isStopping == true {
             // The task was being stopped anyway, so it is not at fault for never running.
-            note(id, .shutdown, "shutdown")
+            setTaskState(id, .shutdown, "shutdown")
         } else {
             tasks[id]?.status.error = why.abridged
-            note(id, state, state == .rejected ? "preparing" : "starting")
+            setTaskState(id, state, state == .rejected ? "preparing" : "starting")
         }
-        clean(id, &effects)
+        cleanUpTask(id, &effects)
     }
 
-    private mutating func clean(_ id: TaskID, _ effects: inout [Effect]) {
+    private mutating func cleanUpTask(_ id: TaskID, _ effects: inout [Effect]) {
         tasks[id]?.phase = .cleaning
         watched.removeAll { $0 == id }
         tasks[id]?.values = []
@@ -223,14 +223,14 @@ extension Agent {
         effects.append(.cleanUp(id))
     }
 
-    private mutating func forget(_ id: TaskID, _ effects: inout [Effect]) {
+    private mutating func forgetTask(_ id: TaskID, _ effects: inout [Effect]) {
         tasks[id] = nil
         order.removeAll { $0 == id }
         dirty.removeAll { $0 == id }
         effects.append(.forget(id))
     }
 
-    mutating func note(_ id: TaskID, _ state: TaskState, _ message: String) {
+    mutating func setTaskState(_ id: TaskID, _ state: TaskState, _ message: String) {
         tasks[id]?.status.state = state
         tasks[id]?.status.message = message
         if !dirty.contains(id) { dirty.append(id) }
@@ -244,12 +244,12 @@ extension Agent {
         var report = ReportTasks()
         report.session = session
         report.number = reportNumber
-        (report.tasks, report.held) = takeNews()
+        (report.tasks, report.held) = takeUnreported()
         effects.append(.report(report))
     }
 
     /// Removes and returns the oldest unreported task statuses and held versions, as many as fit into one message.
-    mutating func takeNews() -> (tasks: [TaskReport], held: [HeldVersion]) {
+    mutating func takeUnreported() -> (tasks: [TaskReport], held: [HeldVersion]) {
         let reports = dirty.map { id in
             var report = TaskReport()
             report.taskID = id

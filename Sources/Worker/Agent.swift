@@ -170,23 +170,23 @@ package struct Agent {
         switch event {
         case .started(let adopted, let known):
             managers = known
-            for one in adopted { caution.during(Duty(.running, one.task)) { adopt(one, at: now, &effects) } }
+            for one in adopted { caution.during(Duty(.running, one.task)) { adoptTask(one, at: now, &effects) } }
             dialNext(at: now, &effects)
-        case .connected: connected(at: now, &effects)
-        case .lost: lost(at: now, &effects)
-        case .registered(let answer): registered(answer, at: now, &effects)
+        case .connected: managerConnected(at: now, &effects)
+        case .lost: connectionLost(at: now, &effects)
+        case .registered(let answer): registrationAnswered(answer, at: now, &effects)
         case .redirected(let redirect): redirected(redirect, at: now, &effects)
         case .heartbeatAnswered(let answer): heartbeatAnswered(answer, at: now, &effects)
         case .unregistered(let answer): unregistered(answer, at: now, &effects)
-        case .assigned(let assignment): assigned(assignment, at: now, &effects)
+        case .assigned(let assignment): assignmentReceived(assignment, at: now, &effects)
         case .reported(let answer): if answer.number == reporting { reporting = 0 }
         case .opened(let task, let secret, let version, let value):
-            opened(task, secret, version, value, at: now, &effects)
-        case .runner(let task, let event): runner(task, event, at: now, &effects)
-        case .checked(let task, let number, let result): checked(task, number, result, at: now, &effects)
-        case .described(let description): described(description)
-        case .wake: wake(at: now, &effects)
-        case .leave: for id in order { end(id, at: now, &effects) }
+            valueOpened(task, secret, version, value, at: now, &effects)
+        case .runner(let task, let event): handleRunnerEvent(task, event, at: now, &effects)
+        case .checked(let task, let number, let result): healthChecked(task, number, result, at: now, &effects)
+        case .described(let description): descriptionChanged(description)
+        case .wake: handleDeadlines(at: now, &effects)
+        case .leave: for id in order { endTask(id, at: now, &effects) }
         }
         sendDescription(at: now, &effects)
         sendReport(&effects)

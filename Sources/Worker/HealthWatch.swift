@@ -42,22 +42,22 @@ package struct HealthWatch: Sendable {
         self.isHealthy = isHealthy
         startEnds = started + .milliseconds(isHealthy ? 0 : check.startPeriodMilliseconds)
         due = started
-        due = started + pause(at: started)
+        due = started + checkInterval(at: started)
     }
 
     /// Begins the check that is due.
     ///
     /// - Returns: the check's number; `nil`: no check is due.
-    mutating func begin(at now: Moment) -> UInt64? {
+    mutating func beginCheck(at now: Moment) -> UInt64? {
         guard let due, due <= now else { return nil }
         self.due = nil
         number += 1
         return number
     }
 
-    mutating func finished(_ number: UInt64, _ result: Result, at now: Moment) -> Verdict {
+    mutating func checkFinished(_ number: UInt64, _ result: Result, at now: Moment) -> Verdict {
         guard number == self.number, due == nil else { return .unchanged }
-        defer { due = now + pause(at: now) }
+        defer { due = now + checkInterval(at: now) }
         switch result {
         case .unknown: return .unchanged
         case .passed:
@@ -74,7 +74,7 @@ package struct HealthWatch: Sendable {
         }
     }
 
-    private func pause(at now: Moment) -> Duration {
+    private func checkInterval(at now: Moment) -> Duration {
         let isStarting = !isHealthy && now < startEnds
         let given = isStarting ? check.startIntervalMilliseconds : check.intervalMilliseconds
         let usual = isStarting ? Self.usualStartInterval : Self.usualInterval

@@ -20,7 +20,7 @@ package struct LeaderWatch {
     package init() {}
 
     /// Records whether there is a session at `now`, which never goes back, and returns the news to report, if any.
-    package mutating func look(hasSession: Bool, at now: Moment) -> News? {
+    package mutating func observeSession(hasSession: Bool, at now: Moment) -> News? {
         let since = missingSince ?? now
         guard !hasSession else {
             missingSince = nil

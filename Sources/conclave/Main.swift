@@ -8,11 +8,11 @@ struct Main {
     static func main() {
         // Keeps values out of core files and crash reports; if that fails, running the command matters more.
         try? leaveNoTraces()
-        exit(run(programArguments()))
+        exit(runCommandLine(programArguments()))
     }
 
     /// Carries out one command line and returns the exit code.
-    static func run(_ words: [String]) -> Int32 {
+    static func runCommandLine(_ words: [String]) -> Int32 {
         guard words.first != Shell.request else {
             CompletionCommand.complete(Array(words.dropFirst()), environment: variable)
             return 0
@@ -20,22 +20,22 @@ struct Main {
         do throws(UsageError) {
             switch try Tree.program.parse(words, environment: variable, width: Output.width) {
             case .help(let text):
-                Output.write(text, to: STDOUT_FILENO)
+                Output.writeText(text, to: STDOUT_FILENO)
                 return 0
             case .run(let parsed):
-                return perform(Session(parsed))
+                return runCommand(Session(parsed))
             }
         } catch {
-            Output.write(error.text(program: "conclave"), to: STDERR_FILENO)
+            Output.writeText(error.text(program: "conclave"), to: STDERR_FILENO)
             return FailureCode.invalid.exitCode
         }
     }
 
-    private static func perform(_ session: Session) -> Int32 {
+    private static func runCommand(_ session: Session) -> Int32 {
         do throws(Failure) {
             return try session.parsed.command.action?.run(session) ?? FailureCode.invalid.exitCode
         } catch {
-            session.report(error)
+            session.reportFailure(error)
             return error.code.exitCode
         }
     }

@@ -7,7 +7,7 @@ import Text
 
 /// Writes all of a text to a descriptor.
 enum Output {
-    static func write(_ text: String, to descriptor: Int32) {
+    static func writeText(_ text: String, to descriptor: Int32) {
         do throws(SystemError) {
             try StandardOutput.write(Bytes(utf8: text), to: descriptor)
         } catch {
@@ -17,11 +17,11 @@ enum Output {
     }
 
     /// Prints a failure: what happened, why, and what to do now.
-    static func report(_ failure: Failure) {
+    static func printFailure(_ failure: Failure) {
         var text = "conclave: \(failure.message.escapedLines)\n"
         if !failure.why.isEmpty { text += "    why: \(failure.why.escapedLines)\n" }
         if !failure.advice.isEmpty { text += "    try: \(failure.advice.escapedLines)\n" }
-        write(text, to: STDERR_FILENO)
+        writeText(text, to: STDERR_FILENO)
     }
 
     /// Lets Ctrl-C end this command with exit code 130 and a note; the daemon continues with the request.
@@ -37,7 +37,7 @@ enum Output {
     private static nonisolated(unsafe) var interruption: StaticString = ""
 
     /// Text for standard output: unchanged, but escaped for a terminal, whose cursor it could move.
-    static func shown(_ text: String) -> String { isTerminal(STDOUT_FILENO) ? text.printableText : text }
+    static func escapedForTerminal(_ text: String) -> String { isTerminal(STDOUT_FILENO) ? text.printableText : text }
 
     static func isTerminal(_ descriptor: Int32) -> Bool { TerminalMode.isTerminal(descriptor) }
 

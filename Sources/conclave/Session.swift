@@ -35,36 +35,36 @@ final class Session {
     }
 
     /// Asks the daemon; a failure in the reply is thrown.
-    func ask(_ operation: Operation) throws(Failure) -> Reply {
-        try client().ask(operation, stale: parsed.has("stale"))
+    func askDaemon(_ operation: Operation) throws(Failure) -> Reply {
+        try client().sendRequest(operation, stale: parsed.has("stale"))
     }
 
     // MARK: - Output
 
     /// Prints a line of data.
-    func print(_ line: String) { Output.write(Output.shown(line) + "\n", to: STDOUT_FILENO) }
+    func print(_ line: String) { Output.writeText(Output.escapedForTerminal(line) + "\n", to: STDOUT_FILENO) }
 
     /// Prints data that has its own newlines.
-    func put(_ text: String) { Output.write(text, to: STDOUT_FILENO) }
+    func printText(_ text: String) { Output.writeText(text, to: STDOUT_FILENO) }
 
     /// Prints a line for the user on standard error.
-    func note(_ line: String) { Output.write(line.printableText + "\n", to: STDERR_FILENO) }
+    func printNote(_ line: String) { Output.writeText(line.printableText + "\n", to: STDERR_FILENO) }
 
     /// Prints a warning about something that succeeded but may be a mistake; nothing for an empty text.
-    func warn(_ text: String) { if !text.isEmpty { note("warning: \(text)") } }
+    func printWarning(_ text: String) { if !text.isEmpty { printNote("warning: \(text)") } }
 
-    func report(_ failure: Failure) { Output.report(failure) }
+    func reportFailure(_ failure: Failure) { Output.printFailure(failure) }
 
     // MARK: - Several arguments
 
     /// Runs `body` for each item; every failure is shown, and the first one decides the exit code.
-    func each<Item>(_ items: [Item], _ body: (Item) throws(Failure) -> Void) -> Int32 {
+    func tryEach<Item>(_ items: [Item], _ body: (Item) throws(Failure) -> Void) -> Int32 {
         var code: Int32 = 0
         for item in items {
             do {
                 try body(item)
             } catch {
-                report(error)
+                reportFailure(error)
                 if code == 0 { code = error.code.exitCode }
             }
         }

@@ -119,8 +119,8 @@ extension DaemonOptions {
     }
 
     private static func backups(_ parsed: Parsed<Work>) throws(UsageError) -> BackupPlan? {
-        guard parsed.isSaid("backup-dir") else {
-            for flag in ["backup-key", "backup-every", "backup-keep"] where parsed.isSaid(flag) {
+        guard parsed.isGiven("backup-dir") else {
+            for flag in ["backup-key", "backup-every", "backup-keep"] where parsed.isGiven(flag) {
                 throw parsed.failure("--\(flag) needs --backup-dir")
             }
             return nil

@@ -44,14 +44,15 @@ enum LogCommands {
     private static func verify(_ parsed: Parsed<Work>) throws(Failure) -> Int32 {
         let summary = try summary(parsed)
         if parsed.text("format") == "json" {
-            Tools.put(JSON.object(findings(summary)).indentedText + "\n")
+            Tools.printText(JSON.object(findings(summary)).indentedText + "\n")
         } else {
-            for place in summary.damage { Tools.put("\(place.file): damaged at byte \(place.offset)\n") }
+            for place in summary.damage { Tools.printText("\(place.file): damaged at byte \(place.offset)\n") }
             if let torn = summary.torn {
-                Tools.put("\(torn.file): an unfinished write at byte \(torn.offset), which the next start discards\n")
+                Tools.printText(
+                    "\(torn.file): an unfinished write at byte \(torn.offset), which the next start discards\n")
             }
             let how = summary.isOpen ? "all opened" : "checked without a key"
-            Tools.put(
+            Tools.printText(
                 "\(summary.damage.isEmpty ? "intact" : "damaged"); segments: \(summary.segments), records: "
                     + "\(summary.records), snapshots: \(summary.snapshots.count); \(how)\n")
         }
@@ -61,9 +62,9 @@ enum LogCommands {
     private static func stat(_ parsed: Parsed<Work>) throws(Failure) -> Int32 {
         let summary = try summary(parsed)
         if parsed.text("format") == "json" {
-            Tools.put(JSON.object(figures(summary)).indentedText + "\n")
+            Tools.printText(JSON.object(figures(summary)).indentedText + "\n")
         } else {
-            Tools.put(table(summary))
+            Tools.printText(table(summary))
         }
         return summary.damage.isEmpty ? 0 : FailureCode.integrity.exitCode
     }
@@ -174,12 +175,12 @@ enum LogCommands {
         do throws(LogError) {
             try LogSurvey.walk(place.log, keys: place.keys) { item in
                 if case .damage = item { output.damages += 1 }
-                output.add(isJSON ? JSON.object(object(item)).text + "\n" : text(item))
+                output.appendLine(isJSON ? JSON.object(object(item)).text + "\n" : text(item))
             }
         } catch {
             throw failure(error)
         }
-        output.flush()
+        output.flushLines()
         return output.damages == 0 ? 0 : FailureCode.integrity.exitCode
     }
 
@@ -188,13 +189,13 @@ enum LogCommands {
         var damages = 0
         private var text = ""
 
-        func add(_ line: String) {
+        func appendLine(_ line: String) {
             text += line
-            if text.utf8.count > 65_536 { flush() }
+            if text.utf8.count > 65_536 { flushLines() }
         }
 
-        func flush() {
-            Tools.put(text)
+        func flushLines() {
+            Tools.printText(text)
             text = ""
         }
     }

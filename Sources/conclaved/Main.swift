@@ -19,8 +19,8 @@ struct Main {
             case .text(let text):
                 try? StandardOutput.write(.init(utf8: text))
                 exit(0)
-            case .tool(let tool, let parsed): Tools.run(tool, parsed)
-            case .run(let options): run(options)
+            case .tool(let tool, let parsed): Tools.runTool(tool, parsed)
+            case .run(let options): runDaemon(options)
             }
         } catch {
             try? StandardOutput.write(.init(utf8: error.text(program: "conclaved")), to: STDERR_FILENO)
@@ -28,7 +28,7 @@ struct Main {
         }
     }
 
-    private static func run(_ options: DaemonOptions) -> Never {
+    private static func runDaemon(_ options: DaemonOptions) -> Never {
         let logger = Logger(level: LogLevel(rawValue: options.logLevel) ?? .info)
         // Before any thread, and before any key is in memory.
         do throws(SystemError) {
@@ -39,22 +39,22 @@ struct Main {
         }
         do throws(Failure) {
             let host = Running(options, logger)
-            try host.start()
+            try host.startDaemon()
             host.environment.loop.run()
         } catch {
-            quit(error, logger)
+            exitWithFailure(error, logger)
         }
         exit(0)
     }
 
     /// Reports the failure and exits.
-    static func quit(_ failure: Failure, _ logger: Logger) -> Never {
-        report(failure)
+    static func exitWithFailure(_ failure: Failure, _ logger: Logger) -> Never {
+        printFailure(failure)
         exit(failure.code.exitCode)
     }
 
     /// Prints a failure: what happened, why, and what to do now.
-    static func report(_ failure: Failure) {
+    static func printFailure(_ failure: Failure) {
         var text = "conclaved: \(failure.message)\n"
         if !failure.why.isEmpty { text += "    why: \(failure.why)\n" }
         if !failure.advice.isEmpty { text += "    try: \(failure.advice)\n" }
@@ -77,7 +77,7 @@ private final class Running {
         self.logger = logger
     }
 
-    func start() throws(Failure) {
+    func startDaemon() throws(Failure) {
         guard getuid() == 0 else {
             throw Failure(
                 .denied, "conclaved must run as root",
@@ -89,30 +89,30 @@ private final class Running {
         try options.taskUsers.checkRange(in: environment.files)
         try makeFolders()
         let settings = DaemonSettings(
-            listen: listen, advertise: options.advertise, socket: options.socket, socketGroup: try group(),
+            listen: listen, advertise: options.advertise, socket: options.socket, socketGroup: try socketGroupID(),
             stateDirectory: options.stateDirectory, name: options.name.isEmpty ? hostName() : options.name)
         let daemon = Daemon(
             settings: settings, environment: environment, logger: logger, version: Main.version,
-            parts: { [self] in parts() }, fatal: { [logger] failure in Main.quit(failure, logger) })
+            parts: { [self] in makeNodeParts() }, fatal: { [logger] failure in Main.exitWithFailure(failure, logger) })
         self.daemon = daemon
-        try daemon.lock()
-        do throws(SystemError) { environment.caution = try crashes.open() } catch {
+        try daemon.lockState()
+        do throws(SystemError) { environment.caution = try crashes.startRecording() } catch {
             logger.warning("crashes can't be recorded: \(error)")
         }
-        try announce()
-        try daemon.start()
+        try registerDirectories()
+        try daemon.startDaemon()
         do throws(SystemError) {
             for signal in [SIGTERM, SIGINT] {
-                try environment.signals.onSignal(signal) { [self] in stop() }
+                try environment.signals.onSignal(signal) { [self] in stopDaemon() }
             }
         } catch {
             throw Failure(.unspecified, "signal handlers can't be installed", why: "\(error)")
         }
     }
 
-    private func stop() {
+    private func stopDaemon() {
         logger.info("stopping; tasks keep running")
-        daemon?.stop { [self] in
+        daemon?.stopDaemon { [self] in
             // The folder stays while one of our tasks still runs, for the next daemon to find.
             TasksFolder.close("\(options.runDirectory)/tasks")
             if let registered { registry.withdraw(registered) }
@@ -123,23 +123,23 @@ private final class Running {
 
     private func makeFolders() throws(Failure) {
         do throws(SystemError) {
-            try make(options.runDirectory, mode: 0o711)
+            try makeFolderWithParents(options.runDirectory, mode: 0o711)
             let folder = String(options.socket[..<(options.socket.lastIndex(of: "/") ?? options.socket.startIndex)])
-            if !folder.isEmpty { try make(folder, mode: 0o711) }
+            if !folder.isEmpty { try makeFolderWithParents(folder, mode: 0o711) }
         } catch {
             throw Failure(.unspecified, "the run directory can't be created", why: "\(error)", try: "--run-dir")
         }
     }
 
-    private func make(_ path: String, mode: UInt32) throws(SystemError) {
+    private func makeFolderWithParents(_ path: String, mode: UInt32) throws(SystemError) {
         guard try environment.files.status(path) == nil else { return }
         let parent = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
-        if !parent.isEmpty { try make(parent, mode: 0o755) }
+        if !parent.isEmpty { try makeFolderWithParents(parent, mode: 0o755) }
         try environment.files.makeDirectory(path, mode: mode)
     }
 
     /// Registers this daemon's directories, so that the host's other daemons hide them from their tasks.
-    private func announce() throws(Failure) {
+    private func registerDirectories() throws(Failure) {
         // A hash works for a path of any length, and is unique to the directory.
         let name = Hex.text(BLAKE2b.digest(Bytes(utf8: options.stateDirectory)).bytes)
         do throws(RunnerError) {
@@ -165,7 +165,7 @@ private final class Running {
         return []
     }
 
-    private func parts() -> NodeParts {
+    private func makeNodeParts() -> NodeParts {
         var runnerOptions = ProcessRunner.Options(stateDirectory: options.stateDirectory)
         runnerOptions.allowsRoot = options.taskUsers.allowsRoot
         let runner = ProcessRunner(host: environment, options: runnerOptions)
@@ -177,7 +177,8 @@ private final class Running {
         do throws(RunnerError) {
             files = try MemoryTaskFiles(time: environment.time, folder: "\(options.runDirectory)/tasks")
         } catch {
-            Main.quit(Failure(.unspecified, "in-memory file systems can't be mounted", why: "\(error)"), logger)
+            Main.exitWithFailure(
+                Failure(.unspecified, "in-memory file systems can't be mounted", why: "\(error)"), logger)
         }
         var agent = AgentDriver.Options(stateDirectory: options.stateDirectory, runDirectory: options.runDirectory)
         agent.maskedPaths = registry.paths()
@@ -188,7 +189,7 @@ private final class Running {
             logger: logger, agentOptions: agent, version: Main.version, backups: options.backups)
     }
 
-    private func group() throws(Failure) -> UInt32? {
+    private func socketGroupID() throws(Failure) -> UInt32? {
         guard !options.socketGroup.isEmpty else { return nil }
         if let number = UInt32(options.socketGroup) { return number }
         guard let entry = unsafe getgrnam(options.socketGroup) else {

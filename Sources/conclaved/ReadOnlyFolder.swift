@@ -10,16 +10,16 @@ final class ReadOnlyFolder: SegmentFiles {
 
     init(_ path: String) { self.path = path }
 
-    deinit { shut() }
+    deinit { closeOpenFile() }
 
-    private func shut() {
+    private func closeOpenFile() {
         if let open { close(open.descriptor) }
         open = nil
     }
 
     private func descriptor(_ name: String) throws(FileError) -> Int32 {
         if let open, open.name == name { return open.descriptor }
-        shut()
+        closeOpenFile()
         // `O_NONBLOCK`, so that opening does not hang if the name is a pipe.
         let descriptor = unsafe Glibc.open("\(path)/\(name)", O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw Self.error() }

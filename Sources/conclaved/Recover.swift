@@ -35,7 +35,7 @@ enum Recover {
         action: .tool { parsed throws(Failure) in
             let recovery = try Recovery(LinuxEnvironment(), state: parsed.text("state-dir") ?? "")
             switch (parsed.has("force-new-cluster"), parsed.has("accept-data-loss")) {
-            case (true, false): return try force(recovery, parsed)
+            case (true, false): return try forceNewCluster(recovery, parsed)
             case (false, true): return try acceptLoss(recovery, parsed)
             default:
                 throw Failure(
@@ -43,8 +43,8 @@ enum Recover {
             }
         })
 
-    private static func force(_ recovery: Recovery, _ parsed: Parsed<Work>) throws(Failure) -> Int32 {
-        let found = try read(recovery)
+    private static func forceNewCluster(_ recovery: Recovery, _ parsed: Parsed<Work>) throws(Failure) -> Int32 {
+        let found = try readClusterState(recovery)
         var text = """
             Manager \(recovery.name) of cluster \(recovery.clusterID) has the log up to entry \(found.last.index) of \
             term \(found.last.term).
@@ -62,13 +62,13 @@ enum Recover {
 
                 """
         }
-        return try goOn(recovery, found, text, parsed)
+        return try confirmAndRecover(recovery, found, text, parsed)
     }
 
     private static func acceptLoss(_ recovery: Recovery, _ parsed: Parsed<Work>) throws(Failure) -> Int32 {
-        let found = try read(recovery)
+        let found = try readClusterState(recovery)
         guard found.damage != nil else {
-            Tools.put("The log of manager \(recovery.name) is intact: there is no loss to accept.\n")
+            Tools.printText("The log of manager \(recovery.name) is intact: there is no loss to accept.\n")
             return 0
         }
         guard found.isAlone else {
@@ -88,11 +88,11 @@ enum Recover {
             conclave backup restore, on a host that is not in a cluster.
 
             """
-        return try goOn(recovery, found, text, parsed)
+        return try confirmAndRecover(recovery, found, text, parsed)
     }
 
-    private static func read(_ recovery: Recovery) throws(Failure) -> Recovery.Found {
-        let found = try recovery.read()
+    private static func readClusterState(_ recovery: Recovery) throws(Failure) -> Recovery.Found {
+        let found = try recovery.salvageState()
         guard found.hasCluster else {
             throw Failure(
                 .integrity, "no cluster state can be read from manager \(recovery.name)",
@@ -112,31 +112,31 @@ enum Recover {
         return "\(damage). \(lost)\n"
     }
 
-    private static func goOn(
+    private static func confirmAndRecover(
         _ recovery: Recovery, _ found: Recovery.Found, _ text: String, _ parsed: Parsed<Work>
     ) throws(Failure) -> Int32 {
-        Tools.put(text)
+        Tools.printText(text)
         if found.damage != nil {
-            Tools.put(
+            Tools.printText(
                 """
                 The current log and snapshots will be removed. If the read errors may be temporary, answer no and copy \
                 \(recovery.path) first.
 
                 """)
         }
-        try agree(parsed)
+        try askConfirmation(parsed)
         try recovery.forceNewCluster(found)
-        Tools.put("Done. Start conclaved on this host, then: conclave status\n")
+        Tools.printText("Done. Start conclaved on this host, then: conclave status\n")
         return 0
     }
 
-    private static func agree(_ parsed: Parsed<Work>) throws(Failure) {
+    private static func askConfirmation(_ parsed: Parsed<Work>) throws(Failure) {
         if parsed.has("yes") { return }
         guard TerminalMode.isTerminal(STDIN_FILENO) else {
             throw Failure(
                 .conflict, "nothing was changed", why: "there is no terminal to ask for confirmation", try: "--yes")
         }
-        Tools.put("Continue? [y/N] ")
+        Tools.printText("Continue? [y/N] ")
         guard ["y", "yes"].contains(readLine()?.lowercased() ?? "") else {
             throw Failure(.conflict, "nothing was changed")
         }

@@ -22,20 +22,20 @@ enum Tools {
     static let all: [Tool] = [LogCommands.group, Recover.command]
 
     /// Carries out `tool`, with its failure on standard error, and ends the process.
-    static func run(_ tool: (Parsed<Work>) throws(Failure) -> Int32, _ parsed: Parsed<Work>) -> Never {
+    static func runTool(_ tool: (Parsed<Work>) throws(Failure) -> Int32, _ parsed: Parsed<Work>) -> Never {
         // Before any key is in memory. If hardening fails, running the tool matters more.
         try? leaveNoTraces()
         try? hardenProcess()
         do throws(Failure) {
             exit(try tool(parsed))
         } catch {
-            Main.report(error)
+            Main.printFailure(error)
             exit(error.code.exitCode)
         }
     }
 
     /// Writes data to standard output.
-    static func put(_ text: String) {
+    static func printText(_ text: String) {
         do throws(SystemError) {
             try StandardOutput.write(.init(utf8: text))
         } catch {

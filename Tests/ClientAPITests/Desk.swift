@@ -79,7 +79,7 @@ struct Desk {
     {
         var request = Request()
         (request.operation, request.page) = (operation, page)
-        return try Gateway(store).read(request, observed, asked: NodeID(high: 1, low: 0))
+        return try Gateway(store).readList(request, observed, asked: NodeID(high: 1, low: 0))
     }
 }
 

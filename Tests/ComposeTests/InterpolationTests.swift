@@ -34,7 +34,7 @@ private func said(_ file: String, _ variables: [String: String] = [:]) -> [Strin
             .failure(ComposeError.Reason("no such file", isAbsent: true))
         })
     do throws(StackProblems) {
-        return try reader.read([StackReader.File(name: "f", text: Array(file.utf8))]).warnings.map(\.message)
+        return try reader.readStack([StackReader.File(name: "f", text: Array(file.utf8))]).warnings.map(\.message)
     } catch {
         return error.problems.map { "\($0.mark): \($0.message)" }
     }

@@ -76,7 +76,7 @@ private struct OneKey {
                 .failure(ComposeError.Reason("no such file", isAbsent: true))
             })
         do throws(StackProblems) {
-            return try reader.read([StackReader.File(name: "f", text: Array(text.utf8))]).warnings.map(\.message)
+            return try reader.readStack([StackReader.File(name: "f", text: Array(text.utf8))]).warnings.map(\.message)
         } catch {
             return error.problems.map { "\($0.mark): \($0.message)" }
         }

@@ -69,9 +69,9 @@ private struct StackStory {
                 try reader.add(variablesOf: StackReader.File(name: "/srv/.env", text: text))
             }
             let merged = try reader.merged(files)
-            let definition = try reader.define(merged, files)
+            let definition = try reader.defineStack(merged, files)
             answers = definition.warnings.map(Self.line) + Self.plan(definition)
-            if try Self.plan(again(reader.whole(merged).yaml)) != Self.plan(definition) {
+            if try Self.plan(again(reader.selfContained(merged).yaml)) != Self.plan(definition) {
                 answers.append("the output of stack config defines a different stack")
             }
         } catch {
@@ -92,7 +92,7 @@ private struct StackStory {
         var context = reader.context
         context.folder = "/elsewhere"
         var reader = StackReader(context)
-        return try reader.read([StackReader.File(name: "standard input", text: Array(text.utf8))])
+        return try reader.readStack([StackReader.File(name: "standard input", text: Array(text.utf8))])
     }
 
     private static func line(_ problem: Problem) -> String { "\(problem.kind) \(problem.mark): \(problem.message)" }

@@ -102,7 +102,7 @@ struct Bench {
         }
     }
 
-    mutating func remove(_ task: TaskID) { store.remove(.task(task), place) }
+    mutating func remove(_ task: TaskID) { store.removeObject(.task(task), place) }
 
     mutating func describe(_ node: NodeID, memoryBytes: UInt64) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }

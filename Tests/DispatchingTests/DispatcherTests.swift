@@ -322,7 +322,7 @@ import Wire
     let (session, _) = bench.register(bench.one, 7)
     for (number, news) in [(1, [task]), (2, [])] as [(UInt64, Set<TaskID>)] {
         _ = bench.step(.reported(bench.one, 7, Bench.report(task, .running, session: session, number: number)))
-        #expect(bench.dispatcher.takeNews() == news)
-        #expect(bench.dispatcher.takeNews() == [])
+        #expect(bench.dispatcher.takeChangedTasks() == news)
+        #expect(bench.dispatcher.takeChangedTasks() == [])
     }
 }

@@ -144,7 +144,7 @@ import Testing
         let task = bench.addTask(1, on: bench.one, uses: false)
         let (session, _) = bench.register(bench.one, 1)
         _ = bench.step(.reported(bench.one, 1, Bench.report(task, .running, session: session)))
-        #expect(bench.dispatcher.takeNews() == [task])
+        #expect(bench.dispatcher.takeChangedTasks() == [task])
         bench.now = Moment(milliseconds: 3_300)
         _ = bench.step(.wake)
         // Until the store lists the node as down, the planner would conclude that its task never started.
@@ -152,7 +152,7 @@ import Testing
         bench.mark(bench.one, .down)
         _ = bench.step(.observed([bench.one]))
         #expect(bench.dispatcher.observed.isEmpty)
-        #expect(bench.dispatcher.takeNews() == [task])
+        #expect(bench.dispatcher.takeChangedTasks() == [task])
     }
 
     @Test func `a description is committed again when another one is on its way to the log`() {
@@ -210,7 +210,7 @@ import Testing
         var bench = Bench(ready: true)
         _ = bench.register(bench.one, 1)
         bench.now = bench.now + .seconds(100)
-        bench.dispatcher.excuse(at: bench.now)
+        bench.dispatcher.extendAllLeases(at: bench.now)
         #expect(bench.step(.wake).observations.isEmpty)
         bench.now = bench.now + .seconds(7)
         #expect(bench.step(.wake).observations.count == 2)

@@ -11,33 +11,34 @@ import Testing
     }
 
     @Test func `the default is the listening address, the only address or the routed address`() throws {
-        #expect(try host("10.0.0.1", "10.0.0.2", listen: "10.0.0.2").choose("") == .init(address: "10.0.0.2:7377"))
-        #expect(try host("fd00::1", "10.0.0.1").choose("") == .init(address: "10.0.0.1:7377"))
-        #expect(try host("fd00::1", listen: "::").choose("") == .init(address: "[fd00::1]:7377"))
-        let routed = try host("10.0.0.1", "10.0.0.2", routed: "10.0.0.2").choose("")
+        #expect(
+            try host("10.0.0.1", "10.0.0.2", listen: "10.0.0.2").chooseAddress("") == .init(address: "10.0.0.2:7377"))
+        #expect(try host("fd00::1", "10.0.0.1").chooseAddress("") == .init(address: "10.0.0.1:7377"))
+        #expect(try host("fd00::1", listen: "::").chooseAddress("") == .init(address: "[fd00::1]:7377"))
+        let routed = try host("10.0.0.1", "10.0.0.2", routed: "10.0.0.2").chooseAddress("")
         #expect(routed.address == "10.0.0.2:7377" && routed.warning.contains("several addresses"))
         // A route through a bridge of the container engine names none of the host's own addresses.
         for unsure in [host(), host("10.0.0.1", "10.0.0.2"), host("10.0.0.1", "10.0.0.2", routed: "172.17.0.1")] {
-            #expect(throws: Failure.self) { try unsure.choose("") }
+            #expect(throws: Failure.self) { try unsure.chooseAddress("") }
         }
     }
 
     @Test(arguments: ["0.0.0.0", "0.0.0.0:7377", "::", "[::]:1", ":7377", "10.0.0.1:0", "/run/x", "a:b"])
     func `an address that can't be dialled is refused`(wish: String) {
-        #expect(throws: Failure.self) { try host("10.0.0.1").choose(wish) }
+        #expect(throws: Failure.self) { try host("10.0.0.1").chooseAddress(wish) }
     }
 
     @Test func `a requested address is used, with a warning if the daemon does not listen on it`() throws {
         let two = host("10.0.0.1", "10.0.0.2")
-        #expect(try two.choose("eth1:7377") == .init(address: "10.0.0.2:7377"))
-        #expect(try two.choose("db.example.org") == .init(address: "db.example.org:7377"))
-        #expect(try two.choose("eth9").warning.contains("eth9 is not a network interface"))
-        #expect(try two.choose("fd00::1").warning.contains("--listen [::]:7377"))
+        #expect(try two.chooseAddress("eth1:7377") == .init(address: "10.0.0.2:7377"))
+        #expect(try two.chooseAddress("db.example.org") == .init(address: "db.example.org:7377"))
+        #expect(try two.chooseAddress("eth9").warning.contains("eth9 is not a network interface"))
+        #expect(try two.chooseAddress("fd00::1").warning.contains("--listen [::]:7377"))
         for (advertising, wish) in [
             (two, "10.0.0.3"), (two, "10.0.0.1:1"), (host("10.0.0.1", listen: "127.0.0.1"), "10.0.0.1"),
             (host("10.0.0.1", listen: "127.0.0.1"), "db.example.org"),
         ] {
-            #expect(try advertising.choose(wish).warning.contains("does not listen on \(wish)"))
+            #expect(try advertising.chooseAddress(wish).warning.contains("does not listen on \(wish)"))
         }
     }
 

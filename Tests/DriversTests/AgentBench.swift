@@ -29,8 +29,8 @@ final class FakeRunner: Runner {
 
     init(_ time: any Time) { self.time = time }
 
-    func begin(keeping tasks: [TaskID], changed: @escaping () -> Void) { self.changed = changed }
-    func prepare(
+    func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) { self.changed = changed }
+    func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
         prepared.append(launch)
@@ -38,22 +38,22 @@ final class FakeRunner: Runner {
         self.credentials.append(credentials != nil)
         time.after(.zero) { [facts] in done(.success(facts)) }
     }
-    func start(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+    func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         log.append("start")
         self.events[launch.task] = events
         time.after(.zero) { events(.started(pid: 77)) }
     }
-    func adopt(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+    func adoptTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         log.append("adopt")
         self.events[launch.task] = events
         let event = adopted[launch.task] ?? .failed(reason: "no trace")
         time.after(.zero) { events(event) }
     }
-    func stop(_ task: TaskID, grace: Duration) {
+    func stopTask(_ task: TaskID, grace: Duration) {
         log.append("stop \(grace.milliseconds)")
         time.after(.zero) { self.events[task]?(.ended(code: 143, reason: "")) }
     }
-    func kill(_ task: TaskID) { log.append("kill") }
+    func killTask(_ task: TaskID) { log.append("kill") }
     func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution {
         let made = FakeExecution(launch, events)
         execution = made
@@ -90,7 +90,7 @@ final class FakeReading: LogReading {
     }
     func pause() { log.append("pause") }
     func resume() { log.append("resume") }
-    func stop() { log.append("stop") }
+    func stopReading() { log.append("stop") }
 }
 
 final class FakeExecution: Execution {
@@ -101,7 +101,7 @@ final class FakeExecution: Execution {
         self.launch = launch
         self.events = events
     }
-    func input(_ bytes: Bytes) { log.append("input \(bytes.text ?? "")") }
+    func writeInput(_ bytes: Bytes) { log.append("input \(bytes.text ?? "")") }
     func endInput() { log.append("end") }
     func resize(_ size: WindowSize) { log.append("resize \(size.rows)x\(size.columns)") }
     func signal(_ number: Int32) { log.append("signal \(number)") }
@@ -123,14 +123,14 @@ final class FakeTaskFiles: TaskFiles {
     /// The number of writes that will fail.
     var failures = 0
 
-    func prepare(_ task: TaskID, _ files: [TaskFile], required: Bool) throws(SystemError) -> TaskFolders {
+    func prepareFiles(_ task: TaskID, _ files: [TaskFile], required: Bool) throws(SystemError) -> TaskFolders {
         mounted.insert(task)
         log.append(required ? "prepare required" : "prepare preferred")
-        try publish(task, files)
+        try publishFiles(task, files)
         return folders(task)
     }
-    func adopt(_ task: TaskID) -> TaskFolders? { mounted.contains(task) ? folders(task) : nil }
-    func publish(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
+    func adoptFiles(_ task: TaskID) -> TaskFolders? { mounted.contains(task) ? folders(task) : nil }
+    func publishFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
         if failures > 0 {
             failures -= 1
             throw SystemError("write", "\(task)", code: ENOMEM, detail: "no memory")
@@ -145,11 +145,11 @@ final class FakeTaskFiles: TaskFiles {
         owners[task] = files.map(\.uid)
     }
     func protection(of task: TaskID) -> Protection { mounted.contains(task) ? .weak : .unspecified }
-    func wipe(_ task: TaskID) {
+    func wipeFiles(_ task: TaskID) {
         mounted.remove(task)
         wiped.append(task)
     }
-    func sweep(keeping tasks: [TaskID]) { kept.append(tasks) }
+    func wipeOrphanedFiles(keeping tasks: [TaskID]) { kept.append(tasks) }
     private func folders(_ task: TaskID) -> TaskFolders {
         TaskFolders(secrets: "/m/\(task)/secrets", configs: "/m/\(task)/configs")
     }
@@ -174,17 +174,17 @@ final class FakeLink: AgentLink {
 
     init(_ time: any Time) { self.time = time }
 
-    func dial(_ manager: ManagerAddress) { dialled.append(manager) }
+    func dialManager(_ manager: ManagerAddress) { dialled.append(manager) }
     func hangUp() { hangUps += 1 }
-    func send(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
+    func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
         sent.append(Sent(type: type, stream: stream, flags: flags, body: body))
     }
-    func consumed(_ bytes: Int, of stream: UInt32) { credits[stream, default: 0] += bytes }
+    func returnCredit(_ bytes: Int, of stream: UInt32) { credits[stream, default: 0] += bytes }
     func heldBytes(of stream: UInt32) -> Int { held[stream] ?? 0 }
-    func finished(_ stream: UInt32) { closed.append(stream) }
-    func remember(_ managers: [ManagerAddress]) { remembered.append(managers) }
+    func closeStream(_ stream: UInt32) { closed.append(stream) }
+    func rememberManagers(_ managers: [ManagerAddress]) { remembered.append(managers) }
     /// In these tests, a delivery holds the value in the clear.
-    func open(_ value: AssignedValue, done: @escaping (SecretBox?) -> Void) {
+    func openDelivery(_ value: AssignedValue, done: @escaping (SecretBox?) -> Void) {
         let bytes = value.sealed.array
         time.after(.zero) { done(bytes.isEmpty ? nil : box(bytes)) }
     }
@@ -272,9 +272,9 @@ final class AgentBench {
 
     /// Starts the agent and opens its session.
     func register() -> Bool {
-        driver.start(managers: [Self.manager()])
+        driver.startAgent(managers: [Self.manager()])
         guard wait({ !link.dialled.isEmpty }) else { return false }
-        driver.connected()
+        driver.linkConnected()
         guard wait({ link.count(.register) == 1 }) else { return false }
         var answer = Registered()
         answer.session = session

@@ -150,7 +150,7 @@ import Wire
         bench.assign(1, task, value: (1, "first"))
         #expect(bench.wait { bench.state(task.id) == .running })
         var isDone = false
-        bench.driver.leave { isDone = true }
+        bench.driver.leaveCluster { isDone = true }
         #expect(bench.wait { isDone })
         #expect(bench.files.wiped == [task.id])
         #expect(!bench.exists("tasks/\(task.id)"))
@@ -160,9 +160,9 @@ import Wire
     @Test func `a lost link is dialled again, and an invalid message closes the link`() {
         let bench = AgentBench()
         #expect(bench.register())
-        bench.driver.lost()
+        bench.driver.linkLost()
         #expect(bench.wait { bench.link.dialled.count == 2 })
-        bench.driver.connected()
+        bench.driver.linkConnected()
         bench.driver.received(.registered, stream: 1, flags: [], [0xFF])
         #expect(bench.link.hangUps == 1)
         #expect(bench.wait { bench.link.dialled.count == 3 })

@@ -68,7 +68,7 @@ import Wire
 
     @Test func `the loss of the link kills the program`() throws {
         let (bench, program) = try begin()
-        bench.driver.lost()
+        bench.driver.linkLost()
         #expect(program.log == ["kill"])
         let count = bench.link.sent.count
         program.events(.ended(code: 137))
@@ -89,7 +89,7 @@ import Wire
         let body = Bytes(input.encoded().map { $0 })
         bench.driver.received(.execInput, stream: 2, flags: [], body)
         #expect(try ExecInput.decode(body).data == zeros)
-        bench.driver.lost()
+        bench.driver.linkLost()
         let late = secret()
         program.events(.errorOutput(late))
         #expect(late == zeros)
@@ -135,7 +135,7 @@ import Wire
         #expect(bench.link.last(.execExit, ExecExit.self)?.code == 0)
         program.events(.output([1]))
         #expect(bench.link.count(.execOutput) == 0)
-        bench.driver.lost()
+        bench.driver.linkLost()
         #expect(program.log.isEmpty)
         program.events(.ended(code: 3))
         #expect(bench.driver.detachedExecs == 0)

@@ -74,7 +74,7 @@ import Wire
         let (given, lost) = (try read(bench, task, 2), try read(bench, task, 4))
         bench.driver.received(.logsEnd, stream: 2, flags: .end, LogsEnd().encoded())
         #expect(given.log == ["stop"] && lost.log.isEmpty)
-        bench.driver.lost()
+        bench.driver.linkLost()
         #expect(lost.log == ["stop"])
         let count = bench.link.sent.count
         for reading in [given, lost] { reading.events(lines) }

@@ -36,13 +36,13 @@ import Testing
         let writer = try BackupWriter(
             ReplicatedStore().snapshot(), head: BackupHead(), keys: ClusterKeyring(random: &generator), for: recipient,
             random: &generator)
-        return try folder.store(writer, taken: Timestamp(seconds: seconds), for: recipient)
+        return try folder.storeBackup(writer, taken: Timestamp(seconds: seconds), for: recipient)
     }
 
     @Test func `a restored cluster keeps the lost cluster's backups`() throws {
         try store(1000, in: folder(of: 2))
         let restored = folder(of: 1001)
-        #expect(restored.left(of: .seconds(3600), for: recipient, at: Timestamp(seconds: 1001)) == .zero)
+        #expect(restored.timeUntilDue(of: .seconds(3600), for: recipient, at: Timestamp(seconds: 1001)) == .zero)
         for time in [2000, 3000] as [UInt64] { try store(time, in: restored) }
         #expect(try linux.files.list("\(temporary.path)/disk").count == 2)
     }
@@ -73,7 +73,7 @@ import Testing
     @Test func `only one of several managers that share a folder stores backups`() throws {
         let (first, second) = (folder(of: 1), folder(of: 2))
         func left(_ folder: BackupFolder, _ seconds: UInt64, for recipient: BackupRecipient? = nil) -> Duration {
-            folder.left(of: .seconds(1000), for: recipient ?? self.recipient, at: Timestamp(seconds: seconds))
+            folder.timeUntilDue(of: .seconds(1000), for: recipient ?? self.recipient, at: Timestamp(seconds: seconds))
         }
         try store(5000, in: first)
         #expect(left(first, 5400) == .seconds(600) && left(second, 5400) == .seconds(700))

@@ -24,10 +24,10 @@ import Testing
         next.incarnation = Incarnation(random: &generator)
         new = next
         let state = StateDirectory(linux, folder["state"])
-        try state.open()
-        try state.begin(identity, keyring)
+        try state.openAndLock()
+        try state.createNode(identity, keyring)
         for name in ["log", "snapshots"] { try put("old", "state/\(name)") }
-        let waiting = try StateDirectory.prepare(linux.files, folder["state"], next.incarnation)
+        let waiting = try StateDirectory.prepareLogFolders(linux.files, folder["state"], next.incarnation)
         try linux.files.replace("\(waiting.log)/new", with: [1], mode: 0o600)
         try linux.files.replace("\(waiting.snapshots)/new", with: [1], mode: 0o600)
     }
@@ -40,7 +40,7 @@ import Testing
         try ["log", "snapshots"].map { try linux.files.list(folder["state/\($0)"]) }
     }
 
-    private func start() throws -> NodeIdentity? { try StateDirectory(linux, folder["state"]).load()?.0 }
+    private func start() throws -> NodeIdentity? { try StateDirectory(linux, folder["state"]).loadNode()?.0 }
 
     @Test func `without the new identity the old log stays`() throws {
         #expect(try start() == old)

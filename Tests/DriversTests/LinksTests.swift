@@ -20,33 +20,33 @@ private final class StalledConnection: Connection {
     var credentials: Credentials? { nil }
     var pendingBytes: Int { 0 }
     init(_ peer: SocketAddress) { self.peer = peer }
-    func start(_ events: any ConnectionEvents) {}
+    func startEvents(_ events: any ConnectionEvents) {}
     func write(_ pieces: [Bytes]) {}
     func write(wiping pieces: [Bytes]) {}
     func pause() {}
     func resume() {}
-    func end() {}
+    func endWriting() {}
     func close() {}
     func abort() { wasAborted = true }
 }
 
 /// The node that owns the links, with a node table that the test fills.
 private final class Table: LinksEvents {
-    func turnedAway(_ manager: CertifiedNode, _ peer: Peer) {}
+    func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer) {}
     var managersKnownAt = Timestamp.zero
     var isLed = true
     var rows: [NodeID: Node] = [:]
     var isManager = true
     func row(of node: NodeID) -> Node? { rows[node] }
-    func token(_ handle: Handle) -> JoinSecret? { nil }
+    func joinToken(_ handle: Handle) -> JoinSecret? { nil }
     var keys: ClusterKeyring?
     var closed: [Peer] = []
     var messages: [(message: Multiplexer.Incoming, peer: Peer)] = []
     func linkKey(_ epoch: UInt32) -> SecretBox? { keys?.linkKeys.key(of: epoch) }
-    func opened(_ peer: Peer) {}
-    func closed(_ peer: Peer) { closed.append(peer) }
-    func message(_ message: Multiplexer.Incoming, from peer: Peer) { messages.append((message, peer)) }
-    func enrol(_ enrol: Enrol, token: Handle, peer: Peer) {}
+    func linkOpened(_ peer: Peer) {}
+    func linkClosed(_ peer: Peer) { closed.append(peer) }
+    func frameReceived(_ message: Multiplexer.Incoming, from peer: Peer) { messages.append((message, peer)) }
+    func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer) {}
 }
 
 /// A manager's links, and a cluster that certifies any node that a test needs.
@@ -132,7 +132,7 @@ private struct World {
     /// Checks the guest as a dialler, and returns the accepted peer; throws if it is refused.
     func judge(_ guest: Guest) throws -> Peer {
         let peer = peer(guest)
-        try links.judge(guest.payload, key: guest.key, hello: guest.hello, peer: peer)
+        try links.judgeInitiator(guest.payload, key: guest.key, hello: guest.hello, peer: peer)
         return peer
     }
 
@@ -143,7 +143,7 @@ private struct World {
         var payload = ResponderPayload()
         payload.certificate = guest.payload.certificate
         payload.issuer = guest.payload.issuer
-        _ = try links.judge(payload, key: guest.key, peer: peer)
+        _ = try links.judgeResponder(payload, key: guest.key, peer: peer)
     }
 
     private func peer(_ guest: Guest) -> Peer {
@@ -286,53 +286,53 @@ private struct World {
         let world = try World()
         let (links, theirs, node) = try world.worker()
         let listener = try world.host.network.listen(.tcp(host: "127.0.0.1", port: 0), ListenOptions()) {
-            world.links.accept($0)
+            world.links.acceptConnection($0)
         }
         defer { listener.close() }
         defer {
-            links.stop()
-            world.links.stop()
+            links.closeAllLinks()
+            world.links.closeAllLinks()
         }
-        links.dial(world.identity.nodeID, "\(listener.address)")
+        links.dialNode(world.identity.nodeID, "\(listener.address)")
         must(world.wait { world.links.peers[node] != nil && links.peers[world.identity.nodeID] != nil })
         let (manager, worker) = (world.links.peers[node], links.peers[world.identity.nodeID])
         // The manager needs the connection and asks the worker, since only the worker can dial. Callers that arrive in
         // the meantime share it.
         var got: [Port?] = []
-        for _ in 0..<3 { manager?.bulk { got.append($0) } }
+        for _ in 0..<3 { manager?.openBulkPort { got.append($0) } }
         must(world.wait { got.count == 3 })
         let far = try #require(got[0] as? Peer)
         #expect(got.allSatisfy { $0 === far } && far !== manager && far.isBulk && far.node == node)
         let stream = far.openStream()
-        far.send(.execStart, stream: stream, ExecStart().encoded())
+        far.sendFrame(.execStart, stream: stream, ExecStart().encoded())
         must(world.wait { !theirs.messages.isEmpty })
         let near = try #require(theirs.messages.first?.peer)
         #expect(near.isBulk && near !== worker && theirs.messages[0].message.type == .execStart)
         // The other end already has the connection.
         var own: Port?
-        worker?.bulk { own = $0 }
+        worker?.openBulkPort { own = $0 }
         #expect(own === near)
         // An end that considers the connection stale asks the dialler, which keeps it: the open stream is not lost.
         far.staleLimit = .zero
-        manager?.bulk { got.append($0) }
+        manager?.openBulkPort { got.append($0) }
         must(world.wait { got.count == 4 })
         #expect(got[3] === far && far.isOpen && near.isOpen)
         // The connection becomes idle only when its last stream ends.
         near.idleLimit = .milliseconds(1)
-        near.send(.execExit, stream: stream, flags: [.end, .response], ExecExit().encoded())
+        near.sendFrame(.execExit, stream: stream, flags: [.end, .response], ExecExit().encoded())
         must(world.wait { world.table.closed.contains { $0 === far } && theirs.closed.contains { $0 === near } })
         #expect(manager?.isOpen == true && worker?.isOpen == true)
         // A new bulk connection is dialled on demand.
         var again: Port?
-        worker?.bulk { again = $0 }
+        worker?.openBulkPort { again = $0 }
         must(world.wait { again != nil })
         #expect(again !== near)
         // Closing the link closes both connections.
-        worker?.close()
+        worker?.closeChannel()
         must(world.wait { theirs.closed.count == 3 && world.table.closed.count == 3 })
         #expect(again?.isOpen == false)
         var late: [Port?] = []
-        worker?.bulk { late.append($0) }
+        worker?.openBulkPort { late.append($0) }
         #expect(late.count == 1 && late[0] == nil)
     }
 
@@ -340,36 +340,36 @@ private struct World {
         let world = try World()
         let (links, _, node) = try world.worker()
         let listener = try world.host.network.listen(.tcp(host: "127.0.0.1", port: 0), ListenOptions()) {
-            world.links.accept($0)
+            world.links.acceptConnection($0)
         }
         defer { listener.close() }
-        defer { for links in [links, world.links] { links.stop() } }
-        links.dial(world.identity.nodeID, "\(listener.address)")
+        defer { for links in [links, world.links] { links.closeAllLinks() } }
+        links.dialNode(world.identity.nodeID, "\(listener.address)")
         must(world.wait { world.links.peers[node] != nil })
         // Only the link itself retains the port.
         var number: UInt64?
-        world.links.peers[node]?.bulk { number = $0?.number }
+        world.links.peers[node]?.openBulkPort { number = $0?.number }
         must(world.wait { number != nil })
-        world.links.peers[node]?.close()
+        world.links.peers[node]?.closeChannel()
         must(world.wait { world.table.closed.contains { $0.number == number } })
     }
 
     @Test func `when all channels together hold too much, the worker with the most is disconnected`() throws {
         let world = try World()
         let listener = try world.host.network.listen(.tcp(host: "127.0.0.1", port: 0), ListenOptions()) {
-            world.links.accept($0)
+            world.links.acceptConnection($0)
         }
         defer { listener.close() }
         let (greedy, modest) = (try world.worker(), try world.worker())
-        defer { for links in [greedy.links, modest.links, world.links] { links.stop() } }
-        for worker in [greedy, modest] { worker.links.dial(world.identity.nodeID, "\(listener.address)") }
+        defer { for links in [greedy.links, modest.links, world.links] { links.closeAllLinks() } }
+        for worker in [greedy, modest] { worker.links.dialNode(world.identity.nodeID, "\(listener.address)") }
         must(world.wait { world.links.peers.count == 2 && greedy.links.peers.count == 1 })
         world.links.mostHeldBytes = 20 << 20
         let silent = try #require(greedy.links.peers[world.identity.nodeID])
         silent.connection.pause()
         let peer = try #require(world.links.peers[greedy.node])
         // Bytes that the kernel accepts do not count as held.
-        for _ in 0..<50 { peer.send(.assignment, Bytes([UInt8](repeating: 1, count: 1 << 20))) }
+        for _ in 0..<50 { peer.sendFrame(.assignment, Bytes([UInt8](repeating: 1, count: 1 << 20))) }
         must(world.wait { world.links.peers[greedy.node] == nil })
         #expect(world.links.peers[modest.node] != nil)
     }
@@ -381,7 +381,7 @@ private struct World {
             // Uses many addresses, since each address has its own limit.
             let connection = StalledConnection(.tcp(host: "192.0.2.\(number % 10)", port: 1))
             connections.append(connection)
-            world.links.accept(connection)
+            world.links.acceptConnection(connection)
         }
         #expect(connections.prefix(10).allSatisfy { $0.wasAborted })
         #expect(connections.dropFirst(10).allSatisfy { !$0.wasAborted })
@@ -410,46 +410,46 @@ private func must(_ truth: Bool, at place: SourceLocation = #_sourceLocation) { 
     let one = SocketAddress.tcp(host: "192.0.2.1", port: 1)
     let other = SocketAddress.tcp(host: "192.0.2.2", port: 1)
     var gate = Gate()
-    for _ in 0..<Gate.mostOpening { must(gate.admits(one, at: .zero)) }
-    must(!gate.admits(one, at: .zero))
-    must(gate.admits(other, at: .zero))
-    gate.settled(one)
-    must(gate.admits(one, at: .zero))
+    for _ in 0..<Gate.mostOpening { must(gate.admitsConnection(one, at: .zero)) }
+    must(!gate.admitsConnection(one, at: .zero))
+    must(gate.admitsConnection(other, at: .zero))
+    gate.handshakeEnded(one)
+    must(gate.admitsConnection(one, at: .zero))
     var bucket = Gate()
     var admitted = 0
-    for _ in 0..<1000 where bucket.admits(one, at: .zero) {
+    for _ in 0..<1000 where bucket.admitsConnection(one, at: .zero) {
         admitted += 1
-        bucket.settled(one)
+        bucket.handshakeEnded(one)
     }
     #expect(admitted == Int(Gate.burst))
-    must(bucket.admits(one, at: Moment(milliseconds: 100)))
+    must(bucket.admitsConnection(one, at: Moment(milliseconds: 100)))
     // Nodes that authenticate can connect by the thousand from one address.
     var nodes = Gate()
     for _ in 0..<1000 {
-        must(nodes.admits(one, at: .zero))
-        nodes.settled(one, isKnown: true)
+        must(nodes.admitsConnection(one, at: .zero))
+        nodes.handshakeEnded(one, isKnown: true)
     }
 }
 
 @Test func `the same warning about the same address is logged once a minute`() {
     let one = SocketAddress.tcp(host: "192.0.2.1", port: 1)
     var gate = Gate()
-    must(gate.isNews("refused", of: one, at: .zero))
-    must(!gate.isNews("refused", of: .tcp(host: "192.0.2.1", port: 2), at: Moment(milliseconds: 59_000)))
-    must(gate.isNews("refused", of: .tcp(host: "192.0.2.2", port: 1), at: .zero))
-    must(gate.isNews("silent", of: one, at: .zero))
-    must(gate.isNews("refused", of: one, at: Moment(milliseconds: 60_000)))
+    must(gate.isWorthLogging("refused", of: one, at: .zero))
+    must(!gate.isWorthLogging("refused", of: .tcp(host: "192.0.2.1", port: 2), at: Moment(milliseconds: 59_000)))
+    must(gate.isWorthLogging("refused", of: .tcp(host: "192.0.2.2", port: 1), at: .zero))
+    must(gate.isWorthLogging("silent", of: one, at: .zero))
+    must(gate.isWorthLogging("refused", of: one, at: Moment(milliseconds: 60_000)))
     // Warnings about many addresses are logged up to a limit, and again after a minute.
     let crowd = (0..<Gate.mostTold).map { SocketAddress.tcp(host: "198.51.100.\($0)", port: 1) }
-    #expect(crowd.count { gate.isNews("refused", of: $0, at: Moment(milliseconds: 60_000)) } < crowd.count)
-    must(gate.isNews("refused", of: crowd[0], at: Moment(milliseconds: 120_000)))
+    #expect(crowd.count { gate.isWorthLogging("refused", of: $0, at: Moment(milliseconds: 60_000)) } < crowd.count)
+    must(gate.isWorthLogging("refused", of: crowd[0], at: Moment(milliseconds: 120_000)))
 }
 
 @Test func `a first handshake message counts as a replay until two generations have passed`() {
     var gate = Gate()
-    must(gate.isFresh(Bytes([1]), at: .zero))
-    must(!gate.isFresh(Bytes([1]), at: Moment(milliseconds: 31_000)))
-    must(!gate.isFresh(Bytes([1]), at: Moment(milliseconds: 32_000)))
-    must(gate.isFresh(Bytes([2]), at: Moment(milliseconds: 62_000)))
-    must(gate.isFresh(Bytes([1]), at: Moment(milliseconds: 93_000)))
+    must(gate.isFreshOpening(Bytes([1]), at: .zero))
+    must(!gate.isFreshOpening(Bytes([1]), at: Moment(milliseconds: 31_000)))
+    must(!gate.isFreshOpening(Bytes([1]), at: Moment(milliseconds: 32_000)))
+    must(gate.isFreshOpening(Bytes([2]), at: Moment(milliseconds: 62_000)))
+    must(gate.isFreshOpening(Bytes([1]), at: Moment(milliseconds: 93_000)))
 }

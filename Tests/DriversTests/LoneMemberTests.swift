@@ -57,7 +57,7 @@ import Testing
             let writer = try BackupWriter(
                 store.snapshot(), head: BackupHead(), keys: ClusterKeyring(random: &generator), for: recipient,
                 random: &generator)
-            _ = try backups.store(writer, taken: Timestamp(seconds: seconds), for: recipient)
+            _ = try backups.storeBackup(writer, taken: Timestamp(seconds: seconds), for: recipient)
         }
         try backUp(ReplicatedStore(), at: 1000)
         let good = try linux.files.list(backups.path)
@@ -119,7 +119,7 @@ import Testing
         let member = try Member.open(
             environment: linux, logger: logger, identity: identity, keys: keys, stateDirectory: folder.path,
             founding: Configuration(voters: [MemberID(1)]))
-        member.start()
+        member.startTicking()
         member.campaign()
         try #require(
             wait(until: {
@@ -133,7 +133,7 @@ import Testing
     /// Waits for `condition` while storage's timers run a hundred times as fast.
     private func hurry(_ member: Member, until condition: () -> Bool) -> Bool {
         wait {
-            for _ in 0..<100 { member.tell(.tick) }
+            for _ in 0..<100 { member.stepStorage(.tick) }
             return condition()
         }
     }

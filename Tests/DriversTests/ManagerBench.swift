@@ -40,17 +40,17 @@ final class TestPort: Port {
         defer { next += 2 }
         return next
     }
-    override func send(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
+    override func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
         sent.append(Sent(type: type, stream: stream, flags: flags, body: body))
     }
     override var isFull: Bool { isUnread }
-    override func consumed(_ bytes: Int, of stream: UInt32) { credits[stream, default: 0] += bytes }
+    override func returnCredit(_ bytes: Int, of stream: UInt32) { credits[stream, default: 0] += bytes }
     override func heldBytes(of stream: UInt32) -> Int { held[stream] ?? 0 }
     override func closeStream(_ stream: UInt32) {
         closed.insert(stream)
         held[stream] = nil
     }
-    override func close(_ failure: Failure?) {
+    override func closeChannel(_ failure: Failure?) {
         farewell = failure
         isOpen = false
     }
@@ -77,8 +77,8 @@ final class ManagerBench {
         let (identity, keyring) = Joining.found(
             name: "m1", address: "192.0.2.1:7377", at: linux.time.wallClock, from: &generator)
         state = StateDirectory(linux, folder["state"])
-        try state.open()
-        try state.begin(identity, keyring)
+        try state.openAndLock()
+        try state.createNode(identity, keyring)
         let links = try Links(environment: linux, logger: logger, identity: identity, keyring: keyring)
         manager = try Manager(
             environment: linux, logger: logger, identity: identity, keyring: keyring, state: state, links: links)

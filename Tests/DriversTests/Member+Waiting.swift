@@ -12,7 +12,7 @@ extension Member {
         proposal.time = time ?? loop.wallClock
         proposal.command = command
         var result: Result<Applied, Failure>?
-        propose(proposal) { result = $0 }
+        proposeEntry(proposal) { result = $0 }
         try #require(loop.run(until: { result != nil }, limit: .seconds(60)))
         #expect(try result?.get().outcome.failure == nil)
     }
@@ -20,7 +20,7 @@ extension Member {
     /// Stops, and runs the loop until the log is closed.
     func stop(on loop: Loop) {
         var isStopped = false
-        stop { isStopped = true }
+        stopMember { isStopped = true }
         #expect(loop.run(until: { isStopped }, limit: .seconds(60)))
     }
 }

@@ -30,11 +30,11 @@ import Testing
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
         let port = TestPort(NodeID(high: 1, low: 1))
-        member.transfers.offered(Self.offer(5), from: MemberID(1), port, 1)
+        member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), port, 1)
         #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .unspecified)
         let count = SnapshotTransfers.mostPortions + 1
         var consumed = 0
-        for _ in 0..<count { member.transfers.received(SnapshotChunk(), port, 1) { consumed += 1 } }
+        for _ in 0..<count { member.transfers.receiveChunk(SnapshotChunk(), port, 1) { consumed += 1 } }
         #expect(linux.loop.run(until: { consumed == count }))
         #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused)
         member.stop(on: linux.loop)
@@ -45,13 +45,13 @@ import Testing
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
         let port = TestPort(NodeID(high: 1, low: 1))
-        member.transfers.offered(Self.offer(5), from: MemberID(1), port, 1)
+        member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), port, 1)
         // This chunk is invalid, but the member finds that out only after the next offer.
         var chunk = SnapshotChunk()
         chunk.data = Bytes([UInt8](repeating: 255, count: 64))
         var isConsumed = false
-        member.transfers.received(chunk, port, 1) { isConsumed = true }
-        member.transfers.offered(Self.offer(6), from: MemberID(1), port, 3)
+        member.transfers.receiveChunk(chunk, port, 1) { isConsumed = true }
+        member.transfers.receiveOffer(Self.offer(6), from: MemberID(1), port, 3)
         #expect(linux.loop.run(until: { isConsumed }))
         #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .unspecified)
         member.stop(on: linux.loop)
@@ -62,12 +62,12 @@ import Testing
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
         let port = TestPort(NodeID(high: 1, low: 1))
-        member.transfers.offered(Self.offer(5), from: MemberID(1), port, 1)
+        member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), port, 1)
         var chunk = SnapshotChunk()
         // One piece of four bytes.
         chunk.data = [8, 0, 0, 0, 1, 2, 3, 4]
         chunk.last = true
-        member.transfers.received(chunk, port, 1) {}
+        member.transfers.receiveChunk(chunk, port, 1) {}
         #expect(linux.loop.run(until: { port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused }))
         #expect(linux.loop.run(until: { (try? linux.files.list(folder["snapshots"]))?.isEmpty == true }))
         member.stop(on: linux.loop)
@@ -87,7 +87,7 @@ import Testing
             message.term = Term(term)
             message.life = 1
             fill(&message)
-            member.received(message)
+            member.receiveRaftMessage(message)
         }
         hear(.preVoteResponse, from: 1, term: 1)
         #expect(
@@ -100,7 +100,7 @@ import Testing
         var result: Result<Applied, Failure>?
         var proposal = Proposal()
         proposal.command = .removeNode(RemoveNode())
-        member.propose(proposal) { result = $0 }
+        member.proposeEntry(proposal) { result = $0 }
         // While this member was stalled, the others elected a leader, which then handed over.
         func lead(_ from: UInt64, _ term: UInt64, after index: UInt64, of logTerm: UInt64, commit: UInt64) {
             hear(.append, from: from, term: term) {

@@ -43,7 +43,7 @@ import Wire
                 answer.term = member.consensus.term
                 answer.index = member.consensus.last
                 answer.life = 1
-                member.received(answer)
+                member.receiveRaftMessage(answer)
             }
             return member.consensus.configuration.voters.contains(next.member)
         }

@@ -16,8 +16,8 @@ import Testing
     private func refusal(_ path: String) -> Failure? {
         do throws(Failure) {
             let state = StateDirectory(linux, path)
-            try state.open()
-            _ = try state.load()
+            try state.openAndLock()
+            _ = try state.loadNode()
             return nil
         } catch {
             return error
@@ -30,14 +30,14 @@ import Testing
         let (identity, keyring) = Joining.found(
             name: "m1", address: "192.0.2.1:7377", at: linux.time.wallClock, from: &generator)
         let state = StateDirectory(linux, path)
-        try state.open()
-        try state.begin(identity, keyring)
+        try state.openAndLock()
+        try state.createNode(identity, keyring)
     }
 
     @Test func `another daemon's directory is a conflict`() throws {
         let folder = TemporaryFolder("state")
         let state = StateDirectory(linux, folder.path)
-        try state.open()
+        try state.openAndLock()
         #expect(refusal(folder.path)?.code == .conflict)
         withExtendedLifetime(state) {}
     }
@@ -95,8 +95,8 @@ import Testing
         // A hard link to the same key.
         #expect(unsafe link(folder["unlock"], folder["unlock.copy.other"]) == 0)
         let state = StateDirectory(linux, folder.path)
-        try state.open()
-        try state.discard()
+        try state.openAndLock()
+        try state.discardNode()
         #expect(try linux.files.list(folder.path) == ["LOCK"])
     }
 
@@ -141,8 +141,8 @@ import Testing
         try linux.files.replace(folder["unlock.x/y"], with: [1], mode: 0o600)
         do {
             let state = StateDirectory(linux, folder.path)
-            try state.open()
-            #expect(throws: SystemError.self) { try state.discard() }
+            try state.openAndLock()
+            #expect(throws: SystemError.self) { try state.discardNode() }
         }
         try linux.files.removeTree(folder["unlock.x"])
         #expect(refusal(folder.path) == nil)
@@ -152,7 +152,7 @@ import Testing
     @Test func `a directory whose lock file was removed still has one owner`() throws {
         let folder = TemporaryFolder("state")
         let state = StateDirectory(linux, folder.path)
-        try state.open()
+        try state.openAndLock()
         try linux.files.remove(folder["LOCK"])
         #expect(refusal(folder.path)?.code == .conflict)
         withExtendedLifetime(state) {}

@@ -6,7 +6,7 @@ import Testing
 
 @Test func `a task's user is a number or a name of this host`() throws {
     func resolve(_ text: String) throws -> [UInt32] {
-        let user = try UserTable.resolve(text, in: LinuxFiles())
+        let user = try UserTable.resolveUser(text, in: LinuxFiles())
         return [user.uid, user.gid]
     }
     #expect(try resolve("54321") == [54321, 54321])

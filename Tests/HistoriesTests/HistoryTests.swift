@@ -96,10 +96,10 @@ import Testing
     @Test func `each secret is checked separately`() {
         var history = History()
         for name in ["one", "two"] {
-            history.end(history.begin(name, client: 1, .create), .present(version: 1, revision: 5))
+            history.recordAnswer(history.recordRequest(name, client: 1, .create), .present(version: 1, revision: 5))
         }
         #expect(history.verdict() == .linearizable)
-        history.end(history.begin("two", client: 1, .read), .absent)
+        history.recordAnswer(history.recordRequest("two", client: 1, .read), .absent)
         guard case .contradiction(let what) = history.verdict() else {
             Issue.record("a stale absence was explained")
             return

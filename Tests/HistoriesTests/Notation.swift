@@ -21,7 +21,7 @@ extension History {
                     case "read": .read
                     default: preconditionFailure("\(word) is not a request")
                     }
-                asked[client] = begin("s", client: Int(client.asciiValue!), request)
+                asked[client] = recordRequest("s", client: Int(client.asciiValue!), request)
             } else {
                 let answer: Answer =
                     switch parts[0] {
@@ -31,7 +31,7 @@ extension History {
                     case "lost": .unknown
                     default: .present(version: UInt64(parts[0])!, revision: number)
                     }
-                end(asked.removeValue(forKey: client)!, answer)
+                recordAnswer(asked.removeValue(forKey: client)!, answer)
             }
         }
     }

@@ -25,17 +25,17 @@ import Testing
                     guard sent < operations else { continue }
                     let (key, request) = (Int(random.below(UInt64(keys))), choose(registers))
                     sent += 1
-                    asked[client] = (history.begin("s\(key)", client: client, request), key, request, nil)
+                    asked[client] = (history.recordRequest("s\(key)", client: client, request), key, request, nil)
                     continue
                 }
                 if let answer = open.answer {
-                    history.end(open.ticket, random.below(1000) < losses ? .unknown : answer)
+                    history.recordAnswer(open.ticket, random.below(1000) < losses ? .unknown : answer)
                     asked[client] = nil
                     continue
                 }
                 // The request is executed here; sometimes it never is, and the client gets no answer.
                 if random.below(1000) < losses {
-                    history.end(open.ticket, .unknown)
+                    history.recordAnswer(open.ticket, .unknown)
                     asked[client] = nil
                     continue
                 }
@@ -78,7 +78,8 @@ import Testing
     private static func isExplained(_ left: [History.Operation], _ register: Register) -> Bool {
         guard let first = left.map(\.end).min(), first != .max else { return true }
         return left.indices.contains { place in
-            guard left[place].begin < first, let next = register.after(left[place].request, left[place].answer) else {
+            guard left[place].begin < first, let next = register.applying(left[place].request, left[place].answer)
+            else {
                 return false
             }
             var rest = left

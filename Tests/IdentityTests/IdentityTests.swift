@@ -41,7 +41,7 @@ private struct Fixture {
     var anchor: Anchor { Anchor(clusterID: cluster, rootKey: root.publicKey) }
 
     func check(_ certificate: Bytes, _ issuer: Bytes, at moment: Timestamp = now) throws -> CertifiedNode {
-        try anchor.check(certificate: certificate, issuer: issuer, at: moment)
+        try anchor.checkChain(certificate: certificate, issuer: issuer, at: moment)
     }
 }
 
@@ -58,7 +58,7 @@ private struct Fixture {
     #expect(throws: IdentityError.self) { try other.check(it.certificate, it.issuer) }
     #expect(throws: IdentityError.self) {
         try Anchor(clusterID: other.cluster, rootKey: it.root.publicKey)
-            .check(certificate: it.certificate, issuer: it.issuer, at: now)
+            .checkChain(certificate: it.certificate, issuer: it.issuer, at: now)
     }
     #expect(throws: IdentityError.self) { try it.check(it.certificate, it.certificate) }
     #expect(throws: IdentityError.self) { try it.check(it.issuer, it.issuer) }
@@ -113,24 +113,26 @@ private struct Fixture {
     row.key = it.key.publicKey.bytes
     row.serial = it.serial
     row.ticket = Handle(random: &random)
-    try found.check(against: row, handle: row.ticket, at: now)
-    #expect(throws: IdentityError.notListed("node")) { try found.check(against: nil, handle: row.ticket, at: now) }
+    try found.checkListed(against: row, handle: row.ticket, at: now)
+    #expect(throws: IdentityError.notListed("node")) {
+        try found.checkListed(against: nil, handle: row.ticket, at: now)
+    }
     #expect(throws: IdentityError.notListed("ticket")) {
-        try found.check(against: row, handle: Handle(random: &random), at: now)
+        try found.checkListed(against: row, handle: Handle(random: &random), at: now)
     }
     var renewed = row
     renewed.serial = Serial(random: &random)
     #expect(throws: IdentityError.notListed("serial")) {
-        try found.check(against: renewed, handle: row.ticket, at: now)
+        try found.checkListed(against: renewed, handle: row.ticket, at: now)
     }
     renewed.previousSerial = it.serial
     renewed.previousUntil = now
-    try found.check(against: renewed, handle: row.ticket, at: now)
+    try found.checkListed(against: renewed, handle: row.ticket, at: now)
     #expect(throws: IdentityError.notListed("serial")) {
-        try found.check(against: renewed, handle: row.ticket, at: Timestamp(seconds: now.seconds + 1))
+        try found.checkListed(against: renewed, handle: row.ticket, at: Timestamp(seconds: now.seconds + 1))
     }
     row.key = AgreementKey(random: &random).publicKey.bytes
-    #expect(throws: IdentityError.notListed("key")) { try found.check(against: row, handle: row.ticket, at: now) }
+    #expect(throws: IdentityError.notListed("key")) { try found.checkListed(against: row, handle: row.ticket, at: now) }
 }
 
 @Test func `a token parses from its text in either case, and printing it reveals no secret`() throws {
@@ -166,10 +168,10 @@ private struct Fixture {
     var enrol = Enrol()
     enrol.key = AgreementKey(random: &random).publicKey.bytes
     enrol.sign(by: token)
-    try enrol.check(tokenKey: token.signingKey.publicKey.bytes)
+    try enrol.checkTokenSignature(tokenKey: token.signingKey.publicKey.bytes)
     var other = enrol
     other.key = AgreementKey(random: &random).publicKey.bytes
-    #expect(throws: IdentityError.self) { try other.check(tokenKey: token.signingKey.publicKey.bytes) }
+    #expect(throws: IdentityError.self) { try other.checkTokenSignature(tokenKey: token.signingKey.publicKey.bytes) }
 }
 
 @Test func `a ticket's key depends only on its handle and the link key`() {

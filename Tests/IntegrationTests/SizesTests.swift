@@ -84,7 +84,7 @@ struct SizesTests {
         for _ in 0..<Caution.crashes {
             await #expect(processExitsWith: .failure) { [path = path as String, words = words as [String]] in
                 let duty = Duty(.saving, try #require(ServiceID(words[0])), UInt64(words[1]).map { Revision($0) })
-                let (caution, loop) = (try CrashFile(path).open(), Loop())
+                let (caution, loop) = (try CrashFile(path).startRecording(), Loop())
                 // On a separate thread, as when a snapshot is written.
                 let thread = loop.makeSerial("snapshots", bound: 1)
                 thread.submit({ caution.during(duty) { _ = words[words.count] } }, done: {})

@@ -77,12 +77,12 @@ extension Ends: Equatable {
     let ends = try #require(try first.run())
     var acceptor = LinkHandshake(accept: first.acceptorsIdentity)
     let opening = LinkHello.byteCount + 2 + Int(ends.toAcceptor[LinkHello.byteCount + 1])
-    guard case .key? = try acceptor.receive(Bytes(ends.toAcceptor[..<opening])) else {
+    guard case .key? = try acceptor.receiveHandshakeBytes(Bytes(ends.toAcceptor[..<opening])) else {
         Issue.record("no question for the key")
         return
     }
     var generator = SecureGenerator()
-    guard case .opening(let ephemeral)? = try acceptor.provide(first.key, payload: .init(), generator: &generator)
+    guard case .opening(let ephemeral)? = try acceptor.provideKey(first.key, payload: .init(), generator: &generator)
     else {
         Issue.record("no question for the opening")
         return
@@ -101,19 +101,19 @@ extension Ends: Equatable {
     let hello = Opening().hello.encoded()
     for length: [UInt8] in [[1, 1], [0x10, 0], [0xff, 0xff]] {
         var acceptor = LinkHandshake(accept: Opening.agreementKey())
-        _ = try acceptor.receive(hello)
+        _ = try acceptor.receiveHandshakeBytes(hello)
         var generator = SecureGenerator()
-        _ = try acceptor.provide(SecretBox(Opening.random32()), payload: .init(), generator: &generator)
-        #expect(throws: LinkError.tooLarge) { try acceptor.receive(Bytes(length)) }
+        _ = try acceptor.provideKey(SecretBox(Opening.random32()), payload: .init(), generator: &generator)
+        #expect(throws: LinkError.tooLarge) { try acceptor.receiveHandshakeBytes(Bytes(length)) }
     }
     var generator = SecureGenerator()
     var dialler = try LinkHandshake(
         dial: Opening().hello, key: SecretBox(Opening.random32()), local: Opening.agreementKey(), generator: &generator)
-    #expect(throws: LinkError.tooLarge) { try dialler.receive(Bytes([0x10, 1])) }
+    #expect(throws: LinkError.tooLarge) { try dialler.receiveHandshakeBytes(Bytes([0x10, 1])) }
     var waiting = LinkHandshake(accept: Opening.agreementKey())
-    _ = try waiting.receive(hello)
-    _ = try waiting.receive(Bytes([UInt8](repeating: 0, count: LinkHandshake.strangerBytes)))
-    #expect(throws: LinkError.tooLarge) { try waiting.receive(Bytes([0])) }
+    _ = try waiting.receiveHandshakeBytes(hello)
+    _ = try waiting.receiveHandshakeBytes(Bytes([UInt8](repeating: 0, count: LinkHandshake.strangerBytes)))
+    #expect(throws: LinkError.tooLarge) { try waiting.receiveHandshakeBytes(Bytes([0])) }
 }
 
 @Test func `a hello survives a round trip, and other bytes are refused`() throws {
@@ -135,9 +135,9 @@ extension Ends: Equatable {
     hello.wantsBulk = false
     #expect(try LinkHello(hello.encoded()) == hello)
     var stranger = LinkHandshake(accept: Opening.agreementKey())
-    #expect(throws: LinkError.notALink) { try stranger.receive(Bytes(utf8: "GE")) }
+    #expect(throws: LinkError.notALink) { try stranger.receiveHandshakeBytes(Bytes(utf8: "GE")) }
     var short = LinkHandshake(accept: Opening.agreementKey())
-    #expect(try short.receive(Bytes(utf8: "CNC")) == nil)
+    #expect(try short.receiveHandshakeBytes(Bytes(utf8: "CNC")) == nil)
 }
 
 private func == (left: LinkHandshake.Question?, right: LinkHandshake.Question?) -> Bool {

@@ -47,9 +47,9 @@ import Wire
                 var acceptor = Multiplexer(.acceptor, frameBytes: Limits.workerFrameBytes, at: .zero)
                 // A hundred of the channels were busy once, which must leave nothing behind either.
                 for size in number < 100 ? [10, 60_000] : [10] {
-                    dialler.send(.register, stream: 0, filled(size))
-                    let plain = try far.open(near.seal(dialler.take(.max)))
-                    _ = try acceptor.receive(plain, at: .zero)
+                    dialler.queueMessage(.register, stream: 0, filled(size))
+                    let plain = try far.open(near.seal(dialler.takeFrames(.max)))
+                    _ = try acceptor.receiveBytes(plain, at: .zero)
                 }
                 return (acceptor, far)
             }
@@ -67,8 +67,8 @@ import Wire
         let byBytes = try Self.measure(50) {
             try (0..<50).map { _ in
                 var worker = Multiplexer(.acceptor, frameBytes: Limits.workerFrameBytes, at: .zero)
-                _ = try worker.receive(frame(.register, stream: 0, length: Limits.workerFrameBytes), at: .zero)
-                for _ in 1..<Limits.workerFrameBytes { _ = try worker.receive(filled(1), at: .zero) }
+                _ = try worker.receiveBytes(frame(.register, stream: 0, length: Limits.workerFrameBytes), at: .zero)
+                for _ in 1..<Limits.workerFrameBytes { _ = try worker.receiveBytes(filled(1), at: .zero) }
                 #expect(worker.heldBytes == Limits.workerFrameBytes - 1)
                 return worker
             }
@@ -82,10 +82,10 @@ import Wire
                 for _ in 0..<1024 {
                     let part = frame(.register, stream: 0, flags: .more, body: filled(1)).array
                     let rest = frame(.assignmentApplied, stream: 0, body: filled(60_000)).array
-                    _ = try worker.receive(Bytes(part + rest), at: .zero)
+                    _ = try worker.receiveBytes(Bytes(part + rest), at: .zero)
                 }
                 #expect(throws: LinkError.tooLarge) {
-                    try worker.receive(frame(.register, stream: 0, flags: .more, body: filled(1)), at: .zero)
+                    try worker.receiveBytes(frame(.register, stream: 0, flags: .more, body: filled(1)), at: .zero)
                 }
                 return worker
             }

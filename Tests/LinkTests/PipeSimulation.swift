@@ -69,7 +69,7 @@ struct PipeSimulation {
     ) {
         number += 1
         self[keyPath: end].sent[type.rawValue, default: []].append((number, size))
-        self[keyPath: end].multiplexer.send(type, stream: stream, flags: flags, Self.body(number, size))
+        self[keyPath: end].multiplexer.queueMessage(type, stream: stream, flags: flags, Self.body(number, size))
     }
 
     /// Sends for `rounds`, then runs until everything is delivered or the wire is cut.
@@ -120,7 +120,7 @@ struct PipeSimulation {
         if count > 0 {
             let piece = Bytes(Array(self[keyPath: from].wire.prefix(count)))
             self[keyPath: from].wire.removeFirst(count)
-            for message in try self[keyPath: to].multiplexer.receive(piece, at: now) {
+            for message in try self[keyPath: to].multiplexer.receiveBytes(piece, at: now) {
                 guard take(message, at: to) else { return false }
             }
         }
@@ -136,7 +136,7 @@ struct PipeSimulation {
         var end = self[keyPath: from]
         var header: Bytes?
         let budget = Int.random(in: 1...80, using: &random)
-        for piece in end.multiplexer.take(budget) {
+        for piece in end.multiplexer.takeFrames(budget) {
             let reached = end.left + piece.bytes.count
             end.wire += Array(piece.bytes.prefix(max(0, limit - end.left)))
             end.left = min(limit, reached)
@@ -165,7 +165,7 @@ struct PipeSimulation {
         case .reply: unanswered.remove(message.stream)
         case .execInput, .execOutput:
             // The data is consumed at once; credit follows when half a window is owed.
-            self[keyPath: end].multiplexer.consumed(message.body.count, of: message.stream)
+            self[keyPath: end].multiplexer.returnCredit(message.body.count, of: message.stream)
         default: break
         }
         return true

@@ -38,8 +38,8 @@ import Wire
                 }
                 // No goodbye was sent, so no stream ended: every unanswered request is still open.
                 #expect(pipe.unanswered.allSatisfy { pipe.dialler.multiplexer.streams.isOpen($0) })
-                from.multiplexer.discard()
-                to.multiplexer.discard()
+                from.multiplexer.discardBuffers()
+                to.multiplexer.discardBuffers()
                 #expect(from.multiplexer.heldBytes == 0 && to.multiplexer.heldBytes == 0)
             }
         }
@@ -50,12 +50,13 @@ import Wire
         var stream: UInt32 = 1
         func ask() throws(LinkError) -> Bool {
             defer { stream += 2 }
-            return try !end.receive(frame(.request, stream: stream, flags: .end, body: filled(1)), at: .zero).isEmpty
+            return try !end.receiveBytes(frame(.request, stream: stream, flags: .end, body: filled(1)), at: .zero)
+                .isEmpty
         }
         while !end.isFull {
             let isTaken = try ask()
             try #require(isTaken)
-            end.send(.reply, stream: stream - 2, flags: [.end, .response], filled(100_000))
+            end.queueMessage(.reply, stream: stream - 2, flags: [.end, .response], filled(100_000))
         }
         let full = end.queuedBytes
         #expect(full < Multiplexer.fullBytes + 100_012)
@@ -66,35 +67,35 @@ import Wire
         // A request costs an answer of some 100 bytes, a ping nothing.
         let busy = end.queuedBytes - full
         #expect(busy > 0 && busy < 100 * 200)
-        _ = try end.receive(frame(.ping, stream: 0, body: Ping().encoded()), at: .zero)
+        _ = try end.receiveBytes(frame(.ping, stream: 0, body: Ping().encoded()), at: .zero)
         #expect(end.queuedBytes == full + busy)
-        end.send(.raft, stream: 0, filled(9))
-        let first = end.take(1)
+        end.queueMessage(.raft, stream: 0, filled(9))
+        let first = end.takeFrames(1)
         #expect(first.map(\.bytes.count) == [12, 9] && first[0].bytes[4] == UInt8(FrameType.raft.rawValue))
         // A sender that ignores `isFull` is bounded too.
-        for _ in 0..<100 { end.send(.assignment, stream: 0, filled(Limits.messageBytes / 2)) }
+        for _ in 0..<100 { end.queueMessage(.assignment, stream: 0, filled(Limits.messageBytes / 2)) }
         #expect(end.queuedBytes <= Multiplexer.mostQueuedBytes + Limits.frameBytes)
-        #expect(throws: LinkError.unread) { try end.tick(at: .zero) }
+        #expect(throws: LinkError.unread) { try end.checkKeepalive(at: .zero) }
         #expect(throws: LinkError.unread) { try ask() }
-        end.discard()
+        end.discardBuffers()
         #expect(end.heldBytes == 0)
     }
 
     @Test func `a peer that gives no credit holds up only that stream`() throws {
         var end = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
         let (one, other, third) = (end.openStream(), end.openStream(), end.openStream())
-        for _ in 0..<20 { end.send(.snapshotChunk, stream: one, filled(100_000)) }
-        let left = joined(end.take(.max)).count
+        for _ in 0..<20 { end.queueMessage(.snapshotChunk, stream: one, filled(100_000)) }
+        let left = joined(end.takeFrames(.max)).count
         #expect(left >= Multiplexer.initialCredit && left < Multiplexer.initialCredit + 100_000 + 12 * 12)
         // A peer that stalls one stream does not count as one that does not read.
-        for _ in 0..<40 { end.send(.snapshotChunk, stream: third, filled(100_000)) }
-        _ = end.take(.max)
+        for _ in 0..<40 { end.queueMessage(.snapshotChunk, stream: third, filled(100_000)) }
+        _ = end.takeFrames(.max)
         #expect(end.queuedBytes > Multiplexer.fullBytes && !end.isFull)
         end.closeStream(third)
         #expect(end.heldBytes(of: one) == 2_000_000 - (left - left / 100_000 * 12))
-        end.send(.execInput, stream: other, filled(10))
-        end.send(.raft, stream: 0, filled(10))
-        #expect(joined(end.take(.max)).count == 2 * 22)
+        end.queueMessage(.execInput, stream: other, filled(10))
+        end.queueMessage(.raft, stream: 0, filled(10))
+        #expect(joined(end.takeFrames(.max)).count == 2 * 22)
         #expect(end.queuedBytes > 0)
         end.closeStream(one)
         #expect(end.queuedBytes == 0 && end.heldBytes(of: one) == 0)
@@ -105,25 +106,25 @@ import Wire
         var end = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
         for _ in 0..<50 {
             while !end.isFull {
-                end.send(.assignment, stream: 0, filled(Int.random(in: 1...1_500_000, using: &random)))
+                end.queueMessage(.assignment, stream: 0, filled(Int.random(in: 1...1_500_000, using: &random)))
             }
             // Hands over as much as `Peer` does while the kernel accepts nothing.
             var ahead = 0
             while ahead < Multiplexer.aheadBytes {
-                ahead += joined(end.take(Multiplexer.aheadBytes - ahead)).count
+                ahead += joined(end.takeFrames(Multiplexer.aheadBytes - ahead)).count
             }
             #expect(ahead <= Multiplexer.aheadBytes + Limits.sentFrameBytes + FrameHeader.byteCount)
-            end.send(.raft, stream: 0, filled(50))
-            #expect(end.take(1).first?.bytes[4] == UInt8(FrameType.raft.rawValue))
+            end.queueMessage(.raft, stream: 0, filled(50))
+            #expect(end.takeFrames(1).first?.bytes[4] == UInt8(FrameType.raft.rawValue))
         }
     }
 
     @Test func `bulk of one class is taken after consensus and requests, in the order of sending`() throws {
         var end = Multiplexer(.dialler, lane: .bulk, frameBytes: Limits.frameBytes, at: .zero)
         let (snapshot, program) = (end.openStream(), end.openStream())
-        for number in 1...3 { end.send(.snapshotChunk, stream: snapshot, filled(10, UInt8(number))) }
-        end.send(.execInput, stream: program, filled(10, 9))
-        #expect(end.take(.max).filter { $0.bytes.count == 10 }.map { $0.bytes[0] } == [9, 1, 2, 3])
+        for number in 1...3 { end.queueMessage(.snapshotChunk, stream: snapshot, filled(10, UInt8(number))) }
+        end.queueMessage(.execInput, stream: program, filled(10, 9))
+        #expect(end.takeFrames(.max).filter { $0.bytes.count == 10 }.map { $0.bytes[0] } == [9, 1, 2, 3])
     }
 
     @Test func `each type travels on its own connection, and ends the other one if it arrives there`() throws {
@@ -139,12 +140,12 @@ import Wire
         for (lane, taken, refused) in [(FrameType.Lane.control, control, bulk), (.bulk, bulk, control)] {
             for type in taken + both {
                 var end = Multiplexer(.acceptor, lane: lane, frameBytes: Limits.frameBytes, at: .zero)
-                #expect(throws: Never.self) { try end.receive(frame(type, stream: 1, body: filled(1)), at: .zero) }
+                #expect(throws: Never.self) { try end.receiveBytes(frame(type, stream: 1, body: filled(1)), at: .zero) }
             }
             for type in refused {
                 var end = Multiplexer(.acceptor, lane: lane, frameBytes: Limits.frameBytes, at: .zero)
                 #expect(throws: LinkError.self, "\(type)") {
-                    try end.receive(frame(type, stream: 1, body: filled(1)), at: .zero)
+                    try end.receiveBytes(frame(type, stream: 1, body: filled(1)), at: .zero)
                 }
             }
         }
@@ -152,12 +153,12 @@ import Wire
 
     @Test func `a stream between two ticks ends the idle time`() throws {
         var end = Multiplexer(.dialler, lane: .bulk, frameBytes: Limits.frameBytes, at: .zero)
-        try end.tick(at: .zero)
+        try end.checkKeepalive(at: .zero)
         let stream = end.openStream()
-        #expect(end.idle(at: Moment(milliseconds: 500)) == .zero)
+        #expect(end.idleTime(at: Moment(milliseconds: 500)) == .zero)
         end.closeStream(stream)
-        try end.tick(at: Moment(milliseconds: 1000))
-        #expect(end.idle(at: Moment(milliseconds: 3000)) == .seconds(2))
+        try end.checkKeepalive(at: Moment(milliseconds: 1000))
+        #expect(end.idleTime(at: Moment(milliseconds: 3000)) == .seconds(2))
     }
 
     @Test func `a channel is idle from the first tick without an open stream`() throws {
@@ -168,43 +169,43 @@ import Wire
         var taken = 0
         func tick(_ seconds: Int64) throws(LinkError) -> [Duration] {
             let now = Moment(milliseconds: UInt64(seconds) * 1000)
-            _ = try pair.acceptor.receive(joined(pair.dialler.take(.max)), at: now)
-            for message in try pair.dialler.receive(joined(pair.acceptor.take(.max)), at: now)
+            _ = try pair.acceptor.receiveBytes(joined(pair.dialler.takeFrames(.max)), at: now)
+            for message in try pair.dialler.receiveBytes(joined(pair.acceptor.takeFrames(.max)), at: now)
             where message.type.isStreamed {
                 taken += message.body.count
-                pair.dialler.consumed(message.body.count, of: message.stream)
+                pair.dialler.returnCredit(message.body.count, of: message.stream)
             }
-            try pair.dialler.tick(at: now)
-            try pair.acceptor.tick(at: now)
-            return [pair.dialler.idle(at: now), pair.acceptor.idle(at: now)]
+            try pair.dialler.checkKeepalive(at: now)
+            try pair.acceptor.checkKeepalive(at: now)
+            return [pair.dialler.idleTime(at: now), pair.acceptor.idleTime(at: now)]
         }
         #expect(try tick(1) == [.zero, .zero])
         #expect(try tick(3) == [.seconds(2), .seconds(2)])
         let stream = pair.dialler.openStream()
-        pair.dialler.send(.execStart, stream: stream, filled(1))
+        pair.dialler.queueMessage(.execStart, stream: stream, filled(1))
         #expect(try tick(4) == [.zero, .zero])
-        pair.acceptor.send(.execExit, stream: stream, flags: [.end, .response], filled(1))
+        pair.acceptor.queueMessage(.execExit, stream: stream, flags: [.end, .response], filled(1))
         // The stream ends at the acceptor when it sends its last frame, and at the dialler when that frame arrives.
         #expect(try tick(5) == [.zero, .zero])
         #expect(try tick(9) == [.seconds(4), .seconds(4)])
         let other = pair.dialler.openStream()
-        pair.dialler.send(.snapshotOffer, stream: other, filled(1))
+        pair.dialler.queueMessage(.snapshotOffer, stream: other, filled(1))
         #expect(try tick(10) == [.zero, .zero])
-        pair.dialler.send(.failure, stream: other, flags: [.end, .error], Failure().encoded())
+        pair.dialler.queueMessage(.failure, stream: other, flags: [.end, .error], Failure().encoded())
         #expect(try tick(11) == [.zero, .zero])
         #expect(try tick(12) == [.seconds(1), .seconds(1)])
         // A reader that follows a silent log keeps the connection in use until it hangs up.
         let reader = pair.dialler.openStream()
-        pair.dialler.send(.logsStart, stream: reader, filled(1))
+        pair.dialler.queueMessage(.logsStart, stream: reader, filled(1))
         #expect(try tick(13) == [.zero, .zero])
         #expect(try tick(16) == [.zero, .zero])
         // So does a flood of log data, more and more of which waits for credit.
         for second in 17...Int64(100) {
-            for _ in 0..<20 { pair.acceptor.send(.logsChunk, stream: reader, flags: .response, filled(20_000)) }
+            for _ in 0..<20 { pair.acceptor.queueMessage(.logsChunk, stream: reader, flags: .response, filled(20_000)) }
             #expect(try tick(second) == [.zero, .zero])
         }
         #expect(taken > 80 * 200_000 && pair.acceptor.heldBytes(of: reader) > 0, "\(taken) bytes were taken")
-        pair.dialler.send(.logsEnd, stream: reader, flags: .end, LogsEnd().encoded())
+        pair.dialler.queueMessage(.logsEnd, stream: reader, flags: .end, LogsEnd().encoded())
         #expect(try tick(101) == [.zero, .zero])
         pair.acceptor.closeStream(reader)
         #expect(try tick(102) == [.seconds(1), .zero])

@@ -54,20 +54,20 @@ struct Opening {
             spoil(true, sent.toAcceptor.count, &forth)
             sent.toAcceptor += forth
             for piece in pieces(forth) {
-                var question = try acceptor.receive(piece)
+                var question = try acceptor.receiveHandshakeBytes(piece)
                 while let asked = question {
                     switch asked {
                     case .key:
-                        question = try acceptor.provide(
+                        question = try acceptor.provideKey(
                             acceptorsKey ?? key, payload: responder(), generator: &generator)
                     case .opening(let ephemeral):
                         guard isFresh(ephemeral) else { throw .refused }
-                        question = try acceptor.admit()
+                        question = try acceptor.admitOpening()
                     case .initiator(let payload, let key):
                         guard key == diallersKey.publicKey, payload.parameters?.nodeID == NodeID(high: 0, low: 7) else {
                             throw .refused
                         }
-                        open.acceptor = try acceptor.finish().records
+                        open.acceptor = try acceptor.acceptInitiator().records
                         question = nil
                     case .responder: preconditionFailure("an acceptor asked for its responder")
                     }
@@ -77,12 +77,12 @@ struct Opening {
             spoil(false, sent.toDialler.count, &back)
             sent.toDialler += back
             for piece in pieces(back) {
-                guard case .responder(_, let key)? = try dialler.receive(piece) else { continue }
+                guard case .responder(_, let key)? = try dialler.receiveHandshakeBytes(piece) else { continue }
                 guard key == acceptorsIdentity.publicKey else { throw .refused }
                 var payload = InitiatorPayload()
                 payload.parameters = LinkParameters()
                 payload.parameters?.nodeID = NodeID(high: 0, low: 7)
-                open.dialler = try dialler.answer(payload).records
+                open.dialler = try dialler.acceptResponder(payload).records
             }
             if let dialler = open.dialler, let acceptor = open.acceptor {
                 return Ends(

@@ -30,13 +30,13 @@ import Wire
         for isAnswer in [false, true] {
             var wire: [UInt8] = []
             if isAnswer {
-                acceptor.send(.reply, stream: stream, flags: [.end, .response], canary.repeated(repeated))
-                while case let pieces = acceptor.take(100_000), !pieces.isEmpty {
+                acceptor.queueMessage(.reply, stream: stream, flags: [.end, .response], canary.repeated(repeated))
+                while case let pieces = acceptor.takeFrames(100_000), !pieces.isEmpty {
                     wire += try ends.acceptor.seal(pieces).array
                 }
             } else {
-                dialler.send(.request, stream: stream, flags: .end, canary.repeated(repeated))
-                while case let pieces = dialler.take(100_000), !pieces.isEmpty {
+                dialler.queueMessage(.request, stream: stream, flags: .end, canary.repeated(repeated))
+                while case let pieces = dialler.takeFrames(100_000), !pieces.isEmpty {
                     wire += try ends.dialler.seal(pieces).array
                 }
             }
@@ -45,9 +45,9 @@ import Wire
             for start in stride(from: 0, to: wire.count, by: 40_000) {
                 let piece = Bytes(wire[start..<min(start + 40_000, wire.count)])
                 if isAnswer {
-                    messages += try dialler.receive(try ends.dialler.open(piece), at: .zero)
+                    messages += try dialler.receiveBytes(try ends.dialler.open(piece), at: .zero)
                 } else {
-                    messages += try acceptor.receive(try ends.acceptor.open(piece), at: .zero)
+                    messages += try acceptor.receiveBytes(try ends.acceptor.open(piece), at: .zero)
                 }
             }
             try #require(messages.count == 1 && messages[0].body.count == MaskedCanary.byteCount * repeated)
@@ -62,15 +62,15 @@ import Wire
         let canary = MaskedCanary()
         var dialler = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
         var acceptor = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
-        dialler.send(.request, stream: dialler.openStream(), flags: .end, canary.repeated(5000))
-        for piece in dialler.take(1) {
+        dialler.queueMessage(.request, stream: dialler.openStream(), flags: .end, canary.repeated(5000))
+        for piece in dialler.takeFrames(1) {
             // A header and the first part, each without its last byte.
-            _ = try acceptor.receive(Bytes(piece.bytes.dropLast().map { $0 }), at: .zero)
+            _ = try acceptor.receiveBytes(Bytes(piece.bytes.dropLast().map { $0 }), at: .zero)
             if piece.isSecret { piece.bytes.wipe() }
         }
         #expect(try Self.traces(of: canary) > 0)
-        dialler.discard()
-        acceptor.discard()
+        dialler.discardBuffers()
+        acceptor.discardBuffers()
         #expect(try Self.traces(of: canary) == 0)
     }
 }

@@ -14,7 +14,7 @@ import Testing
 
     @Test func `a group's members are killed with their children, and destroying the group leaves nothing`() throws {
         let loop = Loop()
-        let group = try cgroups.make(name, TaskLimits())
+        let group = try cgroups.makeCgroup(name, TaskLimits())
         let directories = group.directories
         defer {
             try? group.kill()
@@ -24,20 +24,20 @@ import Testing
         #expect(!group.isPopulated())
         let process = try loop.shell("sleep 600 & sleep 600 & wait", in: group)
         #expect(loop.watch { group.isPopulated() })
-        #expect(cgroups.find(name)?.directories == directories)
+        #expect(cgroups.findCgroup(name)?.directories == directories)
         #expect(throws: SystemError.self) { try group.destroy() }
         try group.kill()
         #expect(loop.end(of: process) == .signalled(9))
         #expect(loop.watch { !group.isPopulated() })
         try group.destroy()
         try group.destroy()
-        #expect(cgroups.find(name) == nil)
+        #expect(cgroups.findCgroup(name) == nil)
         #expect(!directories.contains(where: exists))
     }
 
     @Test func `a group's usage is counted, and figures that the host does not count are nil`() throws {
         let loop = Loop()
-        let group = try cgroups.make(name, TaskLimits())
+        let group = try cgroups.makeCgroup(name, TaskLimits())
         defer {
             try? group.kill()
             _ = loop.watch { !group.isPopulated() }
@@ -64,7 +64,7 @@ import Testing
     @Test func `the process limit applies to a group's members`() throws {
         let loop = Loop()
         let group: any Cgroup
-        do throws(SystemError) { group = try cgroups.make(name, TaskLimits(processes: 1)) } catch {
+        do throws(SystemError) { group = try cgroups.makeCgroup(name, TaskLimits(processes: 1)) } catch {
             // A host without the controller refuses the limit, which is correct too.
             #expect("\(error)".contains("number of processes"))
             return
@@ -79,7 +79,7 @@ import Testing
     @Test func `a member that takes more memory than the limit is killed, and that is counted`() throws {
         let loop = Loop()
         let group: any Cgroup
-        do throws(SystemError) { group = try cgroups.make(name, TaskLimits(memoryBytes: 16 << 20)) } catch {
+        do throws(SystemError) { group = try cgroups.makeCgroup(name, TaskLimits(memoryBytes: 16 << 20)) } catch {
             #expect("\(error)".contains("memory"))
             return
         }
@@ -103,7 +103,7 @@ import Testing
         ]
         for limits in wanted {
             let group: any Cgroup
-            do throws(SystemError) { group = try cgroups.make(name, limits) } catch {
+            do throws(SystemError) { group = try cgroups.makeCgroup(name, limits) } catch {
                 #expect("\(error)".contains("has no control group controller"))
                 continue
             }
@@ -111,23 +111,23 @@ import Testing
             let written = files.map { readSmall($0) }
             if let bytes = limits.memoryBytes { #expect(written.contains("\(bytes)\n")) }
         }
-        try cgroups.find(name)?.destroy()
+        try cgroups.findCgroup(name)?.destroy()
     }
 
     @Test func `a limit below the kernel's minimum is refused by name and leaves nothing behind`() {
         #expect {
-            _ = try cgroups.make(name, TaskLimits(nanoCPUs: 10))
+            _ = try cgroups.makeCgroup(name, TaskLimits(nanoCPUs: 10))
         } throws: {
             "\($0)".contains("processor time")
         }
-        #expect(cgroups.find(name) == nil)
+        #expect(cgroups.findCgroup(name) == nil)
     }
 
     @Test func `destroying a group with a two-part name also removes its parent`() throws {
-        let group = try cgroups.make("\(name)/inner", TaskLimits())
+        let group = try cgroups.makeCgroup("\(name)/inner", TaskLimits())
         let directories = group.directories
         try group.destroy()
-        #expect(cgroups.find(name) == nil)
+        #expect(cgroups.findCgroup(name) == nil)
         #expect(!directories.contains(where: exists))
     }
 }
@@ -164,7 +164,7 @@ import Testing
     @Test func `limits are written to the version 2 files, and controllers are delegated`() throws {
         let cgroups = make(all)
         #expect(cgroups.layout == "v2")
-        let made = try cgroups.make("web", TaskLimits(memoryBytes: 1 << 26, processes: 20, nanoCPUs: 500_000_000))
+        let made = try cgroups.makeCgroup("web", TaskLimits(memoryBytes: 1 << 26, processes: 20, nanoCPUs: 500_000_000))
         #expect(made.directories == [group])
         #expect(readSmall("\(group)/memory.max") == "67108864")
         #expect(readSmall("\(group)/memory.swap.max") == "0")
@@ -173,12 +173,12 @@ import Testing
         for path in [folder.path, "\(folder.path)/conclave"] {
             #expect(readSmall("\(path)/cgroup.subtree_control").hasPrefix("+pids"))
         }
-        #expect(cgroups.find("web")?.directories == [group])
+        #expect(cgroups.findCgroup("web")?.directories == [group])
     }
 
     @Test func `usage and out-of-memory kills are read from the version 2 files`() throws {
         let cgroups = make(all)
-        let made = try cgroups.make("web", TaskLimits())
+        let made = try cgroups.makeCgroup("web", TaskLimits())
         put("\(group)/cpu.stat", "usage_usec 5000\nuser_usec 1\n")
         put("\(group)/memory.current", "9000\n")
         put("\(group)/memory.stat", "anon 1\ninactive_file 2000\n")
@@ -190,7 +190,7 @@ import Testing
         #expect(!made.isPopulated())
         put("\(group)/cgroup.events", "populated 1\nfrozen 0\n")
         #expect(made.isPopulated())
-        #expect(throws: SystemError.self) { try cgroups.make("web", TaskLimits()) }
+        #expect(throws: SystemError.self) { try cgroups.makeCgroup("web", TaskLimits()) }
         try made.kill()
         #expect(readSmall("\(group)/cgroup.kill") == "1")
     }
@@ -201,7 +201,7 @@ import Testing
             (TaskLimits(memoryBytes: 1 << 26), "memory"), (TaskLimits(nanoCPUs: 500_000_000), "processor time"),
         ] {
             #expect {
-                _ = try cgroups.make("web", limits)
+                _ = try cgroups.makeCgroup("web", limits)
             } throws: {
                 "\($0)".contains("limit \(what)") && "\($0)".contains("no control group controller")
             }

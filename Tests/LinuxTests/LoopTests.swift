@@ -20,7 +20,7 @@ import Testing
         var seen: [Int] = []
         for each in 0..<100 { worker.submit({ each }) { seen.append($0) } }
         var finished = false
-        worker.finish { finished = true }
+        worker.finishThread { finished = true }
         #expect(loop.run { finished })
         #expect(seen == Array(0..<100))
         #expect(worker.pending == 0)
@@ -61,14 +61,14 @@ import Testing
         var client: Echo?
         let listener = try loop.listen(.tcp(host: "127.0.0.1", port: 0), ListenOptions()) {
             server = Echo($0, echoes: true)
-            $0.start(server!)
+            $0.startEvents(server!)
         }
         loop.connect(listener.address, timeout: .seconds(5)) { result in
             guard case .success(let connection) = result else { return }
             client = Echo(connection, echoes: false)
-            connection.start(client!)
+            connection.startEvents(client!)
             connection.write([Bytes([UInt8](repeating: 7, count: 1 << 20))])
-            connection.end()
+            connection.endWriting()
         }
         #expect(loop.run { server?.reason != nil && client?.reason != nil })
         #expect(client?.count == 1 << 20)

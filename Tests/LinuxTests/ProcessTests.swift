@@ -16,7 +16,7 @@ import Testing
         }
         loop.closeDescriptor(pipe.write)
         let recorder = Recorder()
-        try loop.stream(pipe.read).start(recorder)
+        try loop.openPipeStream(pipe.read).startEvents(recorder)
         #expect(loop.end(of: process) != nil)
         #expect(loop.run { recorder.reason != nil })
         return recorder.text
@@ -59,8 +59,8 @@ import Testing
     @Test func `a process is adopted by its ID and start time, and not when the ID was reused`() throws {
         let loop = Loop()
         let process = try loop.shell("exec sleep 600")
-        #expect(throws: SystemError.self) { try loop.adopt(pid: process.pid, startTime: process.startTime + 1) }
-        let same = try loop.adopt(pid: process.pid, startTime: process.startTime)
+        #expect(throws: SystemError.self) { try loop.adoptProcess(pid: process.pid, startTime: process.startTime + 1) }
+        let same = try loop.adoptProcess(pid: process.pid, startTime: process.startTime)
         #expect(same.startTime == process.startTime)
         var status: Seams.ExitStatus?
         same.onExit { status = $0 }
@@ -68,15 +68,15 @@ import Testing
         #expect(loop.end(of: process) != nil)
         #expect(loop.run { status != nil })
         #expect(try !process.signal(SIGKILL))
-        #expect(throws: SystemError.self) { try loop.adopt(pid: process.pid, startTime: process.startTime) }
+        #expect(throws: SystemError.self) { try loop.adoptProcess(pid: process.pid, startTime: process.startTime) }
     }
 
     @Test func `a process that is not our child ends as unknown`() throws {
         let loop = Loop()
         let pipe = try loop.openPipe()
         let recorder = Recorder()
-        let stream = try loop.stream(pipe.read)
-        stream.start(recorder)
+        let stream = try loop.openPipeStream(pipe.read)
+        stream.startEvents(recorder)
         // The intermediate child ends, and its own child is reparented.
         let middle = try loop.shell("sleep 600 >/dev/null & echo $!") {
             $0.descriptors = [(child: 1, ours: pipe.write)]
@@ -85,7 +85,7 @@ import Testing
         #expect(loop.end(of: middle) == .exited(0))
         #expect(loop.run { recorder.reason != nil })
         let pid = try #require(Int32(recorder.text.dropLast()))
-        let process = try loop.adopt(pid: pid, startTime: nil)
+        let process = try loop.adoptProcess(pid: pid, startTime: nil)
         try process.signal(SIGKILL)
         #expect(loop.end(of: process) == .unknown)
     }

@@ -58,9 +58,9 @@ import Testing
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))
         let here = Recorder()
         let there = Recorder()
-        server.start(there)
+        server.startEvents(there)
         server.pause()
-        client.start(here)
+        client.startEvents(here)
         let bytes = 32 << 20
         client.write([Bytes([UInt8](repeating: 1, count: bytes))])
         // The kernel takes what its buffers hold and no more.
@@ -89,8 +89,8 @@ import Testing
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))
         let here = Recorder()
         let there = Recorder()
-        server.start(there)
-        client.start(here)
+        server.startEvents(there)
+        client.startEvents(here)
         for turn in 1...3 {
             client.write([Bytes([1, 2, 3])])
             #expect(loop.run { here.drains == turn && there.content.count == 3 * turn })
@@ -118,7 +118,7 @@ import Testing
             socket(C, AF_INET, SOCK_STREAM, 0); connect(C, $a) or die; open(F, ">$ARGV[0]"); sleep 60' \(scratch["ready"])
             """)
         #expect(loop.watch { (try? LinuxFiles().status(scratch["ready"])) != nil })
-        loop.names.remember("several.test", ["127.0.0.2", "127.0.0.1"])
+        loop.names.cacheAddresses("several.test", ["127.0.0.2", "127.0.0.1"])
         var outcome: Result<any Connection, SystemError>?
         loop.connect(.tcp(host: "several.test", port: port), timeout: .seconds(4)) { outcome = $0 }
         #expect(loop.run { outcome != nil })
@@ -136,7 +136,7 @@ import Testing
         let scratch = TemporaryFolder()
         let (listener, server, client) = try pair(loop, .unix(path: scratch["s"]))
         let here = Recorder()
-        client.start(here)
+        client.startEvents(here)
         if isPaused { client.pause() }
         client.write([Bytes([UInt8](repeating: 1, count: 8 << 20))])
         server.write([Bytes(utf8: "answer")])
@@ -153,9 +153,9 @@ import Testing
         let loop = Loop()
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))
         let there = Recorder()
-        server.start(there)
+        server.startEvents(there)
         server.pause()
-        client.start(Recorder())
+        client.startEvents(Recorder())
         client.abort()
         #expect(loop.run { there.reason != nil })
         guard case .failed = there.reason else {
@@ -169,9 +169,9 @@ import Testing
         let loop = Loop()
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))
         let there = Recorder()
-        server.start(there)
+        server.startEvents(there)
         server.pause()
-        client.start(Recorder())
+        client.startEvents(Recorder())
         client.write([Bytes(utf8: "last words")])
         client.close()
         var seen = false
@@ -199,8 +199,8 @@ import Testing
         func round() throws {
             let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))
             let ends = (Recorder(), Recorder())
-            server.start(ends.0)
-            client.start(ends.1)
+            server.startEvents(ends.0)
+            client.startEvents(ends.1)
             client.abort()
             try #require(loop.run { ends.0.reason != nil && ends.1.reason != nil })
             listener.close()

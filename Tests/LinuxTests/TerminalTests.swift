@@ -27,9 +27,9 @@ private struct Terminal {
     @Test func `a hidden prompt reads a line without echo, and echo is back afterwards`() throws {
         let loop = Loop()
         let terminal = try Terminal()
-        let stream = try loop.stream(terminal.ours)
+        let stream = try loop.openPipeStream(terminal.ours)
         let recorder = Recorder()
-        stream.start(recorder)
+        stream.startEvents(recorder)
         let theirs = terminal.theirs
         #expect(TerminalMode.isTerminal(theirs))
         #expect(TerminalMode.windowSize(theirs) == WindowSize(rows: 24, columns: 80))
@@ -53,9 +53,9 @@ private struct Terminal {
     func `input that a terminal can't deliver whole is refused, not truncated`(pasted: String) throws {
         let loop = Loop()
         let terminal = try Terminal()
-        let stream = try loop.stream(terminal.ours)
+        let stream = try loop.openPipeStream(terminal.ours)
         let recorder = Recorder()
-        stream.start(recorder)
+        stream.startEvents(recorder)
         let theirs = terminal.theirs
         var code: Int32?
         loop.job({ () -> Int32 in
@@ -120,11 +120,11 @@ private struct Terminal {
         let input = try loop.openFile(scratch["in"], append: false)
         let output = try loop.openFile(scratch["out"], append: true)
         let recorder = Recorder()
-        try loop.standard(input, writes: false).start(recorder)
+        try loop.standardStream(input, writes: false).startEvents(recorder)
         #expect(loop.run { recorder.reason == .ended } && recorder.text == text)
         let written = Recorder()
-        let writer = try loop.standard(output, writes: true)
-        writer.start(written)
+        let writer = try loop.standardStream(output, writes: true)
+        writer.startEvents(written)
         writer.write([Bytes(utf8: text), Bytes(utf8: "end")])
         writer.close()
         #expect(loop.run { written.reason == .closed })
@@ -139,8 +139,8 @@ private struct Terminal {
         let loop = Loop()
         let pipe = try loop.openPipe()
         let recorder = Recorder()
-        let input = try loop.standard(pipe.read, writes: false)
-        input.start(recorder)
+        let input = try loop.standardStream(pipe.read, writes: false)
+        input.startEvents(recorder)
         input.close()
         #expect(loop.run { recorder.reason == .closed })
         loop.closeDescriptor(pipe.read)

@@ -14,33 +14,33 @@ import Testing
             ephemeral: part == .initiator ? first : second, sharedKey: shared)
     }
     var initiator = side(.initiator)
-    let opening = try initiator.write(Bytes())
+    let opening = try initiator.writeMessage(Bytes())
     for place in 0..<opening.count {
         var array = opening.array
         array[place] ^= 0x10
         #expect(throws: NoiseError.self) {
             var responder = side(.responder)
-            _ = try responder.read(Bytes(array))
+            _ = try responder.readMessage(Bytes(array))
         }
         #expect(throws: NoiseError.self) {
             var responder = side(.responder)
-            _ = try responder.read(opening.slice(0..<place))
+            _ = try responder.readMessage(opening.slice(0..<place))
         }
     }
     #expect(throws: NoiseError.forged) {
         var responder = side(.responder, "other")
-        _ = try responder.read(opening)
+        _ = try responder.readMessage(opening)
     }
     var responder = side(.responder)
-    _ = try responder.read(opening)
-    let answer = try responder.write(Bytes(utf8: "payload"))
+    _ = try responder.readMessage(opening)
+    let answer = try responder.writeMessage(Bytes(utf8: "payload"))
     for place in 0..<answer.count {
         var array = answer.array
         array[place] ^= 0x80
         var copy = initiator
         // X25519 ignores the high bit of a public key, but the handshake hash covers it.
-        #expect(throws: NoiseError.self) { _ = try copy.read(Bytes(array)) }
-        #expect(throws: NoiseError.self) { _ = try copy.read(answer) }
+        #expect(throws: NoiseError.self) { _ = try copy.readMessage(Bytes(array)) }
+        #expect(throws: NoiseError.self) { _ = try copy.readMessage(answer) }
     }
 }
 

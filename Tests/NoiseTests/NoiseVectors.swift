@@ -61,11 +61,11 @@ struct NoiseVectors {
                 let isInitiators = message["from"] as? String == "init"
                 if message["phase"] as? String == "handshake" {
                     if isInitiators {
-                        #expect(try initiator.write(payload) == ciphertext)
-                        #expect(try responder.read(ciphertext) == payload)
+                        #expect(try initiator.writeMessage(payload) == ciphertext)
+                        #expect(try responder.readMessage(ciphertext) == payload)
                     } else {
-                        #expect(try responder.write(payload) == ciphertext)
-                        #expect(try initiator.read(ciphertext) == payload)
+                        #expect(try responder.writeMessage(payload) == ciphertext)
+                        #expect(try initiator.readMessage(ciphertext) == payload)
                     }
                     continue
                 }

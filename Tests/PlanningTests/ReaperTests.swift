@@ -22,7 +22,7 @@ import Testing
     }
 
     private func surplus(_ place: Occupied, keeping history: Int) -> [UInt64] {
-        TaskReaper.surplus(place, keeping: history) { _ in true }.map(\.id.low)
+        TaskReaper.tasksToRemove(place, keeping: history) { _ in true }.map(\.id.low)
     }
 
     @Test func `a position keeps the configured number of ended tasks, the newest ones`() {
@@ -32,7 +32,8 @@ import Testing
         #expect(surplus(place, keeping: 5) == [])
         #expect(surplus(place, keeping: 2) == [0])
         #expect(surplus(place, keeping: 0) == [0, 1, 2])
-        #expect(TaskReaper.surplus(place, keeping: 0, and: place.tasks[0].id) { _ in true }.map(\.id.low) == [1, 2])
+        #expect(
+            TaskReaper.tasksToRemove(place, keeping: 0, and: place.tasks[0].id) { _ in true }.map(\.id.low) == [1, 2])
     }
 
     @Test func `a task that still runs is never forgotten`() {

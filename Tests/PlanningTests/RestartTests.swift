@@ -24,7 +24,7 @@ import Testing
     private func next(_ task: StoredTask, _ edit: (inout RestartPolicy) -> Void = { _ in }) -> RestartSupervisor.Next {
         var policy = RestartPolicy()
         edit(&policy)
-        return RestartSupervisor.next(after: task, policy, at: now)
+        return RestartSupervisor.successor(after: task, policy, at: now)
     }
 
     @Test func `with the condition any, every ended task is restarted after five seconds`() {
@@ -131,7 +131,7 @@ import Testing
             task.meta = Meta()
             task.meta?.created = Timestamp(seconds: seconds)
             task.meta?.specRevision = Index(index)
-            place.add(task)
+            place.addTask(task)
         }
         #expect(place.tasks.map(\.meta?.specRevision) == [Index(5), Index(6), Index(7)])
     }

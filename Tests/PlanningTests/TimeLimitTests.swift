@@ -18,7 +18,7 @@ import Testing
         status.state = state
         status.since = Timestamp(seconds: 100)
         task.status = status
-        return TimeLimits.judge(
+        return TimeLimits.checkTimeLimit(
             task,
             PlanView(
                 store: ReplicatedStore(), observed: [:], time: Timestamp(seconds: 100 + seconds),

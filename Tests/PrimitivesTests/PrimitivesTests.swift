@@ -136,8 +136,8 @@ func `a length is padded to one of a few sizes`(count: Int, padded: Int) {
     let key = Random.secret(32, from: &random)
     let one = CommittedKey(from: key, input: Bytes(utf8: "file 1"), personal: "test")
     let two = CommittedKey(from: key, input: Bytes(utf8: "file 2"), personal: "test")
-    try one.check(one.commitment)
+    try one.checkCommitment(one.commitment)
     var isRefused = false
-    do { try one.check(two.commitment) } catch { isRefused = true }
+    do { try one.checkCommitment(two.commitment) } catch { isRefused = true }
     #expect(isRefused)
 }

@@ -57,7 +57,7 @@ private func check(_ line: Substring, answer: Substring) {
             let index = configuration.majority { value(of: $0).flatMap { UInt64($0) } }
             #expect(answer.hasSuffix(index == .max ? "∞" : String(index)), "\(line)")
         } else {
-            let result = configuration.result { value(of: $0).map { $0 == "y" } }
+            let result = configuration.voteResult { value(of: $0).map { $0 == "y" } }
             let expected: VoteResult = answer == "VoteWon" ? .won : answer == "VoteLost" ? .lost : .pending
             #expect(result == expected, "\(line)")
         }

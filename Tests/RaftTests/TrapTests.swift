@@ -21,7 +21,7 @@ import Testing
         default:
             last = last + 1 + random.next() % 3
             let bytes = Int(random.next() % 100)
-            window.add(last: last, bytes: bytes)
+            window.addInflight(last: last, bytes: bytes)
             model.append((last, bytes))
         }
         #expect(window.isSound && window.count == model.count)

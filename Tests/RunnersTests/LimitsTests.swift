@@ -13,7 +13,7 @@ private final class TestCgroups: Cgroups {
     static let isHere = geteuid() == 0 && roots.allSatisfy { exists("\($0)/cgroup.procs") }
     let layout = "v1"
 
-    func make(_ name: String, _ limits: TaskLimits) throws(SystemError) -> any Cgroup {
+    func makeCgroup(_ name: String, _ limits: TaskLimits) throws(SystemError) -> any Cgroup {
         let group = TestCgroup(Self.roots.map { "\($0)/conclave-test-\(name)" })
         for folder in group.directories { _ = unsafe mkdir(folder, 0o755) }
         if let bytes = limits.memoryBytes {
@@ -31,7 +31,7 @@ private final class TestCgroups: Cgroups {
         }
     }
 
-    func find(_ name: String) -> (any Cgroup)? {
+    func findCgroup(_ name: String) -> (any Cgroup)? {
         let folders = Self.roots.map { "\($0)/conclave-test-\(name)" }
         return exists(folders[0]) ? TestCgroup(folders) : nil
     }
@@ -67,7 +67,7 @@ struct LimitsTests {
         try node.start(task)
         #expect(node.end(task) == .ended(code: 137, reason: "killed: out of memory"))
         #expect(node.finish(task) == [])
-        #expect(node.host.cgroups.find(ProcessRunner.groupName(task.task)) == nil)
+        #expect(node.host.cgroups.findCgroup(ProcessRunner.groupName(task.task)) == nil)
     }
 
     @Test func `the process limit counts the program and execs, but not the sandbox`() throws {
@@ -79,7 +79,7 @@ struct LimitsTests {
         // The shell, its `sleep` and the exec reach the limit, so the exec can't fork.
         let ran = node.exec(task, ExecLaunch("cat /proc/self/cgroup; echo done"))
         #expect(ran.errors.lowercased().contains("fork") && !ran.output.contains("done"), "\(ran)")
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         #expect(node.end(task) == .ended(code: 137, reason: ""))
         #expect(node.finish(task) == [])
     }
@@ -92,7 +92,7 @@ struct UsageTests {
         let task = try node.launch("echo ready; while :; do :; done")
         try node.start(task)
         node.waitLog(task, "ready")
-        let group = try #require(node.host.cgroups.find(ProcessRunner.groupName(task.task)))
+        let group = try #require(node.host.cgroups.findCgroup(ProcessRunner.groupName(task.task)))
         let before = group.usage()
         node.wait {
             guard let now = try? node.usage(task) else { return false }
@@ -109,7 +109,7 @@ struct UsageTests {
         let later = try node.usage(task)
         #expect(later.processes == usage.processes)
         #expect((later.processorNanoseconds ?? 0) >= (usage.processorNanoseconds ?? 0))
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         #expect(node.end(task) == .ended(code: 137, reason: ""))
         #expect(node.finish(task) == [])
     }
@@ -120,7 +120,7 @@ struct UsageTests {
         try node.start(task)
         node.wait { node.isRunning(task) }
         #expect(try node.usage(task) == TaskUsage())
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         _ = node.end(task)
         #expect(node.finish(task) == [])
     }
@@ -138,7 +138,7 @@ struct WatchdogTests {
         let record = TaskRecord(parsing: text("\(task.stateDirectory)/record") ?? "")
         #expect(record.watchdog != nil)
         // A second watchdog, without the first one's delay.
-        let reaper = try node.host.processes.adopt(pid: try #require(record.reaper).pid, startTime: nil)
+        let reaper = try node.host.processes.adoptProcess(pid: try #require(record.reaper).pid, startTime: nil)
         var request = SpawnRequest(
             program: try Helper.path(on: node.host),
             arguments: ["watchdog", "watch", "task=3", "patience=0", "folder=\(folder)"], environment: [])
@@ -149,7 +149,7 @@ struct WatchdogTests {
         let value = try Folder("\(folder)/secrets/..g1")
         let file = unsafe openat(value.descriptor, "db", O_RDONLY)
         #expect(end == nil)
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         node.wait { end != nil }
         #expect(end == .exited(0))
         #expect(MountTable.current()?.last(at: folder) == nil && !exists(folder))

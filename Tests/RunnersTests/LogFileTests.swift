@@ -39,9 +39,9 @@ import Wire
     @Test func `a line gets the modification time seen by the next check of the log`() {
         let log = LogFile(path: path, most: 1000)
         append("a\n", at: 10)
-        log.look()
+        log.stampAndTrim()
         append("b\nc\n", at: 20)
-        log.look()
+        log.stampAndTrim()
         append("d\nrest", at: 30)
         #expect(lines(log) == ["10 a", "20 b", "20 c", "30 d"])
         #expect(lines(log, isOver: true).last == "30 rest")
@@ -79,7 +79,7 @@ import Wire
     @Test func `a position from another source is ignored, and reading resumes by time`() {
         let log = LogFile(path: path, most: 1000)
         append("a\n", at: 10)
-        log.look()
+        log.stampAndTrim()
         append("b\n", at: 20)
         #expect(
             lines(log) {
@@ -94,15 +94,15 @@ import Wire
         append("1\n2\n3\n4\n", at: 10)
         let early = log.range(LogQuery()).start
         append("5\n6\n7\n8\n", at: 20)
-        #expect(!log.look(), "twice what is kept, and no more")
+        #expect(!log.stampAndTrim(), "twice what is kept, and no more")
         append("9\n", at: 30)
-        #expect(log.look())
+        #expect(log.stampAndTrim())
         // The oldest byte that is kept may be inside a line.
         #expect(lines(log) == ["20 7", "20 8", "30 9"])
         let piece = log.read(from: early, isOver: false)
         #expect(piece.missed == 12 && piece.lines.first?.time.seconds == 20)
         append("a\nb\nc\nd\ne\n", at: 40)
-        log.look()
+        log.stampAndTrim()
         #expect(lines(log).last == "40 e")
     }
 
@@ -116,14 +116,14 @@ import Wire
         var (missed, lines, cuts) = (UInt64(0), 0, 0)
         // The reader takes a piece now and then: it misses most output, and every missed byte is reported.
         while cuts < 50 || lines < 1000 {
-            if log.look() { cuts += 1 }
+            if log.stampAndTrim() { cuts += 1 }
             let piece = log.read(from: read, isOver: false)
             lines += piece.lines.count
             missed += piece.missed
             read = piece.next
         }
         writer.end()
-        log.look()
+        log.stampAndTrim()
         let (start, end) = log.range(LogQuery())
         #expect(end - start <= 2 << 20 && missed > 0)
         var status = stat()
@@ -137,7 +137,7 @@ import Wire
     @Test func `a damaged header in the times file loses times, never output`() throws {
         let log = LogFile(path: path, most: 1000)
         append("one\n", at: 10)
-        log.look()
+        log.stampAndTrim()
         let damaged = Data([UInt8](repeating: 0, count: 8) + [UInt8](repeating: 0xff, count: 8))
         try damaged.write(to: URL(filePath: "\(path).times"))
         append("two\n", at: 20)
@@ -162,7 +162,7 @@ import Wire
         for round in 1...5 {
             let file = unsafe open(log.path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
             #expect(ftruncate(file, .max) == 0)
-            log.look()
+            log.stampAndTrim()
             #expect(unsafe write(file, "\(round)\n", 2) == 2)
             close(file)
             let start = log.range(LogQuery()).start
@@ -183,7 +183,7 @@ import Wire
     @Test func `a task that truncates its own log does not confuse its readers`() {
         let log = LogFile(path: path, most: 1000)
         append("one\ntwo\n", at: 10)
-        log.look()
+        log.stampAndTrim()
         #expect(unsafe truncate(path, 0) == 0)
         append("three\n", at: 20)
         #expect(lines(log) == ["20 three"])

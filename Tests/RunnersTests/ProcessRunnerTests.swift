@@ -28,7 +28,7 @@ struct ProcessRunnerTests {
         try node.start(task)
         #expect(node.end(task) == .failed(reason: "the sandbox could not be made"))
         let pid = try #require(text("\(scratch.path)/bwrap.child").flatMap { Int32($0) })
-        let child = try? node.host.processes.adopt(pid: pid, startTime: nil)
+        let child = try? node.host.processes.adoptProcess(pid: pid, startTime: nil)
         var isGone = child == nil
         child?.onExit { _ in isGone = true }
         node.wait { isGone }
@@ -94,7 +94,7 @@ struct ProcessRunnerTests {
         let tasks = try (0..<9).map { _ in try node.launch("echo ran") }
         for task in tasks { try node.prepare(task) }
         for task in tasks { node.begin(task) }
-        node.runner.stop(tasks[8].task, grace: .zero)
+        node.runner.stopTask(tasks[8].task, grace: .zero)
         for task in tasks.dropLast() {
             #expect(node.end(task) == .ended(code: 0, reason: ""))
             #expect(node.log(task) == "ran\n")
@@ -109,7 +109,7 @@ struct ProcessRunnerTests {
         let task = try node.launch("trap 'exit 42' TERM; echo ready; while :; do sleep 0.05; done")
         try node.start(task)
         node.waitLog(task, "ready")
-        node.runner.stop(task.task, grace: .seconds(60))
+        node.runner.stopTask(task.task, grace: .seconds(60))
         #expect(node.end(task) == .ended(code: 42, reason: ""))
         #expect(node.finish(task) == [])
     }
@@ -119,7 +119,7 @@ struct ProcessRunnerTests {
         let task = try node.launch("trap '' TERM; echo ready; while :; do sleep 0.05; done")
         try node.start(task)
         node.waitLog(task, "ready")
-        node.runner.stop(task.task, grace: .milliseconds(50))
+        node.runner.stopTask(task.task, grace: .milliseconds(50))
         #expect(node.end(task) == .ended(code: 137, reason: ""))
         #expect(node.finish(task) == [])
     }
@@ -170,7 +170,7 @@ struct ProcessRunnerTests {
         #expect(log.contains("Read-only file system"))
         // Process 1, the shell, and its pipeline.
         #expect(Int(log.split(separator: "\n").last ?? "").map { $0 <= 5 } == true, "\(log)")
-        node.runner.kill(neighbour.task)
+        node.runner.killTask(neighbour.task)
         #expect(node.end(neighbour) == .ended(code: 137, reason: ""))
         #expect(node.finish(task) == [] && node.finish(neighbour) == [])
     }
@@ -211,7 +211,7 @@ struct ProcessRunnerTests {
         var input = ExecLaunch("cat")
         input.wantsInput = true
         let echoed = node.exec(task, input) {
-            $0.input(Bytes(utf8: "through the pipe"))
+            $0.writeInput(Bytes(utf8: "through the pipe"))
             $0.endInput()
         }
         #expect(echoed.end == .ended(code: 0) && echoed.output == "through the pipe")
@@ -223,7 +223,7 @@ struct ProcessRunnerTests {
                 continue
             }
         }
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         _ = node.end(task)
         guard case .failed(125, _) = node.exec(task, ExecLaunch("true")).end else {
             Issue.record("a program ran in a task that has ended")
@@ -242,7 +242,7 @@ struct ProcessRunnerTests {
         launch.wantsInput = true
         let ran = node.exec(task, launch) {
             $0.resize(WindowSize(rows: 40, columns: 120))
-            $0.input(Bytes(utf8: "it\n"))
+            $0.writeInput(Bytes(utf8: "it\n"))
         }
         #expect(ran.end == .ended(code: 6))
         #expect(ran.output.contains("/dev/pts/"))
@@ -255,7 +255,7 @@ struct ProcessRunnerTests {
         #expect(node.exec(task, ExecLaunch("sleep 601; true")) { $0.kill() }.end == .ended(code: 137))
         let rest = node.exec(task, ExecLaunch("cat /proc/[0-9]*/cmdline | tr '\\0' ' '")).output
         #expect(rest.contains("sleep 600") && !rest.contains("sleep 601 "), "\(rest)")
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         _ = node.end(task)
         #expect(node.finish(task) == [])
     }
@@ -270,10 +270,10 @@ struct ProcessRunnerTests {
         launch.wantsInput = true
         let line = String(repeating: "x", count: 63) + "\n"
         let ran = node.exec(task, launch) {
-            $0.input(Bytes(utf8: String(repeating: line, count: 4096) + "last\n\u{4}"))
+            $0.writeInput(Bytes(utf8: String(repeating: line, count: 4096) + "last\n\u{4}"))
         }
         #expect(ran.end == .ended(code: 0) && ran.output.hasSuffix("last\r\n"), "\(ran.output.suffix(100))")
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         _ = node.end(task)
         #expect(node.finish(task) == [])
     }
@@ -307,7 +307,7 @@ struct ProcessRunnerTests {
         node.wait { node.isRunning(task) }
         #expect(node.events[task.task]! == first)
         #expect(node.exec(task, ExecLaunch("cat /run/secrets/db")).output == "hello")
-        node.runner.stop(task.task, grace: .seconds(60))
+        node.runner.stopTask(task.task, grace: .seconds(60))
         #expect(node.end(task) == .ended(code: 9, reason: ""))
         #expect(node.finish(task) == [])
     }
@@ -366,7 +366,7 @@ struct ProcessRunnerTests {
         let program = try loseRecord(of: task, on: node)
         node.adopt(task)
         node.wait { node.isRunning(task) }
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         #expect(node.end(task) == .ended(code: 137, reason: ""))
         node.wait { Glibc.kill(program.pid, 0) != 0 }
         #expect(node.finish(task) == [])

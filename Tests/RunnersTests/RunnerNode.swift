@@ -80,7 +80,7 @@ class RunnerNode<R: Runner> {
 
     func prepare(_ launch: TaskLaunch, credentials: SecretBox? = nil) throws {
         var result: Result<PreparedTask, SystemError>?
-        runner.prepare(launch, credentials: credentials) { result = $0 }
+        runner.prepareTask(launch, credentials: credentials) { result = $0 }
         wait { result != nil }
         facts[launch.task] = try result!.get()
     }
@@ -92,7 +92,7 @@ class RunnerNode<R: Runner> {
 
     /// Starts a task that is already prepared.
     func begin(_ launch: TaskLaunch) {
-        runner.start(launch) { [weak self] in self?.events[launch.task, default: []].append($0) }
+        runner.startTask(launch) { [weak self] in self?.events[launch.task, default: []].append($0) }
     }
 
     func usage(_ launch: TaskLaunch) throws -> TaskUsage {
@@ -109,7 +109,7 @@ class RunnerNode<R: Runner> {
     }
 
     func adopt(_ launch: TaskLaunch) {
-        runner.adopt(launch) { [weak self] in self?.events[launch.task, default: []].append($0) }
+        runner.adoptTask(launch) { [weak self] in self?.events[launch.task, default: []].append($0) }
     }
 
     func cleanUp(_ launch: TaskLaunch) -> Result<Void, SystemError> {

@@ -56,7 +56,7 @@ import Testing
         node.adopt(task)
         node.wait { node.isRunning(task) }
         #expect(node.exec(task, ExecLaunch("id -G")).output == "\(task.gid) 4242 4343\n")
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         _ = node.end(task)
         #expect(node.finish(task) == [])
     }
@@ -164,7 +164,7 @@ import Testing
             change(&spec, &program)
             spec.program = program
             do throws(SystemError) {
-                try rules.check(spec)
+                try rules.checkSpec(spec)
                 return ""
             } catch {
                 return error.detail

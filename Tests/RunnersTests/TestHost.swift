@@ -29,8 +29,8 @@ final class TestHost: Host {
 /// A host without control groups.
 final class NoCgroups: Cgroups {
     let layout = "none"
-    func make(_ name: String, _ limits: TaskLimits) throws(SystemError) -> any Cgroup {
+    func makeCgroup(_ name: String, _ limits: TaskLimits) throws(SystemError) -> any Cgroup {
         throw SystemError("make a control group", name, detail: "this host has none")
     }
-    func find(_ name: String) -> (any Cgroup)? { nil }
+    func findCgroup(_ name: String) -> (any Cgroup)? { nil }
 }

@@ -17,7 +17,7 @@ final class TestNode: RunnerNode<ProcessRunner> {
     }
 
     deinit {
-        for task in launches.keys { runner.kill(task) }
+        for task in launches.keys { runner.killTask(task) }
     }
 
     /// A task that runs `script` in a shell, as `uid`, with one secret `db` of value `hello`.

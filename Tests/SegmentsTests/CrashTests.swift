@@ -115,7 +115,7 @@ struct SnapshotTests {
 
     private func stream(_ reader: SnapshotReader) throws -> [UInt8] {
         var all: [UInt8] = []
-        while let portion = try reader.next() { all += portion }
+        while let portion = try reader.nextPortion() { all += portion }
         return all
     }
 
@@ -133,8 +133,8 @@ struct SnapshotTests {
         var cutter = SnapshotPieces()
         var found: [SnapshotPieces.Piece] = []
         for start in stride(from: 0, to: all.count, by: 999) {
-            cutter.add(Bytes(all[start..<min(all.count, start + 999)]))
-            while let piece = try cutter.next() { found.append(piece) }
+            cutter.addPortion(Bytes(all[start..<min(all.count, start + 999)]))
+            while let piece = try cutter.nextPiece() { found.append(piece) }
         }
         #expect(found == pieces() && cutter.isWhole)
         let other = Bench()
@@ -160,7 +160,7 @@ struct SnapshotTests {
         let receiver = try SnapshotWriter(
             other.snapshots, identity: other.identity, keys: other.keys, head: source.head)
         let before = other.snapshots.syncs
-        while let portion = try source.next() { try receiver.append(stream: portion) }
+        while let portion = try source.nextPortion() { try receiver.append(stream: portion) }
         _ = try receiver.finish(reset: true)
         #expect(other.snapshots.syncs - before <= 2)
     }
@@ -178,7 +178,7 @@ struct SnapshotTests {
         let name = SnapshotFile.name(try bench.snapshot(9, pieces: pieces))
         var chunks = try SnapshotChunks(bench.snapshots, name)
         var kinds: [SnapshotFile.Kind] = []
-        while let chunk = try chunks.next() { kinds.append(chunk.kind) }
+        while let chunk = try chunks.nextChunk() { kinds.append(chunk.kind) }
         let plain = [SnapshotFile.Kind](repeating: .plain, count: 4)
         #expect(kinds == [.head] + plain + [SnapshotFile.Kind](repeating: .deflated, count: 7) + [.end])
         #expect(try stream(try reader(bench)).count == 500 * 508 + 10 * 40_004)

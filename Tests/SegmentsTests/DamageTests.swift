@@ -79,7 +79,7 @@ struct DamageTests {
             let length = Bytes(content[place...]).number(at: 0, as: UInt32.self)
             let end = place + RecordHead.recordBytes(Int(length))
             content.put(UInt64.max, at: place + field)
-            let sum = unsafe Array(content[place..<end]).withUnsafeBytes { unsafe RecordHead.sum($0) }
+            let sum = unsafe Array(content[place..<end]).withUnsafeBytes { unsafe RecordHead.checksum($0) }
             content.put(sum, at: place + 4)
             place = end
         }
@@ -201,7 +201,7 @@ struct DamageTests {
     {
         let (bench, names, entries, end) = try written()
         // The tail is as it was before the last entries.
-        let tail = try #require(try TailFile.read(bench.disk, bench.keys, bench.identity))
+        let tail = try #require(try TailFile.readNewestPage(bench.disk, bench.keys, bench.identity))
         bench.disk.flip(TailFile.name, at: tail.place * LogLimits.pageBytes, mask: 1)
         bench.disk.flip(names[1], at: end - 20, mask: 4)
         let (writer, log) = try bench.open()

@@ -97,8 +97,8 @@ struct LogTests {
             if index % 50 == 0 {
                 let mark = try bench.snapshot(index)
                 try writer.append(LogBatch(snapshot: mark))
-                try writer.recycle()
-                try SnapshotFile.tidy(bench.snapshots, keeping: [SnapshotFile.name(mark)])
+                try writer.recycleSegments()
+                try SnapshotFile.removeUnnamed(bench.snapshots, keeping: [SnapshotFile.name(mark)])
                 #expect(writer.segmentCount <= 2)
                 let opened = try bench.open()
                 #expect(opened.log.snapshot?.index == Index(index) && opened.log.entries.isEmpty)
@@ -137,7 +137,7 @@ struct LogTests {
         var content = try #require(bench.disk.content(name))
         var page = Array(content[..<4096])
         page.put(UInt32(2), at: 8)
-        page.putSum()
+        page.putChecksum()
         content.replaceSubrange(0..<4096, with: page)
         bench.disk.replace(name, with: content)
         #expect(throws: LogError.newer(file: name, version: 2)) { try bench.open() }

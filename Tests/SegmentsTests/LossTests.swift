@@ -37,11 +37,11 @@ struct LossTests {
         let (writer, _) = try history.bench.open()
         try writer.append(LogBatch(hardState: HardState(term: Term(1)), configuration: configuration))
         let known = Dictionary(uniqueKeysWithValues: configuration.voters.dropFirst().map { ($0, LogPosition()) })
-        try writer.witness(known)
+        try writer.syncTail(known)
         for _ in 0..<Int.random(in: 2...40, using: &generator) {
             switch UInt64.random(in: 0..<10, using: &generator) {
             case 0:
-                try writer.witness(known)
+                try writer.syncTail(known)
                 history.witnessed = history.entries.count
             case 1:
                 history.term += 1
@@ -82,7 +82,7 @@ struct LossTests {
         let (writer, _) = try bench.open()
         try writer.append(LogBatch(hardState: HardState(term: Term(1)), configuration: Bench.three))
         try writer.append(Bench.batch(1...3))
-        try writer.witness([MemberID(4): LogPosition()])
+        try writer.syncTail([MemberID(4): LogPosition()])
         let tail = bench.disk.content(TailFile.name)
         try writer.append(Bench.batch(4...6))
         bench.disk.replace(TailFile.name, with: tail)

@@ -193,7 +193,7 @@ struct RecoveryTests {
             let (writer, log) = try bench.open()
             lives.append(log.life)
             #expect(log.known == (round == 0 ? [:] : [MemberID(4): Self.position(2, UInt64(round))]))
-            try writer.witness([MemberID(4): Self.position(2, UInt64(round + 1))])
+            try writer.syncTail([MemberID(4): Self.position(2, UInt64(round + 1))])
             // The newer bounds page may be the damaged one.
             if round == 2 { bench.disk.flip(writer.bounds.name, at: 140, mask: 1) }
         }
@@ -205,11 +205,11 @@ struct RecoveryTests {
             let bench = Bench()
             let (writer, _) = try bench.open()
             try writer.append(Bench.batch(1...3))
-            try writer.witness([MemberID(4): Self.position(1, 3)])
+            try writer.syncTail([MemberID(4): Self.position(1, 3)])
             for index in 4...9 as ClosedRange<UInt64> { try writer.append(Bench.batch(index...index)) }
             var generator = SplitMix(seed: seed)
             bench.disk.crash(&generator)
-            let found = try #require(try TailFile.read(bench.disk, bench.keys, bench.identity))
+            let found = try #require(try TailFile.readNewestPage(bench.disk, bench.keys, bench.identity))
             #expect(found.content.position >= Self.position(1, 3) && found.content.known.count == 1)
             #expect(found.content.ordinal <= writer.ordinal)
             #expect(try bench.open().log.lastIndex == Index(9))
@@ -273,7 +273,7 @@ struct RecoveryTests {
             head: SnapshotMark(index: Index(3), term: Term(1), configuration: Bench.one), random: SplitMix(seed: 1))
         try snapshot.discard()
         #expect(try bench.snapshots.list().isEmpty)
-        try writer.makeRoom()
+        try writer.removeUnfinishedSpare()
         try writer.append(Bench.batch(index...index, bytes: 4000))
         #expect(try bench.open().log.lastIndex == Index(index))
     }
@@ -296,7 +296,7 @@ struct RecoveryTests {
         let whole = try bench.open(bench.disk.copy()).log
         for page in [0, 4096] {
             let disk = bench.disk.copy()
-            disk.spoil(names[1], page..<page + 4096)
+            disk.makeUnreadable(names[1], page..<page + 4096)
             let log = try bench.open(disk).log
             #expect(log.damage?.file == names[1], "page at \(page)")
             #expect(log.hardState.doubt == Self.position(1, 40))
@@ -304,7 +304,7 @@ struct RecoveryTests {
         // The bounds and the tail each have a second page.
         for name in ["meta-A", "meta-B", "tail"] {
             let disk = bench.disk.copy()
-            disk.spoil(name, 0..<4096)
+            disk.makeUnreadable(name, 0..<4096)
             let log = try bench.open(disk).log
             #expect(log.damage == nil && log.entries == whole.entries, "\(name)")
         }
@@ -315,7 +315,7 @@ struct RecoveryTests {
         let (writer, _) = try bench.open()
         let vote = HardState(term: Term(5))
         try writer.append(LogBatch(hardState: vote, entries: Bench.entries(1...1), configuration: Bench.three))
-        try writer.witness([:])
+        try writer.syncTail([:])
         // The state after a power cut: the newest record is stored, but the tail that witnesses it is not.
         let tail = bench.disk.content("tail")
         let begin = writer.offset
@@ -327,7 +327,7 @@ struct RecoveryTests {
         let name = try #require(try segments(bench.disk).last)
         for page in [begin, begin + 4096].map({ $0 / 4096 * 4096 }) {
             let disk = bench.disk.copy()
-            disk.spoil(name, page..<page + 4096)
+            disk.makeUnreadable(name, page..<page + 4096)
             let log = try bench.open(disk).log
             #expect(log.damage?.file == name, "page at \(page)")
             #expect(log.hardState.vote == bench.identity.member, "page at \(page)")
@@ -336,7 +336,7 @@ struct RecoveryTests {
         // Where nothing was ever written, nothing is missing.
         let disk = bench.disk.copy()
         let end = writer.offset / 4096 * 4096 + 2 * 4096
-        disk.spoil(name, end..<end + 4096)
+        disk.makeUnreadable(name, end..<end + 4096)
         let log = try bench.open(disk).log
         #expect(log.damage == nil && log.lastIndex == Index(2))
     }
@@ -344,7 +344,7 @@ struct RecoveryTests {
     @Test func `a page that can be read on a retry is not damage`() throws {
         let bench = try written().bench
         let whole = try bench.open(bench.disk.copy()).log
-        bench.disk.spoil(try segments(bench.disk)[1], 4096..<8192, reads: 3)
+        bench.disk.makeUnreadable(try segments(bench.disk)[1], 4096..<8192, reads: 3)
         let log = try bench.open().log
         #expect(log.damage == nil && log.entries == whole.entries)
     }
@@ -352,7 +352,7 @@ struct RecoveryTests {
     @Test func `an unreadable snapshot is treated as missing`() throws {
         let (bench, mark) = try written(snapshotAt: 20)
         let name = SnapshotFile.name(try #require(mark))
-        bench.snapshots.spoil(name, 0..<(try bench.snapshots.size(name)))
+        bench.snapshots.makeUnreadable(name, 0..<(try bench.snapshots.size(name)))
         let log = try bench.open().log
         #expect(log.damage?.file == name && log.snapshot == nil)
     }
@@ -360,7 +360,7 @@ struct RecoveryTests {
     @Test func `a wholly unreadable disk fails the opening and is left unchanged`() throws {
         let bench = try written().bench
         let disk = bench.disk.copy()
-        for name in try disk.list() { disk.spoil(name, 0..<(try disk.size(name))) }
+        for name in try disk.list() { disk.makeUnreadable(name, 0..<(try disk.size(name))) }
         #expect {
             _ = try bench.open(disk)
         } throws: { error in

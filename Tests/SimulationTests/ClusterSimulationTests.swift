@@ -51,7 +51,7 @@ func `managers whose disks take seconds for a write elect a leader and keep it`(
 @Test(arguments: 1...2)
 func `a greedy user and a hostile worker crash no daemon and harm no other user`(seed: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed), managers: 3)
-    try simulation.bearGreed(requests: 30)
+    try simulation.runGreedScenario(requests: 30)
     #expect(simulation.acknowledged > 0)
 }
 

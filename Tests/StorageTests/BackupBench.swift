@@ -99,7 +99,7 @@ struct BackupBench {
             store.snapshot(), head: head, keys: keys, for: recipient ?? BackupRecipient(reader.publicKey),
             random: &random)
         var file: [UInt8] = []
-        while let portion = try writer.next() { file += portion }
+        while let portion = try writer.nextPortion() { file += portion }
         return Bytes(file)
     }
 
@@ -108,7 +108,7 @@ struct BackupBench {
         var rest = file
         while !rest.isEmpty {
             let count = min(portion, rest.count)
-            try reader.take(rest.slice(0..<count))
+            try reader.addPortion(rest.slice(0..<count))
             rest = rest.slice(count..<rest.count)
         }
         return try reader.finish()
@@ -130,7 +130,7 @@ extension ReplicatedStore {
     var stream: [UInt8] {
         var saved = snapshot()
         var stream: [UInt8] = []
-        #expect(throws: Never.self) { while let piece = try saved.next() { stream += piece.bytes } }
+        #expect(throws: Never.self) { while let piece = try saved.nextPiece() { stream += piece.bytes } }
         return stream
     }
 }

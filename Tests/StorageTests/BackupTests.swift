@@ -19,7 +19,7 @@ import Wire
         #expect(backup.head == bench.head)
         #expect(backup.keys == bench.keys)
         #expect(backup.store.stream == bench.store.stream)
-        #expect(try backup.openAll() == 2)
+        #expect(try backup.openAllValues() == 2)
     }
 
     @Test func `a large state comes in portions of at most 64 KiB and is compressed where possible`() throws {
@@ -37,7 +37,7 @@ import Wire
             bench.store.snapshot(), head: bench.head, keys: bench.keys, for: BackupRecipient(bench.reader.publicKey),
             random: &bench.random)
         var file: [UInt8] = []
-        while let portion = try writer.next() {
+        while let portion = try writer.nextPortion() {
             #expect(portion.count <= LogLimits.chunkBytes)
             file += portion
         }
@@ -53,7 +53,7 @@ import Wire
             random: &bench.random)
         try bench.put("later", [1])
         var file: [UInt8] = []
-        while let portion = try writer.next() { file += portion }
+        while let portion = try writer.nextPortion() { file += portion }
         #expect(try BackupBench.read(Bytes(file), bench.reader).store.stream == before)
     }
 
@@ -140,14 +140,14 @@ import Wire
     @Test func `only the right passphrase opens a backup sealed to it`() throws {
         var bench = try BackupBench()
         let right = SecretBytes(copying: Bytes(utf8: "correct horse"))
-        let (recipient, _) = try BackupRecipient.make(
+        let (recipient, _) = try BackupRecipient.makeWithKey(
             from: right, passes: 1, memoryKiB: 64, random: &bench.random)
         let file = try bench.backup(for: recipient)
         let header = try BackupHeader(file)
         #expect(header.recipient == recipient && header.recipient.needsPassphrase)
         let wrong = SecretBytes(copying: Bytes(utf8: "correct horsf"))
-        #expect(throws: BackupError.otherKey) { _ = try header.recipient.open(with: wrong) }
-        let backup = try BackupBench.read(file, header.recipient.open(with: right))
+        #expect(throws: BackupError.otherKey) { _ = try header.recipient.unlockKey(with: wrong) }
+        let backup = try BackupBench.read(file, header.recipient.unlockKey(with: right))
         #expect(backup.store.stream == bench.store.stream)
     }
 
@@ -211,14 +211,14 @@ import Wire
     @Test func `a rehearsal finds a value that does not open`() throws {
         var bench = try BackupBench()
         var good = try BackupBench.read(bench.backup(), bench.reader)
-        try good.rehearse(random: &bench.random)
+        try good.rehearseRestore(random: &bench.random)
         var command = CreateSecret()
         command.id = SecretID(high: 1, low: 1)
         command.spec = SecretSpec()
         command.spec?.name = "broken"
         try bench.run(.createSecret(command), sealed: [1, 2, 3])
         good = try BackupBench.read(bench.backup(), bench.reader)
-        #expect { _ = try good.openAll() } throws: { error in
+        #expect { _ = try good.openAllValues() } throws: { error in
             (error as? Failure)?.message == "version 1 of secret broken can't be opened"
         }
     }

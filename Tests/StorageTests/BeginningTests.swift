@@ -35,9 +35,9 @@ import Testing
         // No index or member ID of the old cluster can be mistaken for one of the new cluster.
         #expect(store.index == Index(1_000_000_000))
         #expect(store.configuration == Configuration(voters: [row.member]))
-        #expect(!ReplicatedStore.areOfOneBeginning(row.member, MemberID(3)))
+        #expect(!ReplicatedStore.areOfSameFounding(row.member, MemberID(3)))
         // The same holds for another cluster that started from the same store.
-        #expect(!ReplicatedStore.areOfOneBeginning(row.member, manager(bench, new, seed: 2).member))
+        #expect(!ReplicatedStore.areOfSameFounding(row.member, manager(bench, new, seed: 2).member))
         try bench.put("s2", [3])
         #expect(bench.store.cluster?.lastMember == MemberID(3))
     }

@@ -75,7 +75,7 @@ import Testing
         let writer = try LogWriter.open(
             log, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: 65_536, random: SplitMix(seed: 1)
         ).writer
-        try writer.witness([MemberID(2): LogPosition(term: Term(1), index: last)])
+        try writer.syncTail([MemberID(2): LogPosition(term: Term(1), index: last)])
         log.flip(try segments[0], at: 5000, mask: 1)
         #expect(try salvage(log).store.index == last)
         _ = try RecoveredMember.open(
@@ -106,7 +106,7 @@ import Testing
     }
 
     @Test func `the whole log is salvaged even if the tail is unreadable`() throws {
-        log.spoil("tail", 0..<(try log.size("tail")))
+        log.makeUnreadable("tail", 0..<(try log.size("tail")))
         #expect(try salvage().store.index == last)
     }
 
@@ -118,7 +118,7 @@ import Testing
     @Test func `a lone member starts from its snapshot's copy, whichever byte of the original is damaged`() throws {
         let name = try #require(snapshots.list().first)
         let copy = SnapshotCopy(snapshots, of: name)
-        while try !copy.next() {}
+        while try !copy.copyNextPortion() {}
         let size = try snapshots.size(name)
         for offset in [0, 70, 4095, 4100] + Array(stride(from: 4096, to: size, by: 1001)) + [size - 1] {
             let disk = snapshots.copy()

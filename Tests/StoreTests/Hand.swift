@@ -170,7 +170,7 @@ struct Hand {
 func pieces(_ store: ReplicatedStore) -> [SavedPiece] {
     var snapshot = store.snapshot()
     var pieces: [SavedPiece] = []
-    #expect(throws: Never.self) { while let piece = try snapshot.next() { pieces.append(piece) } }
+    #expect(throws: Never.self) { while let piece = try snapshot.nextPiece() { pieces.append(piece) } }
     return pieces
 }
 

@@ -14,7 +14,9 @@ import Wire
     }
 
     private func refusal(_ joiner: Node, _ rows: [Node], isConnected: Bool = false) -> Failure? {
-        do throws(Failure) { try Admission.check(joiner, among: rows) { _ in isConnected } } catch { return error }
+        do throws(Failure) { try Admission.checkJoiner(joiner, among: rows) { _ in isConnected } } catch {
+            return error
+        }
         return nil
     }
 

@@ -423,7 +423,7 @@ import Wire
         #expect(hand.removeSecret("old").failure == nil)
         // For example, a paused update that is retried.
         try hand.progress("web", .updating)
-        #expect(hand.store.fault() == nil)
+        #expect(hand.store.brokenInvariant() == nil)
     }
 
     @Test func `constraints are read as SwarmKit reads them`() {

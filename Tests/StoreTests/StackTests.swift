@@ -195,9 +195,9 @@ import Wire
         let saved = pieces(hand.store)
         #expect(saved.filter(\.isRaw).count == 2)
         var loader = StoreLoader()
-        for piece in saved { try loader.take(piece.bytes) }
+        for piece in saved { try loader.loadPortion(piece.bytes) }
         var loaded = hand
-        loaded.store = try loader.finish()
+        loaded.store = try loader.finishLoading()
         #expect(loaded.store.weight == hand.store.weight)
         #expect(Self.publish(&loaded, pieces: 3).failure == nil)
         #expect(Self.publish(&hand, pieces: 3).failure == nil)

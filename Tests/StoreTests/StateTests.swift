@@ -48,7 +48,7 @@ import Wire
             proposal.request = RequestID(high: 1, low: 1)
             proposal.command = .changeTasks(ChangeTasks())
             hand.apply(Entry(term: Term(1), index: hand.store.index.next, body: proposal.encoded(), sealed: Bytes()))
-            #expect(hand.store.remembered(proposal) != nil)
+            #expect(hand.store.rememberedOutcome(proposal) != nil)
         }
     }
 
@@ -58,9 +58,9 @@ import Wire
         for size in [7, 4096, saved.count] {
             var loader = StoreLoader()
             for start in stride(from: 0, to: saved.count, by: size) {
-                try loader.take(Bytes(saved[start..<min(saved.count, start + size)]))
+                try loader.loadPortion(Bytes(saved[start..<min(saved.count, start + size)]))
             }
-            var loaded = try loader.finish()
+            var loaded = try loader.finishLoading()
             #expect(stream(pieces(loaded)) == saved)
             #expect(loaded.stateHash == hand.store.stateHash)
             #expect(loaded.weight == hand.store.weight)
@@ -76,7 +76,7 @@ import Wire
         var snapshot = hand.store.snapshot()
         var seen: [SavedPiece] = []
         var number = 0
-        while let piece = try snapshot.next() {
+        while let piece = try snapshot.nextPiece() {
             seen.append(piece)
             number += 1
             if number < 40 { _ = hand.secret("later\(number)") }
@@ -95,8 +95,8 @@ import Wire
         func load(_ bytes: [UInt8]) -> Bool {
             var loader = StoreLoader()
             do throws(StoreError) {
-                try loader.take(Bytes(bytes))
-                _ = try loader.finish()
+                try loader.loadPortion(Bytes(bytes))
+                _ = try loader.finishLoading()
                 return true
             } catch { return false }
         }
@@ -208,8 +208,8 @@ import Wire
 
     private static func load(_ saved: [SavedPiece]) throws -> ReplicatedStore {
         var loader = StoreLoader()
-        for piece in saved { try loader.take(piece.bytes) }
-        return try loader.finish()
+        for piece in saved { try loader.loadPortion(piece.bytes) }
+        return try loader.finishLoading()
     }
 
     @Test func `a store that could not be loaded again is not saved, and the object is named`() throws {
@@ -218,7 +218,7 @@ import Wire
         twin.id = ServiceID(high: .max, low: 1)
         store.services[twin.id] = twin
         var saved = store.snapshot()
-        let failure = #expect(throws: Failure.self) { while try saved.next() != nil {} }
+        let failure = #expect(throws: Failure.self) { while try saved.nextPiece() != nil {} }
         #expect(failure?.why.hasPrefix("service \(twin.id)") == true)
     }
 

@@ -18,7 +18,7 @@ private func refusal(_ targets: String..., propagation: String = "") -> String? 
     spec.task = TaskSpec()
     spec.task?.container = ContainerSpec()
     spec.task?.program = program
-    do { try Targets.admit(spec) } catch { return error.message }
+    do { try Targets.admitTargets(spec) } catch { return error.message }
     return nil
 }
 

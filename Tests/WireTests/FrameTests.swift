@@ -21,7 +21,7 @@ import Wire
         var frames: [Frame] = []
         for start in stride(from: 0, to: stream.count, by: cut) {
             reader.append(Bytes(stream[start..<min(stream.count, start + cut)]))
-            while let frame = try reader.next() { frames.append(frame) }
+            while let frame = try reader.nextFrame() { frames.append(frame) }
         }
         #expect(frames.map(\.body) == [[7, 8, 9], [], [1, 2, 3]])
         #expect(frames.first?.header == header)
@@ -31,13 +31,13 @@ import Wire
     @Test func `a length one above the limit is refused as soon as the header arrives`() throws {
         var reader = FrameReader(limit: 3)
         reader.append(header.encoded())
-        let none = try reader.next()
+        let none = try reader.nextFrame()
         #expect(none == nil)
         var longer = header
         longer.length = 4
         var other = FrameReader(limit: 3)
         other.append(longer.encoded())
-        #expect(throws: FrameError.tooLarge) { try other.next() }
+        #expect(throws: FrameError.tooLarge) { try other.nextFrame() }
     }
 
     @Test(arguments: 4..<8)
@@ -46,6 +46,6 @@ import Wire
         array[6] |= 1 << UInt8(bit)
         var reader = FrameReader()
         reader.append(Bytes(array))
-        #expect(throws: FrameError.self) { try reader.next() }
+        #expect(throws: FrameError.self) { try reader.nextFrame() }
     }
 }

@@ -5,7 +5,7 @@ import Worker
 @Suite struct LeaderWatchTests {
     private func news(_ seconds: Range<Int>, _ hasSession: (Int) -> Bool) -> [LeaderWatch.News] {
         var watch = LeaderWatch()
-        return seconds.compactMap { watch.look(hasSession: hasSession($0), at: Moment.zero + .seconds($0)) }
+        return seconds.compactMap { watch.observeSession(hasSession: hasSession($0), at: Moment.zero + .seconds($0)) }
     }
 
     @Test func `a short election is not reported`() {

@@ -40,7 +40,7 @@ private func complaint(_ body: () throws(Failure) -> Void) -> String {
         #expect(complaint { () throws(Failure) in _ = try FileReference(text, kind: "secret") } == message)
     }
     #expect(
-        complaint { () throws(Failure) in _ = try FileReference.all(["a", "source=b,target=a"], kind: "secret") }
+        complaint { () throws(Failure) in _ = try FileReference.parseAll(["a", "source=b,target=a"], kind: "secret") }
             == "2: duplicate secret target for b not allowed")
 }
 
@@ -100,9 +100,9 @@ private func withFile(_ count: Int, _ body: (String) throws -> Void) throws {
 @Test func `a backup does not overwrite a file that took its name meanwhile`() throws {
     let files = TemporaryFolder()
     let output = try BackupOutput(files["backup"], replaces: false)
-    try output.write(Bytes(utf8: "late"))
+    try output.writeChunk(Bytes(utf8: "late"))
     try LinuxFiles().replace(files["backup"], with: Bytes(utf8: "early"), mode: 0o600)
-    #expect(complaint { () throws(Failure) in try output.finish() }.hasSuffix("backup already exists"))
+    #expect(complaint { () throws(Failure) in try output.finishBackup() }.hasSuffix("backup already exists"))
     #expect(try LinuxFiles().read(files["backup"], limit: 100).text == "early")
 }
 

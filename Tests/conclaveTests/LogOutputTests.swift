@@ -35,22 +35,22 @@ import Wire
 
     @Test func `each line is prefixed with its task, and goes to the stream that the task wrote it to`() throws {
         let output = try output(["--no-task-ids"])
-        let (out, errors) = output.written(chunk(["one", "", "two"]))
+        let (out, errors) = output.formattedLines(chunk(["one", "", "two"]))
         #expect(String(decoding: out, as: UTF8.self) == "web.1@w1    | one\nweb.1@w1    | \nweb.1@w1    | two\n")
         #expect(errors.isEmpty)
-        #expect(output.written(chunk(["x"], isError: true)).out.isEmpty)
-        #expect(try self.output(["--raw"]).written(chunk(["one"])).out == Array("one\n".utf8))
+        #expect(output.formattedLines(chunk(["x"], isError: true)).out.isEmpty)
+        #expect(try self.output(["--raw"]).formattedLines(chunk(["one"])).out == Array("one\n".utf8))
     }
 
     @Test func `no part of a line is shown without the name of its task`() throws {
         let forged = chunk(["mine\nweb.2@w2    | not mine"])
-        let out = try output(["--no-task-ids"]).written(forged).out
+        let out = try output(["--no-task-ids"]).formattedLines(forged).out
         let lines = String(decoding: out, as: UTF8.self).split(separator: "\n")
         #expect(lines == ["web.1@w1    | mine", "web.1@w1    | web.2@w2    | not mine"])
     }
 
     @Test func `a node's name can't move the cursor, and lines are shown as they were written`() throws {
-        let out = try output(["--no-task-ids"], node: "w\u{1b}[2J").written(chunk(["\u{1b}[1mbold\r"])).out
+        let out = try output(["--no-task-ids"], node: "w\u{1b}[2J").formattedLines(chunk(["\u{1b}[1mbold\r"])).out
         #expect(String(decoding: out, as: UTF8.self) == "web.1@w\\x1b[2J    | \u{1b}[1mbold\r\n")
     }
 }

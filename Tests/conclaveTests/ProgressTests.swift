@@ -137,14 +137,14 @@ private final class Paper {
     var display = ProgressDisplay(terminal: { nil }) { paper.text += $0 }
     var shown = Shown(replicas: 2)
     shown.add(1, .pending, error: "no suitable node")
-    for _ in 0..<3 { display.show([shown.section()]) }
+    for _ in 0..<3 { display.showProgress([shown.section()]) }
     shown.tasks = []
     shown.add(1, .running)
     shown.add(2, .running)
     for second in [5, 4, 3] {
-        display.show([shown.section("Waiting \(second) seconds to verify that tasks are stable...")])
+        display.showProgress([shown.section("Waiting \(second) seconds to verify that tasks are stable...")])
     }
-    for _ in 0..<2 { display.show([shown.section("Service web converged", isOver: true)]) }
+    for _ in 0..<2 { display.showProgress([shown.section("Service web converged", isOver: true)]) }
     #expect(
         paper.text == """
             overall progress: 0 out of 2 tasks
@@ -178,14 +178,14 @@ private final class Paper {
     var display = ProgressDisplay(terminal: { Terminal(columns: 100, rows: 30) }) { paper.text += $0 }
     var shown = Shown(replicas: 1)
     shown.add(1, .preparing)
-    display.show([shown.section()])
+    display.showProgress([shown.section()])
     #expect(paper.text.hasPrefix("\u{1B}[2Koverall progress: 0 out of 1 tasks\n\u{1B}[2K1/1: preparing"))
     paper.text = ""
-    display.show([shown.section()])
+    display.showProgress([shown.section()])
     #expect(paper.text == "")
     shown.tasks = []
     shown.add(1, .running)
-    display.show([shown.section()])
+    display.showProgress([shown.section()])
     #expect(paper.text.hasPrefix("\u{1B}[2A\u{1B}[2Koverall progress: 1 out of 1 tasks\n\u{1B}[2K1/1: running"))
 }
 
@@ -195,7 +195,7 @@ func `bars are shown only when a whole bar fits`(columns: Int, hasBar: Bool) {
     var display = ProgressDisplay(terminal: { Terminal(columns: columns, rows: 24) }) { paper.text += $0 }
     var shown = Shown(replicas: 1)
     shown.add(1, .running)
-    display.show([shown.section()])
+    display.showProgress([shown.section()])
     let bar = "   [" + String(repeating: "=", count: 49) + ">]"
     #expect(paper.text == "\u{1B}[2Koverall progress: 1 out of 1 tasks\n\u{1B}[2K1/1: running\(hasBar ? bar : "")\n")
 }
@@ -206,10 +206,10 @@ func `bars are shown only when a whole bar fits`(columns: Int, hasBar: Bool) {
     var web = Shown(replicas: 1)
     let peer = Shown(replicas: 1)
     web.add(1, .pending, error: "no suitable node")
-    display.show([web.section(name: "web"), peer.section(name: "peer")])
+    display.showProgress([web.section(name: "web"), peer.section(name: "peer")])
     web.tasks = []
     web.add(1, .running)
-    display.show([web.section("Service web converged", name: "web", isOver: true), peer.section(name: "peer")])
+    display.showProgress([web.section("Service web converged", name: "web", isOver: true), peer.section(name: "peer")])
     #expect(
         paper.text == """
             web: overall progress: 0 out of 1 tasks
@@ -230,10 +230,10 @@ func `bars are shown only when a whole bar fits`(columns: Int, hasBar: Bool) {
     var shown = Shown(replicas: 1)
     shown.add(1, .running)
     let names = (1...30).map { "web\($0)" }
-    display.show(names.map { shown.section("Service \($0) converged", name: $0, isOver: $0 != "web30") })
+    display.showProgress(names.map { shown.section("Service \($0) converged", name: $0, isOver: $0 != "web30") })
     #expect(paper.text == "\u{1B}[2Kweb30: overall progress: 1 out of 1 tasks\n")
     paper.text = ""
-    display.show(names.map { shown.section(name: $0) })
+    display.showProgress(names.map { shown.section(name: $0) })
     #expect(paper.text.split(separator: "\n").count == ProgressDisplay.mostLines)
 }
 
@@ -242,7 +242,7 @@ func `bars are shown only when a whole bar fits`(columns: Int, hasBar: Bool) {
     var display = ProgressDisplay(terminal: { Terminal(columns: 100, rows: 30) }) { paper.text += $0 }
     var shown = Shown(replicas: 21)
     for slot in 1...21 as ClosedRange<UInt64> { shown.add(slot, .running) }
-    display.show([shown.section()])
+    display.showProgress([shown.section()])
     #expect(paper.text == "\u{1B}[2Koverall progress: 21 out of 21 tasks\n")
 }
 
@@ -252,16 +252,16 @@ func `bars are shown only when a whole bar fits`(columns: Int, hasBar: Bool) {
     var display = ProgressDisplay(terminal: { terminal }) { paper.text += $0 }
     var shown = Shown(replicas: 3)
     shown.add(1, .pending, error: "no suitable node (scheduling constraints not satisfied on 3 nodes)")
-    display.show([shown.section()])
+    display.showProgress([shown.section()])
     #expect(paper.text.contains("not satisfied on 3 nodes)\n"))
     paper.text = ""
     terminal.columns = 40
-    display.show([shown.section()])
+    display.showProgress([shown.section()])
     let lines = paper.text.replacing("\u{1B}[2K", with: "").split(separator: "\n")
     #expect(lines[1...2] == ["1/3: pending: no suitable node", "(scheduling constraints not satisfied on"])
     paper.text = ""
     terminal = Terminal(columns: 60, rows: 3)
-    display.show([shown.section()])
+    display.showProgress([shown.section()])
     #expect(paper.text == "\u{1B}[\(lines.count)A\u{1B}[2Koverall progress: 0 out of 3 tasks\n\u{1B}[J")
 }
 

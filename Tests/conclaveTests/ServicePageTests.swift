@@ -10,8 +10,8 @@ private func service() throws -> Service {
     var program = ProgramSpec()
     program.arguments = ["sh", "-c", "sleep 1"]
     program.usesInit = false
-    program.secrets = try FileReference.all(["zz-sec", "source=zz-sec2,target=two"], kind: "secret").map(\.secret)
-    program.configs = try FileReference.all(["zz-conf"], kind: "config").map(\.config)
+    program.secrets = try FileReference.parseAll(["zz-sec", "source=zz-sec2,target=two"], kind: "secret").map(\.secret)
+    program.configs = try FileReference.parseAll(["zz-conf"], kind: "config").map(\.config)
     var task = TaskSpec()
     task.program = program
     task.container = ContainerSpec()
@@ -98,7 +98,7 @@ private func service() throws -> Service {
     service.spec?.task?.placement = Placement()
     service.spec?.task?.placement?.constraints = ["node.role==worker"]
     service.spec?.task?.placement?.spread = ["node.labels.zone"]
-    service.spec?.task?.program?.mounts = [try MountInput.read("type=bind,source=/a,target=/b,ro")]
+    service.spec?.task?.program?.mounts = [try MountInput.parseMount("type=bind,source=/a,target=/b,ro")]
     service.spec?.task?.restart = RestartPolicy()
     service.spec?.task?.restart?.condition = .onFailure
     service.spec?.task?.restart?.maxAttempts = 3

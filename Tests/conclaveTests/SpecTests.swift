@@ -13,7 +13,7 @@ private func created(_ words: String...) throws -> ServiceSpec {
 private func changed(_ spec: ServiceSpec, _ words: String...) throws -> ServiceSpec {
     var service = Service()
     service.spec = spec
-    return try SpecChange.apply(to: service, try session(["service", "update"] + words + ["web"]))
+    return try SpecChange.applyUpdateOptions(to: service, try session(["service", "update"] + words + ["web"]))
 }
 
 private func complaint(_ body: () throws -> Void) -> String {
@@ -74,13 +74,13 @@ private func complaint(_ body: () throws -> Void) -> String {
 }
 
 @Test func `mounts are read in Docker's long form`() throws {
-    let bind = try MountInput.read("type=bind,source=/data,target=/srv,readonly,bind-propagation=rslave")
+    let bind = try MountInput.parseMount("type=bind,source=/data,target=/srv,readonly,bind-propagation=rslave")
     #expect(bind.type == .bind && bind.source == "/data" && bind.target == "/srv" && bind.readOnly)
     #expect(bind.propagation == "rslave")
-    let volume = try MountInput.read("src=db,dst=/db,volume-nocopy=true,volume-label=a=b,\"volume-opt=o=x,y\"")
+    let volume = try MountInput.parseMount("src=db,dst=/db,volume-nocopy=true,volume-label=a=b,\"volume-opt=o=x,y\"")
     #expect(volume.type == .volume && volume.noCopy && volume.volumeLabels["a"] == "b")
     #expect(volume.volumeOptions["o"] == "x,y")
-    let memory = try MountInput.read("type=tmpfs,destination=/tmp,tmpfs-size=64m,tmpfs-mode=0700")
+    let memory = try MountInput.parseMount("type=tmpfs,destination=/tmp,tmpfs-size=64m,tmpfs-mode=0700")
     #expect(memory.type == .tmpfs && memory.sizeBytes == 64 << 20 && memory.mode == 0o700)
     for (text, message) in [
         ("type=bind,source=/x", "target is required"), ("type=nfs,target=/x", "mount type \"nfs\" is not known"),
@@ -89,7 +89,7 @@ private func complaint(_ body: () throws -> Void) -> String {
         ("target=/x,source", "invalid field 'source' must be a key=value pair"),
         ("\"target=/x", "invalid argument \"\\\"target=/x\" for \"--mount\" flag: it can't be read"),
     ] {
-        let said = complaint { _ = try MountInput.read(text) }
+        let said = complaint { _ = try MountInput.parseMount(text) }
         #expect(said == message || text.hasPrefix("\"") && said.contains("can't be read"), "\(text): \(said)")
     }
 }

@@ -118,12 +118,12 @@ func session(_ words: [String]) throws -> Session {
     var task = TaskSpec()
     var program = ProgramSpec()
     program.environment = ["A=1", "B=2", "C=3"]
-    program.secrets = try FileReference.all(["old", "source=x,target=y"], kind: "secret").map(\.secret)
+    program.secrets = try FileReference.parseAll(["old", "source=x,target=y"], kind: "secret").map(\.secret)
     task.program = program
     spec.task = task
     spec.labels["k"] = "v"
     service.spec = spec
-    let changed = try SpecChange.apply(
+    let changed = try SpecChange.applyUpdateOptions(
         to: service,
         try session([
             "service", "update", "--secret-rm", "old", "--secret-add", "source=z,target=y", "--env-add", "B=9",
@@ -136,7 +136,8 @@ func session(_ words: [String]) throws -> Session {
     #expect(changed.replicated?.replicas == 3)
     #expect(changed.task?.forceUpdate == 1)
     let failure = #expect(throws: Failure.self) {
-        _ = try SpecChange.apply(to: service, try session(["service", "update", "--secret-rm", "other", "web"]))
+        _ = try SpecChange.applyUpdateOptions(
+            to: service, try session(["service", "update", "--secret-rm", "other", "web"]))
     }
     #expect(failure?.message == "the service does not use a secret 'other'")
     #expect(failure?.code == .notFound)

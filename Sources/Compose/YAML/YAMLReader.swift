@@ -25,7 +25,7 @@ extension YAMLNode {
             throw ComposeError(Mark(file, line: 1, column: 1), "the file has more than \(YAMLLimits.bytes) bytes")
         }
         var reader = YAMLReader(file: file, text: text)
-        return try reader.read()
+        return try reader.readDocument()
     }
 }
 
@@ -47,7 +47,7 @@ private struct YAMLReader {
         self.text = text
     }
 
-    mutating func read() throws(ComposeError) -> YAMLNode? {
+    mutating func readDocument() throws(ComposeError) -> YAMLNode? {
         guard !text.isEmpty else { return nil }
         guard unsafe yaml_parser_initialize(&parser) == 1 else {
             throw ComposeError(Mark(file, line: 1, column: 1), "not enough memory to parse the file")
@@ -73,9 +73,9 @@ private struct YAMLReader {
         case other
     }
 
-    private mutating func next() throws(ComposeError) -> (Event, Mark) {
+    private mutating func nextEvent() throws(ComposeError) -> (Event, Mark) {
         var event = unsafe yaml_event_t()
-        guard unsafe yaml_parser_parse(&parser, &event) == 1 else { throw problem() }
+        guard unsafe yaml_parser_parse(&parser, &event) == 1 else { throw parserError() }
         defer { unsafe yaml_event_delete(&event) }
         let mark = unsafe mark(event.start_mark)
         switch unsafe event.type {
@@ -114,7 +114,7 @@ private struct YAMLReader {
         Mark(file, line: Int(mark.line) + 1, column: Int(mark.column) + 1)
     }
 
-    private func problem() -> ComposeError {
+    private func parserError() -> ComposeError {
         let reason = unsafe parser.problem.map { unsafe String(cString: $0) } ?? "the text can't be read"
         // An encoding error has an offset but no mark.
         guard unsafe parser.error != YAML_READER_ERROR else {
@@ -141,11 +141,11 @@ private struct YAMLReader {
     private mutating func document() throws(ComposeError) -> YAMLNode? {
         var found: YAMLNode?
         while true {
-            let (event, mark) = try next()
+            let (event, mark) = try nextEvent()
             switch event {
             case .end: return found
             case .start:
-                let (first, place) = try next()
+                let (first, place) = try nextEvent()
                 let node = try node(first, place, depth: 0)
                 if case .scalar(let scalar) = node.content, scalar.isNull { continue }
                 guard found == nil else { throw ComposeError(mark, "a file can contain only one YAML document") }
@@ -159,31 +159,31 @@ private struct YAMLReader {
         guard depth < YAMLLimits.depth else {
             throw ComposeError(mark, "more than \(YAMLLimits.depth) levels of nesting")
         }
-        try count(1, mark)
+        try countNodes(1, mark)
         switch event {
         case .alias(let name):
             guard let (node, extent) = anchors[name] else {
                 throw ComposeError(mark, "there is no anchor '\(name.printable)'")
             }
-            try count(extent, mark, depth: depth)
+            try countAlias(extent, mark, depth: depth)
             return node
         case .scalar(let scalar, let anchor, let tag):
             var scalar = scalar
             // `!!str 1` is a string, whatever it looks like.
             if tag == "tag:yaml.org,2002:str" { scalar.isPlain = false }
-            return named(anchor, YAMLNode(.scalar(scalar), mark, tag: try own(tag, mark)))
+            return recordAnchor(anchor, YAMLNode(.scalar(scalar), mark, tag: try composeTag(tag, mark)))
         case .sequence(let anchor, let tag):
-            let tag = try own(tag, mark)
+            let tag = try composeTag(tag, mark)
             var items: [YAMLNode] = []
             while true {
-                let (event, mark) = try next()
+                let (event, mark) = try nextEvent()
                 if case .close = event { break }
                 items.append(try node(event, mark, depth: depth + 1))
             }
-            return named(anchor, YAMLNode(.sequence(items), mark, tag: tag))
+            return recordAnchor(anchor, YAMLNode(.sequence(items), mark, tag: tag))
         case .mapping(let anchor, let tag):
-            let tag = try own(tag, mark)
-            return named(anchor, YAMLNode(.mapping(try mapping(depth: depth)), mark, tag: tag))
+            let tag = try composeTag(tag, mark)
+            return recordAnchor(anchor, YAMLNode(.mapping(try mapping(depth: depth)), mark, tag: tag))
         case .start, .end, .close, .other:
             throw ComposeError(mark, "not YAML: something is missing here")
         }
@@ -193,12 +193,12 @@ private struct YAMLReader {
         var mapping = YAMLMapping()
         var inherited: [YAMLMapping] = []
         while true {
-            let (event, mark) = try next()
+            let (event, mark) = try nextEvent()
             if case .close = event { break }
             guard case .scalar(let key) = try node(event, mark, depth: depth + 1).content else {
                 throw ComposeError(mark, "a key must be a string")
             }
-            let (second, place) = try next()
+            let (second, place) = try nextEvent()
             let value = try node(second, place, depth: depth + 1)
             if key.isPlain, key.text == "<<" {
                 try inherit(value, into: &inherited)
@@ -230,7 +230,7 @@ private struct YAMLReader {
         }
     }
 
-    private mutating func count(_ more: Int, _ mark: Mark) throws(ComposeError) {
+    private mutating func countNodes(_ more: Int, _ mark: Mark) throws(ComposeError) {
         nodes += more
         guard nodes <= YAMLLimits.nodes else {
             throw ComposeError(mark, "more than \(YAMLLimits.nodes) values after aliases are expanded")
@@ -238,24 +238,24 @@ private struct YAMLReader {
     }
 
     /// Counts the nodes, bytes and levels that an alias repeats against the limits.
-    private mutating func count(_ extent: YAMLExtent, _ mark: Mark, depth: Int) throws(ComposeError) {
+    private mutating func countAlias(_ extent: YAMLExtent, _ mark: Mark, depth: Int) throws(ComposeError) {
         guard depth + extent.levels <= YAMLLimits.depth else {
             throw ComposeError(mark, "more than \(YAMLLimits.depth) levels of nesting after the alias is expanded")
         }
-        try count(extent.nodes - 1, mark)
+        try countNodes(extent.nodes - 1, mark)
         repeated += extent.bytes
         guard text.count + repeated <= YAMLLimits.text else {
             throw ComposeError(mark, "more than \(YAMLLimits.text) bytes of text after aliases are expanded")
         }
     }
 
-    private mutating func named(_ anchor: String, _ node: YAMLNode) -> YAMLNode {
+    private mutating func recordAnchor(_ anchor: String, _ node: YAMLNode) -> YAMLNode {
         if !anchor.isEmpty { anchors[anchor] = (node, YAMLExtent(of: node)) }
         return node
     }
 
     /// Keeps a compose tag and drops YAML's standard tags: a value's type is checked where the value is used.
-    private func own(_ tag: String, _ mark: Mark) throws(ComposeError) -> String {
+    private func composeTag(_ tag: String, _ mark: Mark) throws(ComposeError) -> String {
         if Self.kinds.contains(tag) { return "" }
         guard ["!reset", "!override"].contains(tag) else {
             throw ComposeError(mark, "the tag '\(tag.printable)' is not supported")
@@ -277,17 +277,17 @@ private struct YAMLExtent {
     init(of node: YAMLNode) {
         switch node.content {
         case .scalar(let scalar): bytes = scalar.text.utf8.count
-        case .sequence(let items): for item in items { add(item) }
+        case .sequence(let items): for item in items { addChild(item) }
         case .mapping(let mapping):
             for pair in mapping.pairs {
                 nodes += 1
                 bytes += pair.key.utf8.count
-                add(pair.value)
+                addChild(pair.value)
             }
         }
     }
 
-    private mutating func add(_ node: YAMLNode) {
+    private mutating func addChild(_ node: YAMLNode) {
         let below = YAMLExtent(of: node)
         nodes += below.nodes
         bytes += below.bytes

@@ -9,27 +9,27 @@ import Worker
 extension AgentDriver {
     /// Finds all tasks of which there are notes; `done` gets those that the core must know.
     func adoptAll(done: @escaping ([AdoptedTask]) -> Void) {
-        records.load { [self] found in
+        records.loadRecords { [self] found in
             // What has a note may be alive; what has none is nobody's.
-            taskFiles.sweep(keeping: found.map(\.id))
+            taskFiles.wipeOrphanedFiles(keeping: found.map(\.id))
             beginRunners(keeping: found.map(\.id))
             var notes: [TaskNote] = []
             for (id, note) in found {
                 guard let note, let task = note.task else {
-                    discard(id, "the record of task \(id) is unreadable")
+                    discardTask(id, "the record of task \(id) is unreadable")
                     continue
                 }
                 if environment.caution.omits(Duty(.running, task)) {
-                    discard(id, "this daemon crashed on the service of task \(id)")
+                    discardTask(id, "this daemon crashed on the service of task \(id)")
                 } else {
                     notes.append(note)
                 }
             }
-            adopt(notes, done)
+            adoptRecorded(notes, done)
         }
     }
 
-    private func adopt(_ notes: [TaskNote], _ done: @escaping ([AdoptedTask]) -> Void) {
+    private func adoptRecorded(_ notes: [TaskNote], _ done: @escaping ([AdoptedTask]) -> Void) {
         var adopted: [AdoptedTask?] = Array(repeating: nil, count: notes.count)
         var left = notes.count
         guard left > 0 else { return done([]) }
@@ -37,7 +37,7 @@ extension AgentDriver {
             guard let task = note.task else { preconditionFailure("a note without its task was loaded") }
             noted[task.id] = note
             if let status = task.status { since[task.id] = (status.state, status.since, status.started) }
-            let launch = launch(of: task, as: UserTable.User(uid: note.uid, gid: note.gid))
+            let launch = adoptedLaunch(of: task, as: UserTable.User(uid: note.uid, gid: note.gid))
             launches[task.id] = launch
             adopting[task.id] = { event in
                 adopted[place] = AdoptedTask(
@@ -47,7 +47,7 @@ extension AgentDriver {
                 if left == 0 { done(adopted.compactMap(\.self)) }
             }
             environment.caution.during(Duty(.running, task)) {
-                runner(of: task.id).adopt(launch) { [weak self] event in self?.happened(task.id, event) }
+                runner(of: task.id).adoptTask(launch) { [weak self] event in self?.handleTaskEvent(task.id, event) }
             }
         }
         // An engine that does not answer for one must not keep the node from its leader: all would be given up. What it says
@@ -61,8 +61,8 @@ extension AgentDriver {
     private static let adoptionPatience = Duration.seconds(1)
 
     /// The launch of a task that runs already: what of it can't be found any more is not needed any more.
-    private func launch(of task: StoredTask, as user: UserTable.User) -> TaskLaunch {
-        let folders = taskFiles.adopt(task.id)
+    private func adoptedLaunch(of task: StoredTask, as user: UserTable.User) -> TaskLaunch {
+        let folders = taskFiles.adoptFiles(task.id)
         if let launch = try? plan.launch(of: task, as: user, folders: folders) { return launch }
         var launch = TaskLaunch()
         launch.task = task.id
@@ -85,36 +85,36 @@ extension AgentDriver {
     ///
     /// The manager hears nothing of it, and may assign it once more: it is prepared when nothing of the first is left, or
     /// the end of that one would take the note and the program of the second.
-    private func discard(_ id: TaskID, _ reason: String) {
+    private func discardTask(_ id: TaskID, _ reason: String) {
         discarding[id] = {}
         notice("\(reason); stopping and removing the task")
         var launch = TaskLaunch()
         launch.task = id
         launch.stateDirectory = plan.options.folder(of: id)
-        if let folders = taskFiles.adopt(id) {
+        if let folders = taskFiles.adoptFiles(id) {
             launch.secretsDirectory = folders.secrets
             launch.configsDirectory = folders.configs
         }
-        discard(launch, from: runners[...])
+        discardAtRunners(launch, from: runners[...])
     }
 
     /// Which runner it was is not known either, so each is asked.
-    private func discard(_ launch: TaskLaunch, from rest: ArraySlice<any Runner>) {
+    private func discardAtRunners(_ launch: TaskLaunch, from rest: ArraySlice<any Runner>) {
         let id = launch.task
         guard let runner = rest.first else {
-            taskFiles.wipe(id)
-            return records.remove(id) { [self] _ in discarding.removeValue(forKey: id)?() }
+            taskFiles.wipeFiles(id)
+            return records.removeRecord(id) { [self] _ in discarding.removeValue(forKey: id)?() }
         }
         adopting[id] = { [self] _ in
-            finishDiscard(id, runner, pause: .seconds(1)) { [self] in discard(launch, from: rest.dropFirst()) }
+            finishDiscard(id, runner, pause: .seconds(1)) { [self] in discardAtRunners(launch, from: rest.dropFirst()) }
         }
-        runner.adopt(launch) { [weak self] event in self?.happened(id, event) }
+        runner.adoptTask(launch) { [weak self] event in self?.handleTaskEvent(id, event) }
     }
 
     private func finishDiscard(
         _ id: TaskID, _ runner: any Runner, pause: Duration, done: @escaping () -> Void
     ) {
-        runner.kill(id)
+        runner.killTask(id)
         runner.cleanUp(id) { [self] result in
             if case .success = result { return done() }
             environment.time.after(pause) { [weak self] in

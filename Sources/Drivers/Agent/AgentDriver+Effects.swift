@@ -12,7 +12,7 @@ extension AgentDriver {
         switch effect {
         case .dial(let manager):
             isLinked = true
-            link.dial(manager)
+            link.dialManager(manager)
         case .hangUp:
             guard isLinked else { return }
             unlink()
@@ -20,31 +20,31 @@ extension AgentDriver {
         case .register(var message):
             stamp(&message.tasks)
             stamp(&message.held)
-            send(.register, message)
-        case .heartbeat(let message): send(.heartbeat, message)
+            sendSessionMessage(.register, message)
+        case .heartbeat(let message): sendSessionMessage(.heartbeat, message)
         case .acknowledge(var message):
             stamp(&message.held)
-            send(.assignmentApplied, message)
+            sendSessionMessage(.assignmentApplied, message)
         case .report(var message):
             stamp(&message.tasks)
             stamp(&message.held)
-            send(.reportTasks, message)
+            sendSessionMessage(.reportTasks, message)
         case .open(let value):
-            link.open(value) { [weak self] opened in
-                self?.deliver(.opened(value.taskID, value.secretID, version: value.version, opened))
+            link.openDelivery(value) { [weak self] opened in
+                self?.stepAgent(.opened(value.taskID, value.secretID, version: value.version, opened))
             }
-        case .prepare(let task, let files, let credentials): prepare(task, files, credentials)
-        case .start(let id): start(id)
+        case .prepare(let task, let files, let credentials): prepareTask(task, files, credentials)
+        case .start(let id): startTask(id)
         case .publish(let id, let generation, let files):
             unshown[id] = (generation, files)
-            publish(id, generation)
-        case .check(let id, let number, let check): self.check(id, number, check)
-        case .stop(let id, let grace): runner(of: id).stop(id, grace: .milliseconds(min(grace, Self.longestGrace)))
+            publishFiles(id, generation)
+        case .check(let id, let number, let check): self.runHealthCheck(id, number, check)
+        case .stop(let id, let grace): runner(of: id).stopTask(id, grace: .milliseconds(min(grace, Self.longestGrace)))
         case .cleanUp(let id):
             // How it ended is noted before the runner forgets it.
-            noteChange(of: id) { [self] in cleanUp(id, pause: .seconds(1)) }
-        case .forget(let id): forget(id)
-        case .remember(let managers): link.remember(managers)
+            recordChange(of: id) { [self] in cleanUpTask(id, pause: .seconds(1)) }
+        case .forget(let id): forgetTask(id)
+        case .remember(let managers): link.rememberManagers(managers)
         case .wakeAt: break  // `rearm` has it.
         }
     }
@@ -58,7 +58,7 @@ extension AgentDriver {
     private func stamp(_ reports: inout [TaskReport]) {
         for place in reports.indices {
             guard var status = reports[place].status else { continue }
-            stamp(&status, of: reports[place].taskID)
+            stampStatus(&status, of: reports[place].taskID)
             reports[place].status = status
         }
     }
@@ -69,7 +69,7 @@ extension AgentDriver {
     }
 
     /// Fills in since when a task is in its state, and since when it ran before that.
-    private func stamp(_ status: inout TaskStatus, of id: TaskID) {
+    private func stampStatus(_ status: inout TaskStatus, of id: TaskID) {
         let known = since[id]
         if known?.state != status.state {
             let began = known?.state == .running ? known?.at : nil
@@ -81,28 +81,28 @@ extension AgentDriver {
 
     // MARK: - Start
 
-    private func prepare(_ task: StoredTask, _ files: [PublishedFile], _ credentials: SecretBox?) {
+    private func prepareTask(_ task: StoredTask, _ files: [PublishedFile], _ credentials: SecretBox?) {
         guard discarding[task.id] == nil else {
-            discarding[task.id] = { [weak self] in self?.prepare(task, files, credentials) }
+            discarding[task.id] = { [weak self] in self?.prepareTask(task, files, credentials) }
             return
         }
         guard !environment.caution.omits(Duty(.running, task)) else {
-            return deliver(.runner(task.id, .failed(Duty(.running, task).notice(of: nodeName, nil))))
+            return stepAgent(.runner(task.id, .failed(Duty(.running, task).notice(of: nodeName, nil))))
         }
         let plan = plan
         let world = environment.files
         let find = { @Sendable in Result { () throws(SystemError) in try plan.user(of: task, in: world) } }
         let found = { [self] (user: Result<UserTable.User, SystemError>) in
             switch user {
-            case .success(let user): note(task, files, credentials, as: user)
-            case .failure(let error): refuse(task.id, error)
+            case .success(let user): recordTask(task, files, credentials, as: user)
+            case .failure(let error): rejectTask(task.id, error)
             }
         }
         if plan.readsUserTable(task) { environment.work.job(find, done: found) } else { found(find()) }
     }
 
     /// Notes a task before anything of it exists, so that no crash leaves what nobody knows.
-    private func note(
+    private func recordTask(
         _ task: StoredTask, _ files: [PublishedFile], _ credentials: SecretBox?, as user: UserTable.User
     ) {
         var note = TaskNote()
@@ -110,65 +110,68 @@ extension AgentDriver {
         note.uid = user.uid
         note.gid = user.gid
         noted[task.id] = note
-        records.save(task.id, note) { [self] error in
-            if let error { return refuse(task.id, error) }
+        records.saveRecord(task.id, note) { [self] error in
+            if let error { return rejectTask(task.id, error) }
             do throws(SystemError) {
-                try working(on: task.id) { () throws(SystemError) in try prepare(task, files, credentials, as: user) }
+                try working(on: task.id) { () throws(SystemError) in
+                    try prepareWithRunner(task, files, credentials, as: user)
+                }
             } catch {
-                refuse(task.id, error)
+                rejectTask(task.id, error)
             }
         }
     }
 
-    private func prepare(
+    private func prepareWithRunner(
         _ task: StoredTask, _ files: [PublishedFile], _ credentials: SecretBox?, as user: UserTable.User
     ) throws(SystemError) {
-        let owned = try plan.files(files, of: task.spec, uid: user.uid, gid: user.gid)
+        let owned = try plan.ownedFiles(files, of: task.spec, uid: user.uid, gid: user.gid)
         // A program that can't be started must not get its values first.
         _ = try plan.launch(of: task, as: user, folders: nil)
-        let folders = try taskFiles.prepare(task.id, owned, required: plan.requiresMemory(task))
+        let folders = try taskFiles.prepareFiles(task.id, owned, required: plan.requiresMemory(task))
         let launch = try plan.launch(of: task, as: user, folders: folders)
         launches[task.id] = launch
-        runner(of: task.id).prepare(launch, credentials: credentials) { [self] result in
+        runner(of: task.id).prepareTask(launch, credentials: credentials) { [self] result in
             switch result {
-            case .success(let prepared): deliver(.runner(task.id, .prepared(prepared)))
-            case .failure(let error): refuse(task.id, error)
+            case .success(let prepared): stepAgent(.runner(task.id, .prepared(prepared)))
+            case .failure(let error): rejectTask(task.id, error)
             }
         }
     }
 
-    private func refuse(_ id: TaskID, _ error: SystemError) {
-        deliver(.runner(id, .failed("\(error)")))
+    private func rejectTask(_ id: TaskID, _ error: SystemError) {
+        stepAgent(.runner(id, .failed("\(error)")))
     }
 
-    private func start(_ id: TaskID) {
+    private func startTask(_ id: TaskID) {
         guard let launch = launches[id] else { preconditionFailure("task \(id) is started and was not prepared") }
-        runner(of: id).start(launch) { [weak self] event in self?.happened(id, event) }
+        runner(of: id).startTask(launch) { [weak self] event in self?.handleTaskEvent(id, event) }
     }
 
-    func happened(_ id: TaskID, _ event: TaskEvent) {
+    func handleTaskEvent(_ id: TaskID, _ event: TaskEvent) {
         if let adopt = adopting.removeValue(forKey: id) { return adopt(event) }
         switch event {
-        case .started(let pid): deliver(.runner(id, .started(pid: UInt32(max(pid, 0)))))
-        case .ended(let code, let reason): deliver(.runner(id, .exited(code: code, message: reason)))
-        case .failed(let reason): deliver(.runner(id, .failed(reason)))
+        case .started(let pid): stepAgent(.runner(id, .started(pid: UInt32(max(pid, 0)))))
+        case .ended(let code, let reason): stepAgent(.runner(id, .exited(code: code, message: reason)))
+        case .failed(let reason): stepAgent(.runner(id, .failed(reason)))
         }
     }
 
     // MARK: - Files
 
     /// Shows a task its newest files. What can't be written is told once, and tried until it is, or there are newer ones.
-    private func publish(_ id: TaskID, _ generation: UInt64, tries: Int = 0, isTold: Bool = false) {
+    private func publishFiles(_ id: TaskID, _ generation: UInt64, tries: Int = 0, isTold: Bool = false) {
         guard let newest = unshown[id], newest.generation == generation, let launch = launches[id] else { return }
         do throws(SystemError) {
-            try taskFiles.publish(id, try plan.files(newest.files, of: launch.spec, uid: launch.uid, gid: launch.gid))
+            try taskFiles.publishFiles(
+                id, try plan.ownedFiles(newest.files, of: launch.spec, uid: launch.uid, gid: launch.gid))
             refreshMounts(id, generation)
         } catch {
             let isLate = error.code != ENOSPC || tries >= Self.patience
-            if isLate, !isTold { tellUnshown(id, generation, error) }
+            if isLate, !isTold { reportUnpublished(id, generation, error) }
             let pause = min(60, max(1, tries - Self.patience))
             environment.time.after(.seconds(pause)) { [weak self] in
-                self?.publish(id, generation, tries: tries + 1, isTold: isTold || isLate)
+                self?.publishFiles(id, generation, tries: tries + 1, isTold: isTold || isLate)
             }
         }
     }
@@ -181,45 +184,45 @@ extension AgentDriver {
             guard let self, unshown[id]?.generation == generation else { return }
             guard case .failure(let error) = result else {
                 unshown[id] = nil
-                return deliver(.runner(id, .published(generation: generation)))
+                return stepAgent(.runner(id, .published(generation: generation)))
             }
-            if tries == 0 { tellUnshown(id, generation, error) }
+            if tries == 0 { reportUnpublished(id, generation, error) }
             environment.time.after(.seconds(min(60, tries + 1))) { [weak self] in
                 self?.refreshMounts(id, generation, tries: tries + 1)
             }
         }
     }
 
-    private func tellUnshown(_ id: TaskID, _ generation: UInt64, _ error: SystemError) {
+    private func reportUnpublished(_ id: TaskID, _ generation: UInt64, _ error: SystemError) {
         notice("task \(id) did not receive an updated file: \(error)")
-        deliver(.runner(id, .publishFailed(generation: generation, "\(error)")))
+        stepAgent(.runner(id, .publishFailed(generation: generation, "\(error)")))
     }
 
     // MARK: - End
 
     /// The runner first: nothing is wiped while a process of the task may live (W2).
-    private func cleanUp(_ id: TaskID, pause: Duration) {
+    private func cleanUpTask(_ id: TaskID, pause: Duration) {
         unshown[id] = nil
         runner(of: id).cleanUp(id) { [self] result in
             switch result {
             case .success:
-                taskFiles.wipe(id)
-                deliver(.runner(id, .cleaned))
+                taskFiles.wipeFiles(id)
+                stepAgent(.runner(id, .cleaned))
             case .failure(let error):
                 notice("task \(id) is not cleaned up yet: \(error)")
                 environment.time.after(pause) { [weak self] in
-                    self?.cleanUp(id, pause: min(pause * 2, .seconds(60)))
+                    self?.cleanUpTask(id, pause: min(pause * 2, .seconds(60)))
                 }
             }
         }
     }
 
-    private func forget(_ id: TaskID) {
+    private func forgetTask(_ id: TaskID) {
         launches[id] = nil
         noted[id] = nil
         lateNotes.remove(id)
         since[id] = nil
-        records.remove(id) { [self] error in
+        records.removeRecord(id) { [self] error in
             if let error { notice("the folder of task \(id) was not removed: \(error)") }
         }
     }
@@ -227,14 +230,14 @@ extension AgentDriver {
     /// Notes what the next agent must know: what the files show, and that and how the task ended.
     ///
     /// - Parameter done: when it is on disk, or could not be written, or is there already.
-    func noteChange(of id: TaskID, done: @escaping () -> Void = {}) {
+    func recordChange(of id: TaskID, done: @escaping () -> Void = {}) {
         guard let held = agent.task(id), let note = noted[id] else { return done() }
         let isKnown =
             note.isOver == (held.phase == .cleaning) && note.shown.isEmpty == held.shown.isEmpty
             && note.task?.status?.containerID ?? "" == held.status.containerID
             // Only the note keeps since when a task runs.
             && (held.status.state != .running || note.task?.status?.state == .running)
-        guard isKnown else { return write(noteOf: held, done: done) }
+        guard isKnown else { return writeRecord(noteOf: held, done: done) }
         let isCurrent =
             note.shown == held.shown && note.isHealthy == held.isHealthy
             && note.task?.status?.state == held.status.state
@@ -247,21 +250,21 @@ extension AgentDriver {
     private func writeLater(noteOf id: TaskID) {
         lateNotes.insert(id)
         guard noteTimer == nil else { return }
-        noteTimer = environment.time.after(.seconds(1)) { [weak self] in self?.writeLateNotes() }
+        noteTimer = environment.time.after(.seconds(1)) { [weak self] in self?.writeLateRecords() }
     }
 
     /// One after the other: all at once would keep every thread of the pool from what is urgent.
-    private func writeLateNotes() {
+    private func writeLateRecords() {
         guard !isShut, let id = lateNotes.min() else {
             noteTimer = nil
             return
         }
         lateNotes.remove(id)
-        guard let held = agent.task(id) else { return writeLateNotes() }
-        write(noteOf: held) { [weak self] in self?.writeLateNotes() }
+        guard let held = agent.task(id) else { return writeLateRecords() }
+        writeRecord(noteOf: held) { [weak self] in self?.writeLateRecords() }
     }
 
-    private func write(noteOf held: HeldTask, done: @escaping () -> Void = {}) {
+    private func writeRecord(noteOf held: HeldTask, done: @escaping () -> Void = {}) {
         let id = held.task.id
         lateNotes.remove(id)
         guard held.phase != .cleaned, var note = noted[id] else { return done() }
@@ -269,12 +272,12 @@ extension AgentDriver {
         note.isOver = held.phase == .cleaning
         note.isHealthy = held.isHealthy
         var status = held.status
-        stamp(&status, of: id)
+        stampStatus(&status, of: id)
         note.task?.status = status
         // With what the image says about its health.
         note.task?.spec = held.task.spec
         noted[id] = note
-        records.save(id, note) { [self] error in
+        records.saveRecord(id, note) { [self] error in
             if let error { notice("the record of task \(id) was not written to the state directory: \(error)") }
             done()
         }
@@ -285,7 +288,7 @@ extension AgentDriver {
     func concludeLeave() {
         guard leaveDone != nil, agent.unfinishedTasks.isEmpty, let done = leaveDone else { return }
         leaveDone = nil
-        taskFiles.sweep(keeping: [])
+        taskFiles.wipeOrphanedFiles(keeping: [])
         var left = 1
         let one = {
             left -= 1
@@ -293,7 +296,7 @@ extension AgentDriver {
         }
         for id in noted.keys.sorted() {
             left += 1
-            records.remove(id) { _ in one() }
+            records.removeRecord(id) { _ in one() }
         }
         environment.time.atEndOfTurn { one() }
     }

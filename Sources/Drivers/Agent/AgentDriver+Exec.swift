@@ -22,12 +22,12 @@ extension AgentDriver {
         case .execInput:
             let input = try ExecInput.decode(body)
             // The whole body counts as data, not only what of it the program gets.
-            link.consumed(body.count - input.data.count, of: stream)
+            link.returnCredit(body.count - input.data.count, of: stream)
             guard let relay = execs[stream] else {
                 input.data.wipe()
-                return link.consumed(input.data.count, of: stream)
+                return link.returnCredit(input.data.count, of: stream)
             }
-            consumed(relay.input(input.data, end: input.end || flags.contains(.end)), relay)
+            returnCredit(relay.passInput(input.data, end: input.end || flags.contains(.end)), relay)
         case .execResize:
             let size = try ExecResize.decode(body)
             execs[stream]?.execution?.resize(
@@ -44,18 +44,18 @@ extension AgentDriver {
     /// Credit came, or frames were written: programs and readers that waited for it go on. A timer looks, too.
     package func linkDrained() {
         for stream in execs.keys.sorted() {
-            if let relay = execs[stream] { drained(relay) }
+            if let relay = execs[stream] { resumeExec(relay) }
         }
         for stream in logs.keys.sorted() {
-            if let relay = logs[stream] { drained(relay) }
+            if let relay = logs[stream] { resumeLogs(relay) }
         }
     }
 
     /// The asker is gone.
     func endExec(_ stream: UInt32) {
         guard let relay = execs.removeValue(forKey: stream) else { return }
-        relay.kill()
-        link.finished(stream)
+        relay.killProgram()
+        link.closeStream(stream)
     }
 
     private func beginExec(_ start: ExecStart, _ stream: UInt32) {
@@ -63,30 +63,30 @@ extension AgentDriver {
         let relay = ExecRelay(stream, start)
         execs[stream] = relay
         guard execs.count + detachedExecs <= Self.mostExecs else {
-            return conclude(relay, 125, Failure(.unavailable, "too many exec sessions are open on this node"))
+            return concludeExec(relay, 125, Failure(.unavailable, "too many exec sessions are open on this node"))
         }
         guard agent.task(start.taskID)?.phase == .running else {
-            return conclude(relay, 125, Failure(.notFound, "the task is not running on node \(nodeName)"))
+            return concludeExec(relay, 125, Failure(.notFound, "the task is not running on node \(nodeName)"))
         }
         // The users of a container are its own.
         let isContained = launches[start.taskID]?.spec.container != nil
-        guard !start.user.isEmpty, !isContained else { return run(start, as: nil, relay) }
+        guard !start.user.isEmpty, !isContained else { return runExec(start, as: nil, relay) }
         let users = plan.options.users
         let files = environment.files
         environment.work.job {
             Result { () throws(SystemError) in
-                try users.allowed(UserTable.resolve(start.user, in: files), in: files)
+                try users.allowedUser(UserTable.resolveUser(start.user, in: files), in: files)
             }
         } done: { [self] result in
             guard !relay.isKilled else { return }
             switch result {
-            case .success(let user): run(start, as: user, relay)
-            case .failure(let error): conclude(relay, 125, Failure(.invalid, "\(error)"))
+            case .success(let user): runExec(start, as: user, relay)
+            case .failure(let error): concludeExec(relay, 125, Failure(.invalid, "\(error)"))
             }
         }
     }
 
-    private func run(_ start: ExecStart, as user: UserTable.User?, _ relay: ExecRelay) {
+    private func runExec(_ start: ExecStart, as user: UserTable.User?, _ relay: ExecRelay) {
         var launch = ExecLaunch()
         launch.arguments = start.command
         launch.environment = start.environment
@@ -100,33 +100,37 @@ extension AgentDriver {
                 rows: UInt16(clamping: start.rows), columns: UInt16(clamping: start.columns))
         }
         let execution = runner(of: start.taskID).exec(start.taskID, launch) { [weak self] event in
-            if relay.isDetached { self?.happened(detached: relay, event) } else { self?.happened(relay, event) }
+            if relay.isDetached {
+                self?.handleExecEvent(detached: relay, event)
+            } else {
+                self?.handleExecEvent(relay, event)
+            }
         }
-        relay.began(execution)
+        relay.attachExecution(execution)
     }
 
     /// The asker is answered once the program runs, or could not be run. From then on it is on its own.
-    private func happened(detached relay: ExecRelay, _ event: ExecEvent) {
+    private func handleExecEvent(detached relay: ExecRelay, _ event: ExecEvent) {
         switch event {
         case .started:
             guard execs[relay.stream] === relay else { return }
-            conclude(relay, 0, nil)
+            concludeExec(relay, 0, nil)
             detachedExecs += 1
             relay.isAlone = true
         case .ended, .failed, .unreachable:
-            if relay.isAlone { detachedExecs -= 1 } else { happened(relay, event) }
+            if relay.isAlone { detachedExecs -= 1 } else { handleExecEvent(relay, event) }
         case .output, .errorOutput, .inputDrained: break
         }
     }
 
-    private func happened(_ relay: ExecRelay, _ event: ExecEvent) {
+    private func handleExecEvent(_ relay: ExecRelay, _ event: ExecEvent) {
         guard !relay.isKilled, isLinked else { return event.wipe() }
         switch event {
         case .started: break
-        case .output(let bytes): output(bytes, isError: false, relay)
-        case .errorOutput(let bytes): output(bytes, isError: true, relay)
-        case .inputDrained: consumed(relay.takeOwed(), relay)
-        case .ended(let code): conclude(relay, code, nil)
+        case .output(let bytes): sendExecOutput(bytes, isError: false, relay)
+        case .errorOutput(let bytes): sendExecOutput(bytes, isError: true, relay)
+        case .inputDrained: returnCredit(relay.takeOwed(), relay)
+        case .ended(let code): concludeExec(relay, code, nil)
         case .failed(let code, let reason):
             let failure =
                 switch code {
@@ -134,12 +138,12 @@ extension AgentDriver {
                 case 127: Failure(.programNotFound, "exec: \"\(relay.program)\": executable file not found in $PATH")
                 default: Failure(.unavailable, reason)
                 }
-            conclude(relay, code, failure)
-        case .unreachable(let reason): conclude(relay, 125, Failure(.unavailable, reason))
+            concludeExec(relay, code, failure)
+        case .unreachable(let reason): concludeExec(relay, 125, Failure(.unavailable, reason))
         }
     }
 
-    private func output(_ bytes: Bytes, isError: Bool, _ relay: ExecRelay) {
+    private func sendExecOutput(_ bytes: Bytes, isError: Bool, _ relay: ExecRelay) {
         // What is sent is a copy, and the channel's.
         defer { bytes.wipe() }
         var offset = 0
@@ -148,47 +152,47 @@ extension AgentDriver {
             var output = ExecOutput()
             output.data = bytes.slice(offset..<end)
             output.error = isError
-            link.send(.execOutput, stream: relay.stream, flags: .response, output.encoded())
+            link.sendFrame(.execOutput, stream: relay.stream, flags: .response, output.encoded())
             offset = end
         }
         if !relay.isPaused, link.heldBytes(of: relay.stream) >= Self.fullBytes {
             relay.isPaused = true
             relay.execution?.pauseOutput()
-            lookLater()
+            pollStreamsLater()
         }
     }
 
-    private func consumed(_ bytes: Int, _ relay: ExecRelay) {
-        if bytes > 0 { link.consumed(bytes, of: relay.stream) }
+    private func returnCredit(_ bytes: Int, _ relay: ExecRelay) {
+        if bytes > 0 { link.returnCredit(bytes, of: relay.stream) }
     }
 
-    private func conclude(_ relay: ExecRelay, _ code: Int32, _ failure: Failure?) {
+    private func concludeExec(_ relay: ExecRelay, _ code: Int32, _ failure: Failure?) {
         var exit = ExecExit()
         exit.code = code
         exit.failure = failure?.bounded
         relay.exit = exit
-        consumed(relay.takeOwed(), relay)
-        drained(relay)
+        returnCredit(relay.takeOwed(), relay)
+        resumeExec(relay)
     }
 
     /// Lets a program go on whose output found room, and says the last word after the last output: it is not
     /// counted as data and would overtake what waits for credit.
-    private func drained(_ relay: ExecRelay) {
+    private func resumeExec(_ relay: ExecRelay) {
         let held = link.heldBytes(of: relay.stream)
         if relay.isPaused, held < Self.fullBytes / 2 {
             relay.isPaused = false
             relay.execution?.resumeOutput()
         }
         guard let exit = relay.exit, held == 0 else {
-            if relay.isPaused || relay.exit != nil { lookLater() }
+            if relay.isPaused || relay.exit != nil { pollStreamsLater() }
             return
         }
         execs[relay.stream] = nil
-        link.send(.execExit, stream: relay.stream, flags: [.response, .end], exit.encoded())
-        link.finished(relay.stream)
+        link.sendFrame(.execExit, stream: relay.stream, flags: [.response, .end], exit.encoded())
+        link.closeStream(relay.stream)
     }
 
-    func lookLater() {
+    func pollStreamsLater() {
         guard streamTimer == nil else { return }
         streamTimer = environment.time.after(Self.streamPause) { [weak self] in
             self?.streamTimer = nil

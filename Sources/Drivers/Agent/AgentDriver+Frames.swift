@@ -10,17 +10,17 @@ extension AgentDriver {
     /// The link that `dial` asked for is open.
     ///
     /// - Parameter stream: a number of the link's for the session's frames: the first that a dialler opens.
-    package func connected(stream: UInt32 = 1) {
+    package func linkConnected(stream: UInt32 = 1) {
         guard isLinked else { return }
         sessionStream = stream
-        deliver(.connected)
+        stepAgent(.connected)
     }
 
     /// It is gone, or never opened.
-    package func lost() {
+    package func linkLost() {
         guard isLinked else { return }
         unlink()
-        deliver(.lost)
+        stepAgent(.lost)
     }
 
     /// A whole message of the link's other end; types that are none of an agent's are ignored.
@@ -28,16 +28,16 @@ extension AgentDriver {
         guard isLinked else { return }
         do throws(WireError) {
             switch type {
-            case .registered: deliver(.registered(try Registered.decode(body)))
-            case .redirect: deliver(.redirected(try Redirect.decode(body)))
-            case .heartbeatAnswer: deliver(.heartbeatAnswered(try HeartbeatAnswer.decode(body)))
-            case .unregistered: deliver(.unregistered(try Unregistered.decode(body)))
+            case .registered: stepAgent(.registered(try Registered.decode(body)))
+            case .redirect: stepAgent(.redirected(try Redirect.decode(body)))
+            case .heartbeatAnswer: stepAgent(.heartbeatAnswered(try HeartbeatAnswer.decode(body)))
+            case .unregistered: stepAgent(.unregistered(try Unregistered.decode(body)))
             case .assignment:
                 // Of any number of elements: each task may have as many as one message from elsewhere.
                 let assignment = try Assignment.decode(body, elements: .max)
                 // Who leaves takes nothing more.
-                if !isLeaving { deliver(.assigned(assignment)) }
-            case .reportTasksAnswer: deliver(.reported(try ReportTasksAnswer.decode(body)))
+                if !isLeaving { stepAgent(.assigned(assignment)) }
+            case .reportTasksAnswer: stepAgent(.reported(try ReportTasksAnswer.decode(body)))
             case .execStart, .execInput, .execResize, .execSignal:
                 try receivedExec(type, stream: stream, flags: flags, body)
             case .logsStart: beginLogs(try LogsStart.decode(body), stream)
@@ -54,7 +54,7 @@ extension AgentDriver {
             // Whoever asked for something is told before there is no way to them.
             unlink()
             link.hangUp()
-            deliver(.lost)
+            stepAgent(.lost)
         }
     }
 
@@ -69,35 +69,35 @@ extension AgentDriver {
     package func lostStreams() {
         let failure = Failure(.notLeader, "the task's node lost its connection to the leader")
         for stream in execs.keys.sorted() {
-            execs[stream]?.kill()
+            execs[stream]?.killProgram()
             var exit = ExecExit()
             (exit.code, exit.failure) = (125, failure)
-            end(stream, .execExit, exit)
+            endStream(stream, .execExit, exit)
         }
         execs = [:]
         for stream in logs.keys.sorted() {
-            logs[stream]?.reading?.stop()
+            logs[stream]?.reading?.stopReading()
             var end = LogsEnd()
             end.failure = failure
-            self.end(stream, .logsEnd, end)
+            self.endStream(stream, .logsEnd, end)
         }
         logs = [:]
         for stream in usages.keys.sorted() {
             var usage = TaskUsage()
             usage.failure = failure
-            end(stream, .taskUsage, usage)
+            endStream(stream, .taskUsage, usage)
         }
         usages = [:]
         streamTimer?.cancel()
         streamTimer = nil
     }
 
-    private func end(_ stream: UInt32, _ type: FrameType, _ message: some Message) {
-        link.send(type, stream: stream, flags: [.end, .response], message.encoded())
+    private func endStream(_ stream: UInt32, _ type: FrameType, _ message: some Message) {
+        link.sendFrame(type, stream: stream, flags: [.end, .response], message.encoded())
     }
 
-    func send(_ type: FrameType, _ message: some Message) {
+    func sendSessionMessage(_ type: FrameType, _ message: some Message) {
         guard isLinked else { return }
-        link.send(type, stream: sessionStream, flags: [], message.encoded())
+        link.sendFrame(type, stream: sessionStream, flags: [], message.encoded())
     }
 }

@@ -7,16 +7,16 @@ import Worker
 
 extension AgentDriver {
     /// Runs a check inside the task; what comes of it goes to the core as one event.
-    func check(_ id: TaskID, _ number: UInt64, _ check: HealthCheck) {
+    func runHealthCheck(_ id: TaskID, _ number: UInt64, _ check: HealthCheck) {
         let timeout = check.timeoutMilliseconds == 0 ? HealthWatch.usualTimeout : check.timeoutMilliseconds
         let probe = HealthProbe(time: environment.time, timeout: .milliseconds(timeout)) { [weak self] result in
-            self?.deliver(.checked(id, number: number, result))
+            self?.stepAgent(.checked(id, number: number, result))
         }
         var launch = ExecLaunch()
         launch.arguments =
             check.test.first == "CMD-SHELL"
             ? ["/bin/sh", "-c", check.test.dropFirst().joined(separator: " ")] : Array(check.test.dropFirst())
-        probe.begin(runner(of: id).exec(id, launch) { event in probe.happened(event) })
+        probe.attachExecution(runner(of: id).exec(id, launch) { event in probe.handleProbeEvent(event) })
     }
 }
 
@@ -35,33 +35,33 @@ private final class HealthProbe {
     init(time: any Time, timeout: Duration, done: @escaping (HealthWatch.Result) -> Void) {
         self.timeout = timeout
         self.done = done
-        timer = time.after(timeout) { [weak self] in self?.expired() }
+        timer = time.after(timeout) { [weak self] in self?.probeTimedOut() }
     }
 
-    func begin(_ execution: any Execution) { if done != nil { self.execution = execution } }
+    func attachExecution(_ execution: any Execution) { if done != nil { self.execution = execution } }
 
-    func happened(_ event: ExecEvent) {
+    func handleProbeEvent(_ event: ExecEvent) {
         switch event {
         case .started: hasBegun = true
         case .inputDrained: break
         case .output(let bytes), .errorOutput(let bytes):
             said += bytes.prefix(Self.mostBytes - said.count)
             event.wipe()
-        case .ended(let code): end(code == 0 ? .passed : .failed("exit code \(code)\(words)"))
-        case .failed(_, let reason): end(.failed(reason))
-        case .unreachable: end(.unknown)
+        case .ended(let code): endProbe(code == 0 ? .passed : .failed("exit code \(code)\(words)"))
+        case .failed(_, let reason): endProbe(.failed(reason))
+        case .unreachable: endProbe(.unknown)
         }
     }
 
-    private func end(_ result: HealthWatch.Result) {
-        conclude(result)
+    private func endProbe(_ result: HealthWatch.Result) {
+        reportResult(result)
         execution = nil
     }
 
-    private func expired() {
+    private func probeTimedOut() {
         // It stays until its end is told: one that is only on its way must still be killed.
         execution?.kill()
-        conclude(hasBegun ? .failed("the health check took over \(timeout.components.seconds) s") : .unknown)
+        reportResult(hasBegun ? .failed("the health check took over \(timeout.components.seconds) s") : .unknown)
     }
 
     /// The first line of what it wrote.
@@ -70,7 +70,7 @@ private final class HealthProbe {
         return line.isEmpty ? "" : ": \(line)"
     }
 
-    private func conclude(_ result: HealthWatch.Result) {
+    private func reportResult(_ result: HealthWatch.Result) {
         timer?.cancel()
         done?(result)
         done = nil

@@ -14,7 +14,7 @@ extension AgentDriver {
         let relay = LogRelay(stream, start.taskID)
         logs[stream] = relay
         guard logs.count <= Self.mostLogs else {
-            return conclude(relay, Failure(.unavailable, "too many readers of this node's logs"))
+            return concludeLogs(relay, Failure(.unavailable, "too many readers of this node's logs"))
         }
         var query = LogQuery()
         query.follow = start.follow
@@ -28,20 +28,23 @@ extension AgentDriver {
             }
         }
         let runner = runner(of: start.taskID)
-        relay.reading = runner.logs(launches[start.taskID] ?? plan.ended(start.taskID), query) { [weak self] event in
-            self?.happened(relay, event)
+        relay.reading = runner.logs(launches[start.taskID] ?? plan.endedLaunch(start.taskID), query) {
+            [weak self] event in
+            self?.handleLogEvent(relay, event)
         }
-        if relay.reading == nil { conclude(relay, Failure(.unimplemented, "runner \(runner.name) keeps no output")) }
+        if relay.reading == nil {
+            concludeLogs(relay, Failure(.unimplemented, "runner \(runner.name) keeps no output"))
+        }
     }
 
     /// The reader is gone.
     func endLogs(_ stream: UInt32) {
         guard let relay = logs.removeValue(forKey: stream) else { return }
-        relay.reading?.stop()
-        link.finished(stream)
+        relay.reading?.stopReading()
+        link.closeStream(stream)
     }
 
-    private func happened(_ relay: LogRelay, _ event: LogEvent) {
+    private func handleLogEvent(_ relay: LogRelay, _ event: LogEvent) {
         guard isLinked, logs[relay.stream] === relay else { return }
         switch event {
         case .lines(let lines, let missed, let next):
@@ -51,36 +54,36 @@ extension AgentDriver {
             chunk.missed = missed
             chunk.next = next
             chunk.time = lines.last?.time ?? .zero
-            link.send(.logsChunk, stream: relay.stream, flags: .response, chunk.encoded())
+            link.sendFrame(.logsChunk, stream: relay.stream, flags: .response, chunk.encoded())
             if !relay.isPaused, link.heldBytes(of: relay.stream) > 0 {
                 relay.isPaused = true
                 relay.reading?.pause()
-                lookLater()
+                pollStreamsLater()
             }
-        case .ended: conclude(relay, nil)
-        case .failed(let reason): conclude(relay, Failure(.unavailable, reason))
+        case .ended: concludeLogs(relay, nil)
+        case .failed(let reason): concludeLogs(relay, Failure(.unavailable, reason))
         }
     }
 
-    private func conclude(_ relay: LogRelay, _ failure: Failure?) {
+    private func concludeLogs(_ relay: LogRelay, _ failure: Failure?) {
         var end = LogsEnd()
         end.taskID = relay.task
         end.failure = failure?.bounded
         relay.end = end
-        drained(relay)
+        resumeLogs(relay)
     }
 
     /// Reads on once nothing waits for credit; the last word comes after that.
-    func drained(_ relay: LogRelay) {
+    func resumeLogs(_ relay: LogRelay) {
         guard relay.isPaused || relay.end != nil else { return }
-        guard link.heldBytes(of: relay.stream) == 0 else { return lookLater() }
+        guard link.heldBytes(of: relay.stream) == 0 else { return pollStreamsLater() }
         if relay.isPaused {
             relay.isPaused = false
             relay.reading?.resume()
         }
         guard let end = relay.end else { return }
         logs[relay.stream] = nil
-        link.send(.logsEnd, stream: relay.stream, flags: [.response, .end], end.encoded())
-        link.finished(relay.stream)
+        link.sendFrame(.logsEnd, stream: relay.stream, flags: [.response, .end], end.encoded())
+        link.closeStream(relay.stream)
     }
 }

@@ -14,10 +14,11 @@ extension AgentDriver {
         let task = start.taskID
         usages[stream] = task
         guard usages.count <= Self.mostUsages else {
-            return conclude(stream, task, Failure(.unavailable, "too many requests for this node's resource usage"))
+            return concludeUsage(
+                stream, task, Failure(.unavailable, "too many requests for this node's resource usage"))
         }
         guard agent.task(task)?.phase == .running else {
-            return conclude(
+            return concludeUsage(
                 stream, task, Failure(.notFound, "the task is not running on node \(nodeName)"))
         }
         runner(of: task).usage(task) { [weak self] result in
@@ -25,28 +26,28 @@ extension AgentDriver {
             switch result {
             case .success(var usage):
                 usage.clockMilliseconds = environment.time.now.rawValue
-                conclude(stream, task, usage)
-            case .failure(let error): conclude(stream, task, Failure(.unavailable, "\(error)"))
+                concludeUsage(stream, task, usage)
+            case .failure(let error): concludeUsage(stream, task, Failure(.unavailable, "\(error)"))
             }
         }
     }
 
     /// Who asked is gone.
     func endUsage(_ stream: UInt32) {
-        if usages.removeValue(forKey: stream) != nil { link.finished(stream) }
+        if usages.removeValue(forKey: stream) != nil { link.closeStream(stream) }
     }
 
-    private func conclude(_ stream: UInt32, _ task: TaskID, _ failure: Failure) {
+    private func concludeUsage(_ stream: UInt32, _ task: TaskID, _ failure: Failure) {
         var usage = TaskUsage()
         usage.failure = failure.bounded
-        conclude(stream, task, usage)
+        concludeUsage(stream, task, usage)
     }
 
-    private func conclude(_ stream: UInt32, _ task: TaskID, _ usage: TaskUsage) {
+    private func concludeUsage(_ stream: UInt32, _ task: TaskID, _ usage: TaskUsage) {
         // The stream may be another one's by now, of another link.
         guard isLinked, usages[stream] == task else { return }
         usages[stream] = nil
-        link.send(.taskUsage, stream: stream, flags: [.response, .end], usage.encoded())
-        link.finished(stream)
+        link.sendFrame(.taskUsage, stream: stream, flags: [.response, .end], usage.encoded())
+        link.closeStream(stream)
     }
 }

@@ -113,20 +113,20 @@ package final class AgentDriver {
     /// Begins: finds the tasks of an earlier agent, then dials.
     ///
     /// - Parameter managers: those last remembered, or of the join; may be empty on a manager that is told later.
-    package func start(managers: [ManagerAddress]) {
+    package func startAgent(managers: [ManagerAddress]) {
         precondition(!hasBegun, "the agent is started a second time")
         adoptAll { [weak self] adopted in
             guard let self else { return }
             hasBegun = true
             waiting.insert(.started(adopted: adopted, managers: managers), at: 0)
-            drain()
+            drainEvents()
         }
     }
 
     /// Begins with every runner; `tasks` are those of an earlier agent.
     func beginRunners(keeping tasks: [TaskID]) {
         for runner in runners {
-            runner.begin(keeping: tasks) { [weak self] in
+            runner.startRunner(keeping: tasks) { [weak self] in
                 guard let self else { return }
                 let before = description.runners
                 NodeFacts.describe(runners, in: &description)
@@ -137,7 +137,7 @@ package final class AgentDriver {
                         inform("\(each.name) tasks can be started")
                     }
                 }
-                deliver(.described(description))
+                stepAgent(.described(description))
             }
         }
     }
@@ -151,11 +151,11 @@ package final class AgentDriver {
     func runner(of id: TaskID) -> any Runner { runner(for: launches[id]?.spec) }
 
     /// Stops every task, wipes all that they were given and removes the notes; then `done`, once.
-    package func leave(done: @escaping () -> Void) {
+    package func leaveCluster(done: @escaping () -> Void) {
         guard !isLeaving else { return }
         isLeaving = true
         leaveDone = done
-        deliver(.leave)
+        stepAgent(.leave)
     }
 
     /// The daemon ends: the tasks go on, and the next agent adopts them. Nothing is called after this.
@@ -179,12 +179,12 @@ package final class AgentDriver {
 
     // MARK: - Events
 
-    func deliver(_ event: Agent.Event) {
+    func stepAgent(_ event: Agent.Event) {
         waiting.append(event)
-        drain()
+        drainEvents()
     }
 
-    private func drain() {
+    private func drainEvents() {
         guard hasBegun, !isStepping, !isShut else { return }
         isStepping = true
         var next = 0
@@ -192,11 +192,11 @@ package final class AgentDriver {
             let event = waiting[next]
             next += 1
             let effects = working(on: event.task) { agent.step(event, at: environment.time.now) }
-            rearm(effects)
+            rearmTimer(effects)
             for effect in effects { working(on: effect.task) { carryOut(effect) } }
             switch event {
-            case .runner(let task, _), .checked(let task, _, _): noteChange(of: task)
-            case .started(let adopted, _): for one in adopted { noteChange(of: one.task.id) }
+            case .runner(let task, _), .checked(let task, _, _): recordChange(of: task)
+            case .started(let adopted, _): for one in adopted { recordChange(of: one.task.id) }
             default: break
             }
         }
@@ -215,17 +215,17 @@ package final class AgentDriver {
 
     // MARK: - The clock
 
-    private func rearm(_ effects: [Agent.Effect]) {
+    private func rearmTimer(_ effects: [Agent.Effect]) {
         timer?.cancel()
         timer = nil
-        for case .wakeAt(let moment) in effects { wake(at: moment) }
+        for case .wakeAt(let moment) in effects { scheduleWake(at: moment) }
     }
 
-    private func wake(at moment: Moment) {
+    private func scheduleWake(at moment: Moment) {
         timer = environment.time.after(moment - environment.time.now) { [weak self] in
             guard let self else { return }
             timer = nil
-            if environment.time.now < moment { wake(at: moment) } else { deliver(.wake) }
+            if environment.time.now < moment { scheduleWake(at: moment) } else { stepAgent(.wake) }
         }
     }
 }

@@ -29,9 +29,9 @@ final class ExecRelay {
         isDetached = start.detached
     }
 
-    func began(_ execution: any Execution) {
+    func attachExecution(_ execution: any Execution) {
         self.execution = execution
-        for bytes in early { execution.input(bytes) }
+        for bytes in early { execution.writeInput(bytes) }
         if endsEarly { execution.endInput() }
         early = []
     }
@@ -39,14 +39,14 @@ final class ExecRelay {
     /// Takes `bytes` over, which may hold a secret. They are owed until the program has them.
     ///
     /// - Returns: how many nobody will take any more.
-    func input(_ bytes: Bytes, end: Bool) -> Int {
+    func passInput(_ bytes: Bytes, end: Bool) -> Int {
         guard exit == nil else {
             bytes.wipe()
             return bytes.count
         }
         owed += bytes.count
         if let execution {
-            if !bytes.isEmpty { execution.input(bytes) }
+            if !bytes.isEmpty { execution.writeInput(bytes) }
             if end { execution.endInput() }
         } else {
             if !bytes.isEmpty { early.append(bytes) }
@@ -60,7 +60,7 @@ final class ExecRelay {
         return owed
     }
 
-    func kill() {
+    func killProgram() {
         isKilled = true
         for bytes in early { bytes.wipe() }
         early = []

@@ -19,9 +19,9 @@ struct LaunchPlan: Sendable {
         let named = task.spec?.program?.user ?? ""
         let own = options.users.user(ordinal: task.userOrdinal)
         guard readsUserTable(task) else { return own }
-        var user = named.isEmpty ? own : try UserTable.resolve(named, in: files)
+        var user = named.isEmpty ? own : try UserTable.resolveUser(named, in: files)
         for group in task.spec?.program?.groups ?? [] { user.groups.append(try UserTable.group(group, in: files)) }
-        return try options.users.allowed(user, in: files)
+        return try options.users.allowedUser(user, in: files)
     }
 
     /// Whether `user` has files to read, which takes a while.
@@ -61,7 +61,7 @@ struct LaunchPlan: Sendable {
     }
 
     /// What is left of a task that has ended: its output.
-    func ended(_ task: TaskID) -> TaskLaunch {
+    func endedLaunch(_ task: TaskID) -> TaskLaunch {
         var launch = TaskLaunch()
         launch.task = task
         launch.logPath = options.logPath(of: task)
@@ -95,7 +95,7 @@ struct LaunchPlan: Sendable {
     /// Of a process only its user may read them; in a container all may, as Swarm has it.
     ///
     /// - Throws: for an owner that is not a number.
-    func files(
+    func ownedFiles(
         _ published: [PublishedFile], of spec: TaskSpec?, uid: UInt32, gid: UInt32
     ) throws(SystemError) -> [TaskFile] {
         let usualMode: UInt32 = spec?.container == nil ? 0o400 : 0o444

@@ -39,12 +39,12 @@ final class TaskRecords {
     private static let logPause = Duration.seconds(2)
 
     /// Reads all notes, in ascending order; without a note where it can't be read.
-    func load(done: @escaping ([(id: TaskID, note: TaskNote?)]) -> Void) {
+    func loadRecords(done: @escaping ([(id: TaskID, note: TaskNote?)]) -> Void) {
         let files = environment.files
         let folder = options.tasksFolder
         let logs = options.logsFolder
         environment.work.job {
-            for path in [folder, logs] { try? Self.make(path, files) }
+            for path in [folder, logs] { try? Self.makeFolder(path, files) }
             var found: [(id: TaskID, note: TaskNote?)] = []
             for name in (try? files.list(folder)) ?? [] {
                 guard let id = TaskID(name) else { continue }
@@ -63,17 +63,17 @@ final class TaskRecords {
         }
     }
 
-    func save(_ id: TaskID, _ note: TaskNote, done: @escaping (SystemError?) -> Void) {
+    func saveRecord(_ id: TaskID, _ note: TaskNote, done: @escaping (SystemError?) -> Void) {
         let files = environment.files
         let folder = options.folder(of: id)
         // A task whose note was unreadable is removed and then begins again.
         ended.removeAll { $0 == id }
-        enqueue(
+        enqueueStep(
             id,
             (
                 work: {
                     do throws(SystemError) {
-                        try Self.make(folder, files)
+                        try Self.makeFolder(folder, files)
                         try files.replace("\(folder)/task", with: note.encoded(), mode: 0o600)
                         return nil
                     } catch {
@@ -84,13 +84,13 @@ final class TaskRecords {
     }
 
     /// Removes the task's folder with all that is in it; of output, what is the oldest.
-    func remove(_ id: TaskID, done: @escaping (SystemError?) -> Void) {
+    func removeRecord(_ id: TaskID, done: @escaping (SystemError?) -> Void) {
         let files = environment.files
         let folder = options.folder(of: id)
         ended.append(id)
         let outdated = ended.prefix(max(0, ended.count - Self.mostEnded)).map { options.logPath(of: $0) }
         ended.removeFirst(outdated.count)
-        enqueue(
+        enqueueStep(
             id,
             (
                 work: {
@@ -120,7 +120,7 @@ final class TaskRecords {
         let folder = options.logsFolder
         let logs = ended.map { options.logPath(of: $0) }
         environment.work.job {
-            Self.trim(logs, in: folder, files)
+            Self.trimLogFiles(logs, in: folder, files)
         } done: { [self] gone in
             ended.removeAll { gone.contains(options.logPath(of: $0)) }
             isTrimming = false
@@ -132,7 +132,7 @@ final class TaskRecords {
     /// have without them: on a manager it is the disk of the cluster's log.
     ///
     /// - Returns: the logs that are gone.
-    private static func trim(_ logs: [String], in folder: String, _ files: any Files) -> Set<String> {
+    private static func trimLogFiles(_ logs: [String], in folder: String, _ files: any Files) -> Set<String> {
         let sizes = logs.map { log -> UInt64? in
             guard let taken = files.space(of: log)?.taken else { return nil }
             return taken + (files.space(of: log + ".times")?.taken ?? 0)
@@ -156,22 +156,22 @@ final class TaskRecords {
         for suffix in ["", ".times"] { _ = try? files.remove(log + suffix) }
     }
 
-    private static func make(_ folder: String, _ files: any Files) throws(SystemError) {
+    private static func makeFolder(_ folder: String, _ files: any Files) throws(SystemError) {
         do { try files.makeDirectory(folder, mode: 0o700) } catch {
             guard error.code == EEXIST else { throw error }
         }
     }
 
-    private func enqueue(_ id: TaskID, _ step: Step) {
+    private func enqueueStep(_ id: TaskID, _ step: Step) {
         queues[id, default: []].append(step)
-        if queues[id]?.count == 1 { next(id) }
+        if queues[id]?.count == 1 { runNextStep(id) }
     }
 
-    private func next(_ id: TaskID) {
+    private func runNextStep(_ id: TaskID) {
         guard let step = queues[id]?.first else { return }
         environment.work.job(step.work) { error in
             self.queues[id]?.removeFirst()
-            if self.queues[id]?.isEmpty ?? false { self.queues[id] = nil } else { self.next(id) }
+            if self.queues[id]?.isEmpty ?? false { self.queues[id] = nil } else { self.runNextStep(id) }
             step.done(error)
         }
     }

@@ -43,7 +43,7 @@ package struct TaskUsers: Hashable, Sendable {
     /// and differ from host to host; so of the host's groups a user has only its account's own, and those of `groups`.
     ///
     /// - Throws: naming the user or group, and the flag that allows it.
-    func allowed(_ user: UserTable.User, in files: any Files) throws(SystemError) -> UserTable.User {
+    func allowedUser(_ user: UserTable.User, in files: any Files) throws(SystemError) -> UserTable.User {
         guard !allowsRoot else { return user }
         let asked = [user.gid] + user.groups
         guard user.uid != 0 else { throw Self.refusal("user 0", flag: "--allow-root-tasks") }

@@ -18,7 +18,7 @@ enum UserTable {
     /// group of its account, and without an account the group of the same number.
     ///
     /// - Throws: naming what there is not.
-    static func resolve(_ text: String, in files: any Files) throws(SystemError) -> User {
+    static func resolveUser(_ text: String, in files: any Files) throws(SystemError) -> User {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map { String($0) }
         var uid = number(parts[0])
         var gid = uid

@@ -32,8 +32,8 @@ struct Gate {
     private var turned: Moment?
     private var told: [String: Moment] = [:]
 
-    /// Whether a connection may begin; `settled` says that it opened or ended.
-    mutating func admits(_ address: SocketAddress, at now: Moment) -> Bool {
+    /// Whether a connection may begin; `handshakeEnded` says that it opened or ended.
+    mutating func admitsConnection(_ address: SocketAddress, at now: Moment) -> Bool {
         guard case .tcp(let host, _) = address else { return true }
         if sources.count > Self.mostAddresses { sources = sources.filter { $0.value.opening > 0 } }
         var source = sources[host] ?? Source(tokens: Self.burst, at: now)
@@ -52,7 +52,7 @@ struct Gate {
     ///
     /// - Parameter isKnown: it proved who it is. That costs its address nothing: behind one there may be a thousand nodes,
     ///   which all come back at once when the leader changes.
-    mutating func settled(_ address: SocketAddress, isKnown: Bool = false) {
+    mutating func handshakeEnded(_ address: SocketAddress, isKnown: Bool = false) {
         guard case .tcp(let host, _) = address, var source = sources[host], source.opening > 0 else { return }
         source.opening -= 1
         if isKnown { source.tokens = min(Self.burst, source.tokens + 1) }
@@ -60,7 +60,7 @@ struct Gate {
     }
 
     /// Whether an opening's ephemeral key is new; remembers it.
-    mutating func isFresh(_ ephemeral: Bytes, at now: Moment) -> Bool {
+    mutating func isFreshOpening(_ ephemeral: Bytes, at now: Moment) -> Bool {
         if now - (turned ?? now) >= Self.generation || current.count >= Self.rememberedOpenings {
             previous = current
             current = []
@@ -72,7 +72,7 @@ struct Gate {
     }
 
     /// Whether a sentence about an address is worth a line of the log: a node that is refused comes again at once.
-    mutating func isNews(_ sentence: String, of address: SocketAddress, at now: Moment) -> Bool {
+    mutating func isWorthLogging(_ sentence: String, of address: SocketAddress, at now: Moment) -> Bool {
         if told.count >= Self.mostTold { told = told.filter { now - $0.value < Self.tellEvery } }
         guard told.count < Self.mostTold else { return false }
         var host = "\(address)"

@@ -26,9 +26,9 @@ extension Links {
 
     var isWorker: Bool { events?.isManager != true }
 
-    func isFresh(_ ephemeral: Bytes) -> Bool { gate.isFresh(ephemeral, at: environment.time.now) }
+    func isFreshOpening(_ ephemeral: Bytes) -> Bool { gate.isFreshOpening(ephemeral, at: environment.time.now) }
 
-    func answer(_ hello: LinkHello) -> (SecretBox, ResponderPayload)? {
+    func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)? {
         guard let events, events.isManager else { return nil }
         let key: SecretBox
         switch hello.purpose {
@@ -36,7 +36,7 @@ extension Links {
             guard let linkKey = events.linkKey(hello.epoch) else { return nil }
             key = linkKey.lend { LinkTicket(handle: hello.handle, linkKey: $0).key }
         case .join:
-            guard let token = events.token(hello.handle) else { return nil }
+            guard let token = events.joinToken(hello.handle) else { return nil }
             key = token.sharedKey
         }
         var payload = ResponderPayload()
@@ -47,7 +47,7 @@ extension Links {
         return (key, payload)
     }
 
-    func judge(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload {
+    func judgeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload {
         let certified = try check(payload.certificate, payload.issuer, key: key)
         peer.certified = certified.nodeID
         guard certified.role == .manager else { throw .unauthorised("it is not a manager") }
@@ -81,7 +81,7 @@ extension Links {
         return manager.issuedAt + Anchor.toleranceSeconds >= events.managersKnownAt.seconds
     }
 
-    func judge(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError) {
+    func judgeInitiator(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError) {
         if hello.purpose == .join {
             guard let enrol = payload.enrol, enrol.key == key.bytes else {
                 throw .unauthorised("its join request is missing or invalid")
@@ -103,9 +103,9 @@ extension Links {
             return
         }
         let row = events?.row(of: certified.nodeID)
-        if row == nil, certified.role == .manager { events?.turnedAway(certified, peer) }
+        if row == nil, certified.role == .manager { events?.managerTurnedAway(certified, peer) }
         do throws(IdentityError) {
-            try certified.check(against: row, handle: hello.handle, at: environment.time.wallClock)
+            try certified.checkListed(against: row, handle: hello.handle, at: environment.time.wallClock)
         } catch {
             throw .unauthorised("\(error)")
         }
@@ -124,7 +124,7 @@ extension Links {
 
     private func check(_ certificate: Bytes, _ issuer: Bytes, key: PublicKey) throws(LinkError) -> CertifiedNode {
         do throws(IdentityError) {
-            let certified = try anchor.check(
+            let certified = try anchor.checkChain(
                 certificate: certificate, issuer: issuer, at: environment.time.wallClock)
             guard certified.key == key else { throw .certificate("the certificate's key differs from the handshake's") }
             return certified

@@ -19,16 +19,16 @@ protocol LinksEvents: AnyObject {
     /// Whether this node keeps the table, and so may judge who comes in.
     var isManager: Bool { get }
     /// The token that a handle names, at a manager.
-    func token(_ handle: Handle) -> JoinSecret?
+    func joinToken(_ handle: Handle) -> JoinSecret?
     /// The cluster's link key of an epoch, at a manager.
     func linkKey(_ epoch: UInt32) -> SecretBox?
     /// A manager that has no row is not let in.
-    func turnedAway(_ manager: CertifiedNode, _ peer: Peer)
-    func opened(_ peer: Peer)
-    func closed(_ peer: Peer)
-    func message(_ message: Multiplexer.Incoming, from peer: Peer)
+    func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer)
+    func linkOpened(_ peer: Peer)
+    func linkClosed(_ peer: Peer)
+    func frameReceived(_ message: Multiplexer.Incoming, from peer: Peer)
     /// A joiner came by a token: it gets one answer.
-    func enrol(_ enrol: Enrol, token: Handle, peer: Peer)
+    func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer)
 }
 
 /// The links of one node: who dials whom, which channel to a node is the current one, who may come in.
@@ -75,42 +75,43 @@ final class Links: LinkAuthority {
         ticket = LinkTicket(handle: keyring.ticket, key: ticketKey)
     }
 
-    func stop() {
+    func closeAllLinks() {
         isStopped = true
-        for node in peers.keys.sorted() { peers[node]?.close() }
-        for number in opening.keys.sorted() { opening[number]?.close() }
-        for number in strangers.keys.sorted() { strangers[number]?.close() }
+        for node in peers.keys.sorted() { peers[node]?.closeChannel() }
+        for number in opening.keys.sorted() { opening[number]?.closeChannel() }
+        for number in strangers.keys.sorted() { strangers[number]?.closeChannel() }
         peers = [:]
         opening = [:]
         strangers = [:]
     }
 
     /// A connection came in at the listening port.
-    func accept(_ connection: any Connection) {
-        guard !isStopped, events?.isManager == true, gate.admits(connection.peer, at: environment.time.now) else {
+    func acceptConnection(_ connection: any Connection) {
+        guard !isStopped, events?.isManager == true, gate.admitsConnection(connection.peer, at: environment.time.now)
+        else {
             return connection.abort()
         }
         if strangers.count >= Self.mostStrangers, let oldest = strangers.keys.min() {
-            strangers.removeValue(forKey: oldest)?.drop()
+            strangers.removeValue(forKey: oldest)?.evict()
         }
         let source = connection.peer
         let peer = Peer(accept: connection, environment: environment, authority: self)
         strangers[peer.number] = peer
         peer.onOpen = { [weak self, weak peer] in
-            self?.gate.settled(source, isKnown: true)
-            if let peer { self?.opened(peer) }
+            self?.gate.handshakeEnded(source, isKnown: true)
+            if let peer { self?.handshakeFinished(peer) }
         }
         peer.onClosed = { [weak self, weak peer] in
-            self?.gate.settled(source)
-            if let peer { self?.closed(peer) }
+            self?.gate.handshakeEnded(source)
+            if let peer { self?.connectionClosed(peer) }
         }
     }
 
     /// Dials a node, unless that is under way; the outcome is `opened`, or `failed`.
-    func dial(_ node: NodeID, _ address: String, failed: @escaping () -> Void = {}) {
+    func dialNode(_ node: NodeID, _ address: String, failed: @escaping () -> Void = {}) {
         guard !isStopped, !dialling.contains(node), let target = SocketAddress(address) else { return failed() }
         dialling.insert(node)
-        connect(node, target) { [weak self] isOpen in
+        dialConnection(node, target) { [weak self] isOpen in
             self?.dialling.remove(node)
             if !isOpen { failed() }
         }
@@ -120,14 +121,14 @@ final class Links: LinkAuthority {
     func dialBulk(beside control: Peer) {
         let node = control.node
         guard !isStopped, diallingBulk.insert(node).inserted else { return }
-        connect(node, control.connection.peer, isBulk: true) { [weak self, weak control] isOpen in
+        dialConnection(node, control.connection.peer, isBulk: true) { [weak self, weak control] isOpen in
             self?.diallingBulk.remove(node)
             if !isOpen { control?.settleBulk(nil) }
         }
     }
 
     /// Dials one connection; `done` once, when it is open or will not be.
-    private func connect(
+    private func dialConnection(
         _ node: NodeID, _ target: SocketAddress, isBulk: Bool = false, done: @escaping (Bool) -> Void
     ) {
         environment.network.connect(target, timeout: Self.dialTimeout) { [weak self] result in
@@ -146,11 +147,11 @@ final class Links: LinkAuthority {
                 opening[peer.number] = peer
                 peer.onOpen = { [weak self, weak peer] in
                     done(true)
-                    if let peer { self?.opened(peer) }
+                    if let peer { self?.handshakeFinished(peer) }
                 }
                 peer.onClosed = { [weak self, weak peer] in
                     if !isBulk { self?.dialFailures[node] = "\(target) \(Self.refusal(by: peer))" }
-                    if let peer { self?.closed(peer) }
+                    if let peer { self?.connectionClosed(peer) }
                     done(false)
                 }
             }
@@ -165,30 +166,30 @@ final class Links: LinkAuthority {
         return "failed the handshake: \(failure)"
     }
 
-    private func opened(_ peer: Peer) {
+    private func handshakeFinished(_ peer: Peer) {
         forgetOpening(peer)
-        peer.onClosed = { [weak self, weak peer] in if let peer { self?.closed(peer) } }
+        peer.onClosed = { [weak self, weak peer] in if let peer { self?.connectionClosed(peer) } }
         if let enrol = peer.enrol, let hello = peer.enrolledBy {
             peer.onMessage = { _ in }
-            events?.enrol(enrol, token: hello.handle, peer: peer)
+            events?.joinerArrived(enrol, token: hello.handle, peer: peer)
             // One request, one answer: a joiner's channel lives no longer than this.
-            environment.time.after(.seconds(60)) { [weak peer] in peer?.close() }
+            environment.time.after(.seconds(60)) { [weak peer] in peer?.closeChannel() }
             return
         }
         peer.onMessage = { [weak self, weak peer] message in
             guard let self, let peer else { return }
-            events?.message(message, from: peer)
+            events?.frameReceived(message, from: peer)
         }
         if peer.isBulk {
             // Of a link alone: it has no life of its own.
-            guard let control = peers[peer.node] else { return peer.close() }
+            guard let control = peers[peer.node] else { return peer.closeChannel() }
             return control.adoptBulk(peer)
         }
         dialFailures[peer.node] = nil
         // Of duplicates the newest authenticated one stays.
         let old = peers.updateValue(peer, forKey: peer.node)
-        events?.opened(peer)
-        old?.close()
+        events?.linkOpened(peer)
+        old?.closeChannel()
     }
 
     private func forgetOpening(_ peer: Peer) {
@@ -196,28 +197,28 @@ final class Links: LinkAuthority {
         strangers[peer.number] = nil
     }
 
-    func weigh(_ peer: Peer) {
+    func weighChannel(_ peer: Peer) {
         heldBytes += peer.heldBytes - peer.weight
         peer.weight = peer.heldBytes
         guard heldBytes > mostHeldBytes else { return }
         func weight(_ peer: Peer) -> (Int, UInt64) { (peer.weight + (peer.beside.peer?.weight ?? 0), peer.number) }
         let heaviest = peers.values.filter { $0.role == .worker }.max { weight($0) < weight($1) }
-        heaviest?.close(Failure(.unavailable, "this manager has too much data queued for its workers"))
+        heaviest?.closeChannel(Failure(.unavailable, "this manager has too much data queued for its workers"))
     }
 
-    private func closed(_ peer: Peer) {
+    private func connectionClosed(_ peer: Peer) {
         forgetOpening(peer)
         heldBytes -= peer.weight
         peer.weight = 0
-        report(peer)
+        logLinkEnd(peer)
         guard peer.enrol == nil else { return }
         if peers[peer.node] === peer { peers[peer.node] = nil }
-        events?.closed(peer)
+        events?.linkClosed(peer)
         peers[peer.node]?.lostBulk(peer)
     }
 
     /// Says in the log why a link ended.
-    private func report(_ peer: Peer) {
+    private func logLinkEnd(_ peer: Peer) {
         let sentence: String
         if let goodbye = peer.goodbye {
             sentence = "the peer closed the link: \(goodbye.message)"
@@ -226,7 +227,7 @@ final class Links: LinkAuthority {
         } else {
             return
         }
-        guard gate.isNews(sentence, of: peer.connection.peer, at: environment.time.now) else { return }
+        guard gate.isWorthLogging(sentence, of: peer.connection.peer, at: environment.time.now) else { return }
         // Of strangers there are many at an open port.
         guard peer.certified != .none else { return logger.info(sentence, ["address": peer.address]) }
         logger.warning(sentence, ["node": peer.certified.description, "address": peer.address])
@@ -235,7 +236,7 @@ final class Links: LinkAuthority {
     /// A node's row is gone or another: its channel ends now, not at some expiry.
     func recheck(_ node: NodeID) {
         guard let peer = peers[node], let row = events?.row(of: node) else {
-            peers[node]?.close(Failure(.denied, "this node was removed from the cluster"))
+            peers[node]?.closeChannel(Failure(.denied, "this node was removed from the cluster"))
             return
         }
         peer.role = row.role
@@ -245,7 +246,7 @@ final class Links: LinkAuthority {
     /// This manager has caught up: whoever came in before that and is not in the table has no place there.
     func recheckSuccessors() {
         for node in peers.keys.filter({ events?.row(of: $0) == nil }).sorted() {
-            peers[node]?.close(Failure(.denied, "this cluster has no such node"))
+            peers[node]?.closeChannel(Failure(.denied, "this cluster has no such node"))
         }
     }
 }

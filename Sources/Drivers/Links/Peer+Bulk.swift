@@ -38,7 +38,7 @@ extension Peer {
         beside.timer = environment.time.after(.seconds(1)) { [weak self] in
             self?.askForBulk(secondsLeft: secondsLeft - 1)
         }
-        if isDialler { authority?.dialBulk(beside: self) } else { send(.dialBulk, DialBulk().encoded()) }
+        if isDialler { authority?.dialBulk(beside: self) } else { sendFrame(.dialBulk, DialBulk().encoded()) }
     }
 
     /// On a control connection `DialBulk` asks the dialler; on a bulk connection it answers that this one stays.
@@ -46,7 +46,7 @@ extension Peer {
         if isDialler, !isBulk {
             if let kept = beside.peer, kept.isOpen {
                 kept.multiplexer.resetIdle()
-                kept.send(.dialBulk, DialBulk().encoded())
+                kept.sendFrame(.dialBulk, DialBulk().encoded())
             } else {
                 authority?.dialBulk(beside: self)
             }
@@ -58,7 +58,7 @@ extension Peer {
 
     /// Whether a stream may begin on this bulk connection.
     private var mayBegin: Bool {
-        isOpen && (isDialler || multiplexer.idle(at: environment.time.now) < staleLimit)
+        isOpen && (isDialler || multiplexer.idleTime(at: environment.time.now) < staleLimit)
     }
 
     /// It opened; an older one that is still here has ended at its dialler.
@@ -66,7 +66,7 @@ extension Peer {
         let old = beside.peer
         beside.peer = peer
         peer.beside.control = self
-        old?.close()
+        old?.closeChannel()
         settleBulk(peer)
     }
 
@@ -87,7 +87,7 @@ extension Peer {
     func closeBulk() {
         let peer = beside.peer
         beside.peer = nil
-        peer?.close()
+        peer?.closeChannel()
         settleBulk(nil)
     }
 }

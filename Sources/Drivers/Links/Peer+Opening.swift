@@ -8,14 +8,16 @@ import Wire
 // MARK: - Handshake
 
 extension Peer {
-    func pump() {
+    func feedHandshake() {
         guard !isComputing, !isClosed, handshake != nil, !inbox.isEmpty else { return }
         let bytes = inbox.removeFirst()
-        compute { (handshake: inout LinkHandshake) throws(LinkError) in try handshake.receive(bytes) }
+        computeHandshakeStep { (handshake: inout LinkHandshake) throws(LinkError) in
+            try handshake.receiveHandshakeBytes(bytes)
+        }
     }
 
     /// Runs a step of the handshake off the loop: it takes up to 100 µs, and there may be thousands.
-    private func compute(
+    private func computeHandshakeStep(
         _ step: @escaping @Sendable (inout LinkHandshake) throws(LinkError) -> LinkHandshake.Question?
     ) {
         guard let handshake else { return }
@@ -36,9 +38,9 @@ extension Peer {
                 self.handshake = handshake
                 writeHandshake()
                 switch result {
-                case .failure(let error): end(error)
-                case .success(nil): pump()
-                case .success(let question?): answer(question)
+                case .failure(let error): failChannel(error)
+                case .success(nil): feedHandshake()
+                case .success(let question?): answerHandshakeQuestion(question)
                 }
             })
     }
@@ -48,42 +50,44 @@ extension Peer {
         connection.write(pieces)
     }
 
-    private func answer(_ question: LinkHandshake.Question) {
-        guard let authority else { return end(.refused) }
+    private func answerHandshakeQuestion(_ question: LinkHandshake.Question) {
+        guard let authority else { return failChannel(.refused) }
         do throws(LinkError) {
             switch question {
             case .key(let hello):
                 self.hello = hello
-                guard let (key, payload) = authority.answer(hello) else { throw .refused }
+                guard let (key, payload) = authority.answerHello(hello) else { throw .refused }
                 let generator = environment.makeGenerator()
-                compute { (handshake: inout LinkHandshake) throws(LinkError) in
+                computeHandshakeStep { (handshake: inout LinkHandshake) throws(LinkError) in
                     var generator = generator
-                    return try handshake.provide(key, payload: payload, generator: &generator)
+                    return try handshake.provideKey(key, payload: payload, generator: &generator)
                 }
             case .opening(let ephemeral):
-                guard authority.isFresh(ephemeral) else { throw .refused }
-                compute { (handshake: inout LinkHandshake) throws(LinkError) in try handshake.admit() }
+                guard authority.isFreshOpening(ephemeral) else { throw .refused }
+                computeHandshakeStep { (handshake: inout LinkHandshake) throws(LinkError) in
+                    try handshake.admitOpening()
+                }
             case .responder(let payload, let key):
                 parameters = payload.parameters ?? LinkParameters()
                 remoteKey = key
-                let own = try authority.judge(payload, key: key, peer: self)
-                guard let established = try handshake?.answer(own) else { throw .damaged }
+                let own = try authority.judgeResponder(payload, key: key, peer: self)
+                guard let established = try handshake?.acceptResponder(own) else { throw .damaged }
                 writeHandshake()
-                open(established)
+                openChannel(established)
             case .initiator(let payload, let key):
                 guard let hello else { throw .damaged }
                 parameters = payload.parameters ?? LinkParameters()
                 remoteKey = key
-                try authority.judge(payload, key: key, hello: hello, peer: self)
-                guard let established = try handshake?.finish() else { throw .damaged }
-                open(established)
+                try authority.judgeInitiator(payload, key: key, hello: hello, peer: self)
+                guard let established = try handshake?.acceptInitiator() else { throw .damaged }
+                openChannel(established)
             }
         } catch {
-            end(error)
+            failChannel(error)
         }
     }
 
-    private func open(_ established: LinkHandshake.Established) {
+    private func openChannel(_ established: LinkHandshake.Established) {
         handshake = nil
         records = established.records
         isOpen = true
@@ -92,7 +96,7 @@ extension Peer {
             frameBytes: role == .worker ? Limits.workerFrameBytes : Limits.frameBytes, at: environment.time.now)
         if role == .manager { multiplexer.mostRequests = Multiplexer.requestsOfManager }
         if authority?.isWorker == true { multiplexer.sentFrameBytes = Limits.workerFrameBytes }
-        watch()
+        scheduleKeepalive()
         onOpen?()
         if !established.rest.isEmpty { inbox.insert(established.rest, at: 0) }
         let waiting = inbox
@@ -100,20 +104,22 @@ extension Peer {
         for bytes in waiting { received(bytes) }
     }
 
-    private func watch() {
+    private func scheduleKeepalive() {
         keepalive = environment.time.after(.seconds(1)) { [weak self] in
             guard let self, !isClosed else { return }
             do throws(LinkError) {
-                try multiplexer.tick(at: environment.time.now)
+                try multiplexer.checkKeepalive(at: environment.time.now)
                 if multiplexer.isUsedUp {
-                    return close(Failure(.unavailable, "the link has used up its stream numbers"))
+                    return closeChannel(Failure(.unavailable, "the link has used up its stream numbers"))
                 }
-                if isBulk, isDialler, multiplexer.idle(at: environment.time.now) >= idleLimit { return close() }
+                if isBulk, isDialler, multiplexer.idleTime(at: environment.time.now) >= idleLimit {
+                    return closeChannel()
+                }
                 flushSoon()
-                authority?.weigh(self)
-                watch()
+                authority?.weighChannel(self)
+                scheduleKeepalive()
             } catch {
-                end(error)
+                failChannel(error)
             }
         }
     }

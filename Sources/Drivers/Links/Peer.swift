@@ -11,17 +11,17 @@ protocol LinkAuthority: AnyObject {
     /// Whether this end is a worker, of whom only small frames are taken.
     var isWorker: Bool { get }
     /// The pre-shared key that a hello names, with what this end says of itself; `nil`: refused.
-    func answer(_ hello: LinkHello) -> (SecretBox, ResponderPayload)?
+    func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)?
     /// Whether the one that was dialled is who it must be.
-    func judge(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload
+    func judgeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload
     /// Whether the one that dialled may come in.
-    func judge(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError)
+    func judgeInitiator(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError)
     /// Whether this ephemeral key opens a link for the first time; remembered.
-    func isFresh(_ ephemeral: Bytes) -> Bool
+    func isFreshOpening(_ ephemeral: Bytes) -> Bool
     /// A link's bulk connection is wanted, which this end must dial.
     func dialBulk(beside control: Peer)
     /// Once a second: what the channel holds may have changed.
-    func weigh(_ peer: Peer)
+    func weighChannel(_ peer: Peer)
 }
 
 /// A channel over a connection: handshake, records and frames, carried out.
@@ -83,7 +83,7 @@ final class Peer: Port, ConnectionEvents {
         multiplexer = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: environment.time.now)
         handshake = LinkHandshake(accept: authority.localKey)
         super.init()
-        begin()
+        startHandshakeTimers()
     }
 
     /// The dialling end of a TCP link.
@@ -110,11 +110,11 @@ final class Peer: Port, ConnectionEvents {
                 isComputing = false
                 self.handshake = handshake
                 guard !isClosed else { return }
-                guard self.handshake != nil else { return end(.damaged) }
+                guard self.handshake != nil else { return failChannel(.damaged) }
                 writeHandshake()
-                pump()
+                feedHandshake()
             })
-        begin()
+        startHandshakeTimers()
     }
 
     /// The accepting end of the control socket.
@@ -125,24 +125,24 @@ final class Peer: Port, ConnectionEvents {
         multiplexer = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: environment.time.now)
         super.init()
         isOpen = true
-        connection.start(self)
+        connection.startEvents(self)
         var welcome = Welcome()
         welcome.parameters = parameters
-        send(.welcome, welcome.encoded())
+        sendFrame(.welcome, welcome.encoded())
     }
 
-    private func begin() {
-        connection.start(self)
+    private func startHandshakeTimers() {
+        connection.startEvents(self)
         environment.time.after(Self.helloLimit) { [weak self] in
-            if let self, hello == nil { end(.silent) }
+            if let self, hello == nil { failChannel(.silent) }
         }
         environment.time.after(Self.handshakeLimit) { [weak self] in
-            if let self, !isOpen { end(.silent) }
+            if let self, !isOpen { failChannel(.silent) }
         }
     }
 
     /// Ends it without a word: somebody else needs its place.
-    func drop() { end(.refused) }
+    func evict() { failChannel(.refused) }
 
     override var address: String { "\(connection.peer)" }
     override var host: String { connection.peer.host ?? address }
@@ -150,7 +150,7 @@ final class Peer: Port, ConnectionEvents {
     override var isFull: Bool { multiplexer.isFull }
     override var queuedBytes: Int { multiplexer.queuedBytes }
     override var isBulk: Bool { hello?.wantsBulk == true }
-    override func bulk(_ done: @escaping (Port?) -> Void) {
+    override func openBulkPort(_ done: @escaping (Port?) -> Void) {
         // A control socket has one connection for all.
         if hello == nil { done(self) } else { wantBulk(done) }
     }
@@ -158,28 +158,28 @@ final class Peer: Port, ConnectionEvents {
     override func heldBytes(of stream: UInt32) -> Int { multiplexer.heldBytes(of: stream) }
     override func closeStream(_ stream: UInt32) { multiplexer.closeStream(stream) }
 
-    override func send(_ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], _ body: Bytes) {
+    override func sendFrame(_ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], _ body: Bytes) {
         guard isOpen, !isClosed else { return }
-        multiplexer.send(type, stream: stream, flags: flags, body)
+        multiplexer.queueMessage(type, stream: stream, flags: flags, body)
         flushSoon()
     }
 
-    override func consumed(_ bytes: Int, of stream: UInt32) {
+    override func returnCredit(_ bytes: Int, of stream: UInt32) {
         guard isOpen, !isClosed else { return }
-        multiplexer.consumed(bytes, of: stream)
+        multiplexer.returnCredit(bytes, of: stream)
         flushSoon()
     }
 
-    override func close(_ failure: Failure? = nil) {
+    override func closeChannel(_ failure: Failure? = nil) {
         guard !isClosed else { return }
         if isOpen {
             var goodbye = Goodbye()
             goodbye.failure = failure
-            send(.goodbye, goodbye.encoded())
-            flush()
+            sendFrame(.goodbye, goodbye.encoded())
+            flushFrames()
         }
         connection.close()
-        finish()
+        finishClosing()
     }
 }
 
@@ -190,21 +190,21 @@ extension Peer {
         guard !isClosed else { return }
         guard isOpen else {
             let waiting = inbox.reduce(bytes.count) { $0 + $1.count }
-            guard waiting <= handshake?.mostBytes ?? 0 else { return end(.tooLarge) }
+            guard waiting <= handshake?.mostBytes ?? 0 else { return failChannel(.tooLarge) }
             inbox.append(bytes)
-            return pump()
+            return feedHandshake()
         }
         do throws(LinkError) {
             var plain = bytes
             if let opened = try records?.open(bytes) { plain = opened }
             guard !plain.isEmpty else { return }
-            for message in try multiplexer.receive(plain, at: environment.time.now) {
+            for message in try multiplexer.receiveBytes(plain, at: environment.time.now) {
                 switch message.type {
                 case _ where isClosed: if message.type.isSecret { message.body.wipe() }
                 case .goodbye:
                     goodbye = (try? Goodbye.decode(message.body))?.failure
                     connection.close()
-                    finish()
+                    finishClosing()
                 case .welcome: break
                 case .dialBulk: receivedDialBulk()
                 default: onMessage?(message)
@@ -213,17 +213,17 @@ extension Peer {
             // A pong or a credit may have been queued.
             if multiplexer.queuedBytes > 0 { flushSoon() }
         } catch {
-            end(error)
+            failChannel(error)
         }
     }
 
-    func receivedEnd() { end(.cut) }
+    func receivedEnd() { failChannel(.cut) }
 
-    func drained() { flush() }
+    func drained() { flushFrames() }
 
     func closed(_ reason: CloseReason) {
         if failure == nil, !isClosed { failure = .cut }
-        finish()
+        finishClosing()
     }
 
     func flushSoon() {
@@ -231,55 +231,55 @@ extension Peer {
         isFlushing = true
         environment.time.atEndOfTurn { [weak self] in
             self?.isFlushing = false
-            self?.flush()
+            self?.flushFrames()
         }
     }
 
-    private func flush() {
+    private func flushFrames() {
         guard !isClosed else { return }
         do throws(LinkError) {
             if let failure = multiplexer.failure { throw failure }
             // What waits here consensus can pass; what was handed over it can't.
             while connection.pendingBytes < Multiplexer.aheadBytes {
-                let pieces = multiplexer.take(Multiplexer.aheadBytes - connection.pendingBytes)
+                let pieces = multiplexer.takeFrames(Multiplexer.aheadBytes - connection.pendingBytes)
                 guard !pieces.isEmpty else { return }
                 if let sealed = try records?.seal(pieces) {
                     connection.write([sealed])
                 } else {
-                    for piece in pieces { write(piece) }
+                    for piece in pieces { writePiece(piece) }
                 }
             }
         } catch {
-            end(error)
+            failChannel(error)
         }
     }
 
-    private func write(_ piece: Multiplexer.Piece) {
+    private func writePiece(_ piece: Multiplexer.Piece) {
         if piece.isSecret { connection.write(wiping: [piece.bytes]) } else { connection.write([piece.bytes]) }
     }
 
-    func end(_ error: LinkError) {
+    func failChannel(_ error: LinkError) {
         guard !isClosed else { return }
         failure = error
         // A stranger learns nothing; one that was let in may be told that it broke the framing.
         if isOpen {
             switch error {
             case .malformed, .tooLarge:
-                return close(Failure(.invalid, "an invalid frame was received"))
+                return closeChannel(Failure(.invalid, "an invalid frame was received"))
             default: break
             }
         }
         connection.abort()
-        finish()
+        finishClosing()
     }
 
-    private func finish() {
+    private func finishClosing() {
         guard !isClosed else { return }
         isClosed = true
         isOpen = false
         keepalive?.cancel()
         handshake = nil
-        multiplexer.discard()
+        multiplexer.discardBuffers()
         closeBulk()
         let closed = onClosed
         onClosed = nil

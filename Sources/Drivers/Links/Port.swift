@@ -32,9 +32,9 @@ class Port {
     var host: String { address }
 
     func openStream() -> UInt32 { preconditionFailure("a port without streams") }
-    func send(_ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], _ body: Bytes) {}
+    func sendFrame(_ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], _ body: Bytes) {}
     /// Data of a stream was taken: its sender may go on.
-    func consumed(_ bytes: Int, of stream: UInt32) {}
+    func returnCredit(_ bytes: Int, of stream: UInt32) {}
     /// Data that waits for credit, in bytes.
     func heldBytes(of stream: UInt32) -> Int { 0 }
     var isFull: Bool { false }
@@ -45,14 +45,14 @@ class Port {
     func closeStream(_ stream: UInt32) {}
     /// The port for snapshots and programs to the same node: this one, unless it has one for them or can get it.
     /// `done` is called once, perhaps at once; `nil`: there is none to be had now.
-    func bulk(_ done: @escaping (Port?) -> Void) { done(self) }
+    func openBulkPort(_ done: @escaping (Port?) -> Void) { done(self) }
     /// Says goodbye and closes.
-    func close(_ failure: Failure? = nil) {}
+    func closeChannel(_ failure: Failure? = nil) {}
 }
 
 extension SnapshotChannel {
-    func fail(_ failure: Failure, stream: UInt32) {
-        send(.failure, stream: stream, flags: [.end, .error, .response], failure.bounded.encoded())
+    func failStream(_ failure: Failure, stream: UInt32) {
+        sendFrame(.failure, stream: stream, flags: [.end, .error, .response], failure.bounded.encoded())
     }
 }
 
@@ -92,7 +92,7 @@ final class LocalPort: Port {
         return nextStream
     }
 
-    override func send(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
+    override func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
         guard isOpen else { return }
         if type.isStreamed { lent[stream, default: 0] += body.count }
         // Never inside the sender's own step.
@@ -102,11 +102,11 @@ final class LocalPort: Port {
         }
     }
 
-    override func consumed(_ bytes: Int, of stream: UInt32) { other?.lent[stream]? -= bytes }
+    override func returnCredit(_ bytes: Int, of stream: UInt32) { other?.lent[stream]? -= bytes }
     override func heldBytes(of stream: UInt32) -> Int { max(0, (lent[stream] ?? 0) - Multiplexer.initialCredit) }
     override func closeStream(_ stream: UInt32) { lent[stream] = nil }
 
-    override func close(_ failure: Failure?) {
+    override func closeChannel(_ failure: Failure?) {
         guard isOpen else { return }
         isOpen = false
         let other = other

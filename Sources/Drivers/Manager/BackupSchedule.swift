@@ -53,20 +53,20 @@ final class BackupSchedule {
         worker = manager.environment.work.makeSerial("backups", bound: 4)
     }
 
-    func start() {
+    func scheduleBackup() {
         let rest = againAt - manager.environment.time.now
-        if rest > .zero { return wait(rest) }
+        if rest > .zero { return waitForBackup(rest) }
         let (folder, plan, now) = (folder, plan, manager.environment.time.wallClock)
-        worker.submit({ folder.left(of: plan.every, for: plan.recipient, at: now) }) { [weak self] left in
+        worker.submit({ folder.timeUntilDue(of: plan.every, for: plan.recipient, at: now) }) { [weak self] left in
             guard let self, !isStopped else { return }
-            if left > .zero { wait(left) } else { take() }
+            if left > .zero { waitForBackup(left) } else { takeBackup() }
         }
     }
 
-    func stop() {
+    func stopSchedule() {
         isStopped = true
         timer?.cancel()
-        worker.finish {}
+        worker.finishThread {}
     }
 
     private var folder: BackupFolder {
@@ -76,34 +76,34 @@ final class BackupSchedule {
             memory: "\(manager.state.path)/backups")
     }
 
-    private func wait(_ delay: Duration) {
+    private func waitForBackup(_ delay: Duration) {
         guard !isStopped else { return }
         // No timer runs while the host is suspended.
-        timer = manager.environment.time.after(min(delay, .seconds(600))) { [weak self] in self?.start() }
+        timer = manager.environment.time.after(min(delay, .seconds(600))) { [weak self] in self?.scheduleBackup() }
     }
 
-    private func take() {
-        manager.member.read { [weak self] result in
+    private func takeBackup() {
+        manager.member.readIndex { [weak self] result in
             guard let self, !isStopped else { return }
             do throws(Failure) {
                 _ = try result.get()
                 // Backups that lack something would push out the whole ones.
-                guard manager.store.unsaved(manager.environment.caution).isEmpty else {
+                guard manager.store.skippedSavingDuties(manager.environment.caution).isEmpty else {
                     throw Failure(.unavailable, "this manager skips part of the state after repeated crashes")
                 }
                 let source = try BackupSource(manager)
                 missed = 0
-                store(source)
+                storeBackup(source)
             } catch {
                 missed += 1
-                if missed < Self.patience { return wait(.seconds(1)) }
+                if missed < Self.patience { return waitForBackup(.seconds(1)) }
                 missed = 0
-                failed(error.message)
+                backupFailed(error.message)
             }
         }
     }
 
-    private func store(_ source: BackupSource) {
+    private func storeBackup(_ source: BackupSource) {
         let (folder, recipient, generator) = (folder, plan.recipient, manager.environment.makeGenerator())
         worker.submit(
             { () -> Result<BackupFolder.Stored, Failure> in
@@ -112,7 +112,7 @@ final class BackupSchedule {
                     do throws(BackupError) { writer = try source.makeWriter(for: recipient, generator) } catch {
                         throw Failure(error, "--backup-key")
                     }
-                    return .success(try folder.store(writer, taken: source.head.taken, for: recipient))
+                    return .success(try folder.storeBackup(writer, taken: source.head.taken, for: recipient))
                 } catch {
                     return .failure(error)
                 }
@@ -120,27 +120,27 @@ final class BackupSchedule {
             done: { [weak self] result in
                 guard let self, !isStopped else { return }
                 switch result {
-                case .failure(let failure): failed(failure.why.isEmpty ? failure.message : failure.why)
+                case .failure(let failure): backupFailed(failure.why.isEmpty ? failure.message : failure.why)
                 case .success(let stored):
                     failures = 0
                     manager.logger.info("backup stored", ["file": stored.path, "index": "\(source.head.index)"])
                     if let why = stored.surplus { manager.logger.warning("an old backup can't be removed: \(why)") }
-                    note(NoteBackup(.stored, index: source.head.index))
-                    wait(plan.every)
+                    recordBackup(NoteBackup(.stored, index: source.head.index))
+                    waitForBackup(plan.every)
                 }
             })
     }
 
-    private func failed(_ why: String) {
+    private func backupFailed(_ why: String) {
         manager.logger.error("a backup could not be stored: \(why)")
-        note(NoteBackup(.failed, reason: "\(manager.identity.name): \(why)"))
+        recordBackup(NoteBackup(.failed, reason: "\(manager.identity.name): \(why)"))
         let pause = min(plan.every, Self.pause * (1 << failures), .seconds(3600))
         failures = min(failures + 1, 4)
         againAt = manager.environment.time.now + pause
-        wait(pause)
+        waitForBackup(pause)
     }
 
-    private func note(_ note: NoteBackup) {
+    private func recordBackup(_ note: NoteBackup) {
         noting = OwnRequest(.noteBackup(note), of: manager, within: .seconds(30)) { [weak self] failure in
             guard let self else { return }
             if let failure {
@@ -162,14 +162,14 @@ struct BackupFolder: Sendable {
     let memory: String
 
     /// `CLUSTER-2026-12-17T181942Z-MEMBER.backup`: without colons, which some file systems refuse.
-    private func name(_ taken: Timestamp, _ member: String) -> String {
+    private func fileName(_ taken: Timestamp, _ member: String) -> String {
         let second = Int64(clamping: taken.seconds) * 1_000_000_000
         return "\(cluster)-\(Moments.timestamp(second).filter { $0 != ":" })-\(member).backup"
     }
 
     /// When a file's backup was taken, by its name; `nil`: it is none that a manager of this cluster stored. Those from before
     /// the cluster began anew are another one's: they may hold what was lost with that.
-    private func taken(_ name: String) -> Timestamp? {
+    private func backupTime(_ name: String) -> Timestamp? {
         guard name.hasPrefix("\(cluster)-") else { return nil }
         var stamp = Array(name.dropFirst(cluster.count + 1).prefix(18))
         guard stamp.count == 18 else { return nil }
@@ -178,25 +178,25 @@ struct BackupFolder: Sendable {
         let member = name.dropFirst(cluster.count + 20).prefix { $0.isASCII && $0.isNumber }
         guard let time = try? Moments.read(timestamp: String(stamp)) else { return nil }
         let taken = Timestamp(rawValue: UInt64(clamping: time))
-        guard let number = UInt64(member), name == self.name(taken, String(member)) else { return nil }
-        return ReplicatedStore.areOfOneBeginning(MemberID(number), self.member) ? taken : nil
+        guard let number = UInt64(member), name == self.fileName(taken, String(member)) else { return nil }
+        return ReplicatedStore.areOfSameFounding(MemberID(number), self.member) ? taken : nil
     }
 
-    private var names: [String] { ((try? files.list(path)) ?? []).filter { taken($0) != nil } }
+    private var names: [String] { ((try? files.list(path)) ?? []).filter { backupTime($0) != nil } }
 
     /// Those that go when there is one of `time`: the oldest. One from later than that was stored while a clock was
     /// wrong, then or now, and is older, too. Those for another key stay: nobody has shown yet that the new one opens.
-    private func surplus(at time: Timestamp, for recipient: BackupRecipient) -> [String] {
+    private func surplusBackups(at time: Timestamp, for recipient: BackupRecipient) -> [String] {
         let names = names.filter { isSealed($0, to: recipient) }
-        let (later, earlier) = (names.filter { taken($0)! > time }, names.filter { taken($0)! <= time })
+        let (later, earlier) = (names.filter { backupTime($0)! > time }, names.filter { backupTime($0)! <= time })
         return (later.sorted() + earlier.sorted()).dropLast(keep)
     }
 
     /// How long it is until the last one is `every` old, of those that `recipient` can open. Who did not store that one waits
     /// a little longer: of several managers, one goes on.
-    func left(of every: Duration, for recipient: BackupRecipient, at now: Timestamp) -> Duration {
-        let newest = names.sorted().last { taken($0)! <= now && isSealed($0, to: recipient) }
-        guard let newest, let taken = taken(newest) else { return .zero }
+    func timeUntilDue(of every: Duration, for recipient: BackupRecipient, at now: Timestamp) -> Duration {
+        let newest = names.sorted().last { backupTime($0)! <= now && isSealed($0, to: recipient) }
+        guard let newest, let taken = backupTime(newest) else { return .zero }
         let patience = newest.hasSuffix("-\(member).backup") ? .zero : min(every / 10, .seconds(300))
         return max(.zero, every + patience - .milliseconds((now.rawValue - taken.rawValue) / 1_000_000))
     }
@@ -216,27 +216,27 @@ struct BackupFolder: Sendable {
     }
 
     /// Writes one, reads it back, and removes the oldest above `keep`, as far as that can be done.
-    func store(
+    func storeBackup(
         _ writer: BackupWriter, taken: Timestamp, for recipient: BackupRecipient
     ) throws(Failure) -> Stored {
-        let final = "\(path)/\(name(taken, "\(member)"))"
+        let final = "\(path)/\(fileName(taken, "\(member)"))"
         let temporary = final + ".tmp"
         do throws(SystemError) {
-            try prepare()
+            try prepareFolder()
             for name in try files.list(path) where name.hasPrefix(cluster) && name.hasSuffix("-\(member).backup.tmp") {
                 try files.remove("\(path)/\(name)")
             }
-            try write(writer, to: temporary)
+            try writeAndVerify(writer, to: temporary)
             try files.rename(temporary, to: final)
             try files.syncDirectory(path)
         } catch {
-            writer.giveUp()
+            writer.abandonBackup()
             _ = try? files.remove(temporary)
             throw Failure(.unspecified, "a backup can't be stored", why: "\(error)", try: "--backup-dir")
         }
         try? files.replace(memory, with: place, mode: 0o600)
         var stored = Stored(path: final)
-        for name in surplus(at: taken, for: recipient) {
+        for name in surplusBackups(at: taken, for: recipient) {
             do throws(SystemError) { try files.remove("\(path)/\(name)") } catch { stored.surplus = "\(error)" }
         }
         return stored
@@ -246,7 +246,7 @@ struct BackupFolder: Sendable {
 
     /// Makes the folder, the first time. Later one that is not there, or is empty, is a disk that is not mounted: backups would
     /// be stored beside what they are to outlive.
-    private func prepare() throws(SystemError) {
+    private func prepareFolder() throws(SystemError) {
         let isThere = try files.status(path) != nil
         let isEmpty = isThere ? try files.list(path).isEmpty : true
         if isEmpty, (try? files.read(memory, limit: 8192)) == place {
@@ -257,13 +257,13 @@ struct BackupFolder: Sendable {
         if !isThere { try files.makeDirectory(path, mode: 0o700) }
     }
 
-    private func write(_ writer: BackupWriter, to path: String) throws(SystemError) {
+    private func writeAndVerify(_ writer: BackupWriter, to path: String) throws(SystemError) {
         let file = try files.open(path, create: true)
         defer { file.close() }
         var written = HashStream()
         var count: UInt64 = 0
         func next() throws(SystemError) -> Bytes? {
-            do throws(Failure) { return try writer.next() } catch {
+            do throws(Failure) { return try writer.nextPortion() } catch {
                 throw SystemError("write", path, detail: error.why)
             }
         }

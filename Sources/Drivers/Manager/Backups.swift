@@ -63,7 +63,7 @@ extension Manager {
             let source = try BackupSource(self)
             backupsUnderWay += 1
             BackupSender(source, recipient, pending, port, environment) { [weak self] in self?.backupsUnderWay -= 1 }
-                .start()
+                .beginBackup()
         } catch {
             pending.fail(error)
         }
@@ -98,7 +98,7 @@ private final class BackupSender {
         self.done = done
     }
 
-    func start() {
+    func beginBackup() {
         let (source, recipient, generator) = (source, recipient, environment.makeGenerator())
         environment.work.job(
             { () -> Result<BackupWriter, BackupError> in
@@ -108,7 +108,7 @@ private final class BackupSender {
             },
             done: { [self] result in
                 switch result {
-                case .success(let writer): next(writer)
+                case .success(let writer): sendNextPortion(writer)
                 case .failure(let error):
                     pending.fail(Failure(error, "that"))
                     done()
@@ -116,10 +116,10 @@ private final class BackupSender {
             })
     }
 
-    private func next(_ writer: BackupWriter) {
+    private func sendNextPortion(_ writer: BackupWriter) {
         guard port.isOpen else {
             // What the store has changed since is let go where that holds up nobody.
-            return environment.work.job({ writer.giveUp() }, done: done)
+            return environment.work.job({ writer.abandonBackup() }, done: done)
         }
         let held = port.heldBytes(of: pending.stream)
         guard held < Self.ahead, !port.isFull else {
@@ -127,33 +127,35 @@ private final class BackupSender {
             let since = stalled.flatMap { $0.bytes == held ? $0.since : nil } ?? now
             stalled = (held, since)
             guard now < since + Self.patience else {
-                return giveUp(writer, Failure(.timedOut, "the client has not read any of the backup for ten minutes"))
+                return abandonBackup(
+                    writer, Failure(.timedOut, "the client has not read any of the backup for ten minutes"))
             }
-            environment.time.after(.milliseconds(5)) { self.next(writer) }
+            environment.time.after(.milliseconds(5)) { self.sendNextPortion(writer) }
             return
         }
         stalled = nil
         environment.work.job(
-            { Result { () throws(Failure) in try writer.next() } },
+            { Result { () throws(Failure) in try writer.nextPortion() } },
             done: { [self] result in
                 switch result {
                 case .success(let portion?):
-                    port.send(.backupChunk, stream: pending.stream, flags: .response, BackupChunk(portion).encoded())
-                    next(writer)
+                    port.sendFrame(
+                        .backupChunk, stream: pending.stream, flags: .response, BackupChunk(portion).encoded())
+                    sendNextPortion(writer)
                 case .success(nil):
                     var reply = Reply()
                     reply.index = source.head.index
                     reply.warning = source.warning
                     pending.answer(reply)
                     done()
-                case .failure(let failure): giveUp(writer, failure)
+                case .failure(let failure): abandonBackup(writer, failure)
                 }
             })
     }
 
-    private func giveUp(_ writer: BackupWriter, _ failure: Failure) {
+    private func abandonBackup(_ writer: BackupWriter, _ failure: Failure) {
         port.closeStream(pending.stream)
         pending.fail(failure)
-        environment.work.job({ writer.giveUp() }, done: done)
+        environment.work.job({ writer.abandonBackup() }, done: done)
     }
 }

@@ -135,7 +135,9 @@ extension Manager {
 
     private func add(_ node: Node, _ issuing: IssuingKey?, _ enrol: Enrol, _ peer: Peer) {
         do throws(Failure) {
-            try Admission.check(node, among: store.allNodes + joiners) { leading?.dispatcher.channel(of: $0) != nil }
+            try Admission.checkJoiner(node, among: store.allNodes + joiners) {
+                leading?.dispatcher.channel(of: $0) != nil
+            }
         } catch {
             return refuse(error, peer)
         }
@@ -150,7 +152,7 @@ extension Manager {
         proposal.actor = actor
         proposal.time = environment.time.wallClock
         proposal.command = .addNode(command)
-        member.propose(proposal) { [weak self] result in
+        member.proposeEntry(proposal) { [weak self] result in
             guard let self else { return }
             joiners.removeAll { $0.id == node.id }
             switch result {
@@ -173,7 +175,7 @@ extension Manager {
 
     private func row(for enrol: Enrol, _ handle: Handle) throws(Failure) -> (Node, IssuingKey?) {
         guard let token = store.cluster?.tokens.first(where: { $0.handle == handle }),
-            (try? enrol.check(tokenKey: token.publicKey)) != nil
+            (try? enrol.checkTokenSignature(tokenKey: token.publicKey)) != nil
         else { throw Failure(.denied, "A valid join token is necessary to join this cluster") }
         guard PublicKey(enrol.key) != nil, enrol.address.utf8.count <= StoreLimits.addressBytes,
             enrol.description?.encodedSize ?? 0 <= StoreLimits.descriptionBytes
@@ -258,7 +260,7 @@ extension Manager {
 
     private func finish(_ answer: EnrolAnswer, _ peer: Peer) {
         let body = answer.failure == nil ? answer.encodedForWiping() : answer.encoded()
-        peer.send(.enrolAnswer, stream: 0, flags: [.end, .response], body)
-        environment.time.after(.seconds(2)) { [weak peer] in peer?.close() }
+        peer.sendFrame(.enrolAnswer, stream: 0, flags: [.end, .response], body)
+        environment.time.after(.seconds(2)) { [weak peer] in peer?.closeChannel() }
     }
 }

@@ -134,7 +134,7 @@ final class EventWatchers {
             reply.index = watcher.after
             reply.result = .events(list)
             let flags: FrameFlags = isLast && events.isEmpty ? [.end, .response] : .response
-            watcher.port?.send(.reply, stream: watcher.stream, flags: flags, reply.encoded())
+            watcher.port?.sendFrame(.reply, stream: watcher.stream, flags: flags, reply.encoded())
         } while !events.isEmpty
     }
 }

@@ -81,7 +81,7 @@ extension Leading {
     func release(_ member: MemberID, done: @escaping (Result<Index, Failure>) -> Void) {
         // By its row it is a manager still, and would be brought in again.
         released[member] = environment.time.now + Self.releaseLimit
-        manager.member.change([.remove(member)], done: done)
+        manager.member.changeMembers([.remove(member)], done: done)
     }
 
     /// How long a row may say that a member is one that was taken away; then it is brought in again.
@@ -91,7 +91,7 @@ extension Leading {
 
     private func change(_ changes: [MemberChange]) {
         isChanging = true
-        manager.member.change(changes) { [weak self] result in
+        manager.member.changeMembers(changes) { [weak self] result in
             guard let self else { return }
             isChanging = false
             switch result {
@@ -125,13 +125,13 @@ extension Leading {
         else { return }
         let (nodeID, commitment) = (row.id, cluster.commitment.bytes)
         // Only a leader that still leads hands them out.
-        manager.member.read { [weak peer] result in
+        manager.member.readIndex { [weak peer] result in
             guard case .success = result, let peer else { return }
             var keys = ClusterKeys()
             keys.nodeID = nodeID
             keys.sealed = sealed
             keys.commitment = commitment
-            peer.send(.clusterKeys, keys.encoded())
+            peer.sendFrame(.clusterKeys, keys.encoded())
         }
     }
 

@@ -73,7 +73,7 @@ package final class Leading {
         // Whoever has a session here must look for the next leader.
         var redirect = Redirect()
         redirect.managers = manager.store.managerAddresses
-        for number in ports.keys.sorted() { ports[number]?.send(.redirect, redirect.encoded()) }
+        for number in ports.keys.sorted() { ports[number]?.sendFrame(.redirect, redirect.encoded()) }
         ports = [:]
     }
 
@@ -86,7 +86,7 @@ package final class Leading {
         proposal.actor = actor
         proposal.time = environment.time.wallClock
         proposal.command = command
-        manager.member.propose(proposal, sealed: sealed, done: done)
+        manager.member.proposeEntry(proposal, sealed: sealed, done: done)
     }
 
     /// A founder's first command: the cluster and itself, made from what its identity and keyring already hold.
@@ -102,7 +102,7 @@ package final class Leading {
                 }
             }
         } catch {
-            manager.fatal(error)
+            manager.haltProcess(error)
         }
     }
 }
@@ -119,7 +119,7 @@ extension Leading {
         environment.time.atEndOfTurn { [weak self] in
             guard let self else { return }
             isPlanQueued = false
-            environment.caution.perform(Duty(.planning), plan)
+            environment.caution.performUnlessOmitted(Duty(.planning), plan)
         }
     }
 
@@ -143,7 +143,7 @@ extension Leading {
             planner = Planner(generator: SplitMix(seed: environment.time.random()), caution: environment.caution)
         }
         let plan = planner.plan(
-            manager.store, observed: dispatcher.observed, news: dispatcher.takeNews(), at: now)
+            manager.store, observed: dispatcher.observed, news: dispatcher.takeChangedTasks(), at: now)
         planTimer?.cancel()
         if let wake = plan.wakeAt {
             let delay = wake.rawValue > now.rawValue ? (wake.rawValue - now.rawValue) / 1_000_000 + 1 : 1
@@ -199,16 +199,16 @@ extension Leading {
         let (node, channel) = (port.node, port.number)
         switch message.type {
         case .register:
-            guard let register = try? Register.decode(message.body) else { return port.close() }
+            guard let register = try? Register.decode(message.body) else { return port.closeChannel() }
             step(.registered(node, channel, from: port.host, register))
         case .heartbeat:
-            guard let heartbeat = try? Heartbeat.decode(message.body) else { return port.close() }
+            guard let heartbeat = try? Heartbeat.decode(message.body) else { return port.closeChannel() }
             step(.heartbeat(node, channel, heartbeat))
         case .assignmentApplied:
-            guard let applied = try? AssignmentApplied.decode(message.body) else { return port.close() }
+            guard let applied = try? AssignmentApplied.decode(message.body) else { return port.closeChannel() }
             step(.applied(node, channel, applied))
         case .reportTasks:
-            guard let report = try? ReportTasks.decode(message.body) else { return port.close() }
+            guard let report = try? ReportTasks.decode(message.body) else { return port.closeChannel() }
             step(.reported(node, channel, report))
         default: break
         }
@@ -227,20 +227,24 @@ extension Leading {
         case .send(let channel, let message):
             guard let port = ports[channel] else { return }
             switch message {
-            case .registered(let answer): port.send(.registered, answer.encoded())
-            case .heartbeatAnswer(let answer): port.send(.heartbeatAnswer, answer.encoded())
-            case .unregistered(let answer): port.send(.unregistered, answer.encoded())
+            case .registered(let answer): port.sendFrame(.registered, answer.encoded())
+            case .heartbeatAnswer(let answer): port.sendFrame(.heartbeatAnswer, answer.encoded())
+            case .unregistered(let answer): port.sendFrame(.unregistered, answer.encoded())
             case .assignment(let assignment):
                 logDeliveries(assignment, to: port.node)
                 environment.caution.during(dispatcher.duty(sendingTo: port.node)) {
-                    port.send(.assignment, assignment.encoded())
+                    port.sendFrame(.assignment, assignment.encoded())
                 }
-            case .reportAnswer(let answer): port.send(.reportTasksAnswer, answer.encoded())
+            case .reportAnswer(let answer): port.sendFrame(.reportTasksAnswer, answer.encoded())
             }
         case .close(let channel, let failure):
             guard let port = ports.removeValue(forKey: channel) else { return }
             // The link to another manager carries more than its agent's session.
-            if port.role == .worker { port.close(failure) } else { port.send(.redirect, Redirect().encoded()) }
+            if port.role == .worker {
+                port.closeChannel(failure)
+            } else {
+                port.sendFrame(.redirect, Redirect().encoded())
+            }
         case .seal(let node, let session, let requests): seal(node, session, requests)
         case .drain(let node, let session): drain(node, session, pause: .milliseconds(1))
         case .observe(let observations):
@@ -308,7 +312,7 @@ extension Leading {
     /// back that a new leader gives them.
     func noticePause() {
         let now = environment.time.now
-        if now > seenAt + Self.longestPause { dispatcher.excuse(at: now) }
+        if now > seenAt + Self.longestPause { dispatcher.extendAllLeases(at: now) }
         seenAt = now
     }
 
@@ -329,7 +333,7 @@ extension Leading {
                 { () -> [(Dispatcher.SealRequest, Bytes?)] in
                     var generator = generator
                     return part.map { request in
-                        let sealed = sealer.deliver(
+                        let sealed = sealer.sealDelivery(
                             request.envelope, of: request.secret, version: request.version, to: request.task,
                             on: request.node, sealKey: request.sealKey, from: &generator)
                         return (request, sealed)

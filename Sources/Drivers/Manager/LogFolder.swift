@@ -21,13 +21,13 @@ package final class LogFolder: SegmentFiles, @unchecked Sendable {
     /// Makes the folder again, if somebody has removed it; an empty parent is a disk that is no longer mounted.
     ///
     /// - Throws: when it can't be made, as on a full disk; the next file would only say that it is missing.
-    func remake() throws(LogError) {
+    func recreateFolder() throws(LogError) {
         let parent = String(folder[..<(folder.lastIndex(of: "/") ?? folder.startIndex)])
         guard let names = try? files.list(parent), !names.isEmpty,
             !names.contains(where: { "\(parent)/\($0)" == folder })
         else { return }
         do throws(FileError) {
-            try Self.world { () throws(SystemError) in try files.makeDirectory(folder, mode: 0o700) }
+            try Self.mappingErrors { () throws(SystemError) in try files.makeDirectory(folder, mode: 0o700) }
         } catch {
             throw LogError(error, folder)
         }
@@ -38,65 +38,65 @@ package final class LogFolder: SegmentFiles, @unchecked Sendable {
 
     private func file(_ name: String) throws(FileError) -> any OpenFile {
         if let file = open[name] { return file }
-        let file = try Self.world { () throws(SystemError) in try files.open(path(name), create: false) }
+        let file = try Self.mappingErrors { () throws(SystemError) in try files.open(path(name), create: false) }
         open[name] = file
         return file
     }
 
     package func list() throws(FileError) -> [String] {
-        try Self.world { () throws(SystemError) in try files.list(folder) }
+        try Self.mappingErrors { () throws(SystemError) in try files.list(folder) }
     }
 
     package func size(_ name: String) throws(FileError) -> Int {
         let file = try file(name)
-        return Int(try Self.world { () throws(SystemError) in try file.size() })
+        return Int(try Self.mappingErrors { () throws(SystemError) in try file.size() })
     }
 
     package func create(_ name: String, bytes: Int) throws(FileError) {
-        let file = try Self.world { () throws(SystemError) in try files.open(path(name), create: true) }
+        let file = try Self.mappingErrors { () throws(SystemError) in try files.open(path(name), create: true) }
         open[name] = file
         let zeros = Bytes([UInt8](repeating: 0, count: min(bytes, 1 << 20)))
         var offset = 0
         // Written, not only reserved: later writes of the log then change no metadata, and their sync is cheaper.
         while offset < bytes {
             let piece = zeros.slice(0..<min(zeros.count, bytes - offset))
-            try Self.world { () throws(SystemError) in try file.write([piece], at: UInt64(offset)) }
+            try Self.mappingErrors { () throws(SystemError) in try file.write([piece], at: UInt64(offset)) }
             offset += piece.count
         }
     }
 
     package func read(_ name: String, at offset: Int, count: Int) throws(FileError) -> Bytes {
         let file = try file(name)
-        return try Self.world { () throws(SystemError) in try file.read(at: UInt64(offset), count: count) }
+        return try Self.mappingErrors { () throws(SystemError) in try file.read(at: UInt64(offset), count: count) }
     }
 
     package func write(_ name: String, at offset: Int, _ data: UnsafeRawBufferPointer) throws(FileError) {
         let file = try file(name)
         let bytes = unsafe Bytes(data)
-        try Self.world { () throws(SystemError) in try file.write([bytes], at: UInt64(offset)) }
+        try Self.mappingErrors { () throws(SystemError) in try file.write([bytes], at: UInt64(offset)) }
     }
 
     package func sync(_ name: String) throws(FileError) {
         let file = try file(name)
-        try Self.world { () throws(SystemError) in try file.sync() }
+        try Self.mappingErrors { () throws(SystemError) in try file.sync() }
     }
 
     package func rename(_ name: String, to other: String) throws(FileError) {
         open.removeValue(forKey: other)?.close()
-        try Self.world { () throws(SystemError) in try files.rename(path(name), to: path(other)) }
+        try Self.mappingErrors { () throws(SystemError) in try files.rename(path(name), to: path(other)) }
         open[other] = open.removeValue(forKey: name)
     }
 
     package func remove(_ name: String) throws(FileError) {
         open.removeValue(forKey: name)?.close()
-        _ = try Self.world { () throws(SystemError) in try files.remove(path(name)) }
+        _ = try Self.mappingErrors { () throws(SystemError) in try files.remove(path(name)) }
     }
 
     package func syncFolder() throws(FileError) {
-        try Self.world { () throws(SystemError) in try files.syncDirectory(folder) }
+        try Self.mappingErrors { () throws(SystemError) in try files.syncDirectory(folder) }
     }
 
-    private static func world<R>(_ body: () throws(SystemError) -> R) throws(FileError) -> R {
+    private static func mappingErrors<R>(_ body: () throws(SystemError) -> R) throws(FileError) -> R {
         do throws(SystemError) {
             return try body()
         } catch {

@@ -16,7 +16,7 @@ extension Manager {
             member.consensus.configuration.contains(row.member), let leading
         else { return false }
         guard row.id != identity.nodeID else {
-            member.transfer(to: nil)
+            member.transferLeadership(to: nil)
             requests.wait(pending)
             return true
         }
@@ -44,7 +44,7 @@ extension Manager {
         proposal.command = command
         pending.attempts += 1
         if proposal.request != .none { requests.underWay[proposal.request] = pending }
-        member.propose(proposal, sealed: sealed) { [weak self] result in
+        member.proposeEntry(proposal, sealed: sealed) { [weak self] result in
             self?.requests.underWay[proposal.request] = nil
             switch result {
             case .failure(let failure) where failure.code == .notLeader:
@@ -77,7 +77,7 @@ extension Manager {
             }
             if pending.port?.isCongested == true { return requests.waitForRoom(pending) }
             let asked = pending.isForwarded ? pending.request.via : identity.nodeID
-            requests.pass(try Gateway(store).read(pending.request, observations(), asked: asked), to: pending, self)
+            requests.pass(try Gateway(store).readList(pending.request, observations(), asked: asked), to: pending, self)
         } catch {
             pending.fail(error)
         }
@@ -99,7 +99,7 @@ extension Manager {
         guard let row = store.cluster?.tokens.first(where: { $0.role == role }) else {
             throw Failure(.invalid, "there is no join token for that role")
         }
-        guard let token = keys.token(row.handle, in: store.cluster) else {
+        guard let token = keys.joinToken(row.handle, in: store.cluster) else {
             throw Failure(
                 .unavailable, "this manager has not received the cluster's keys yet", try: "again in a second")
         }

@@ -16,7 +16,7 @@ import Wire
 /// What a manager needs of the node that it is part of.
 protocol ManagerHost: AnyObject {
     /// The process can't go on as it is.
-    func fatal(_ failure: Failure)
+    func haltProcess(_ failure: Failure)
     /// The row of this node, or what the cluster looks like, changed.
     func managersChanged(_ managers: [ManagerAddress])
     /// The managers that this node was told of last, also by others while its own table was behind.
@@ -84,19 +84,19 @@ final class Manager {
     }
 
     func start() {
-        member.start()
+        member.startTicking()
         // Alone there is nobody to wait for.
         if member.consensus.configuration.voters == [identity.member] { member.campaign() }
         tend()
-        schedule?.start()
+        schedule?.scheduleBackup()
     }
 
     func stop(_ done: @escaping () -> Void) {
         isStopped = true
-        schedule?.stop()
+        schedule?.stopSchedule()
         leading?.stop()
         leading = nil
-        member.stop(done)
+        member.stopMember(done)
         // Those too that are in the log, and that nobody here will see applied.
         requests.failAll(Failure(.unavailable, "the manager is stopping"))
     }
@@ -144,7 +144,7 @@ final class Manager {
             guard now >= last, !links.peers.values.contains(where: { $0.role == .manager && $0.address == address })
             else { continue }
             dialledAt[id] = now + .milliseconds(identity.nodeID < id ? 300 : 1500)
-            links.dial(id, address)
+            links.dialNode(id, address)
         }
     }
 }
@@ -152,11 +152,11 @@ final class Manager {
 // MARK: - What the member says
 
 extension Manager: MemberEvents {
-    func send(_ message: RaftMessage) {
+    func sendRaftMessage(_ message: RaftMessage) {
         guard let node = node(of: message.to), let peer = links.peers[node] else {
-            return member.unreachable(message.to)
+            return member.memberUnreachable(message.to)
         }
-        peer.send(.raft, message.encoded())
+        peer.sendFrame(.raft, message.encoded())
     }
 
     /// By the table, or, before it is there, by what the peer said of itself when it was let in as a manager.
@@ -165,7 +165,7 @@ extension Manager: MemberEvents {
         return links.peers.first { $0.value.role == .manager && $0.value.parameters.member == member }?.key
     }
 
-    func applied(_ applied: Applied) {
+    func entryApplied(_ applied: Applied) {
         var tasksOf: [NodeID] = []
         var needsPlan = false
         for change in applied.changes {
@@ -193,7 +193,7 @@ extension Manager: MemberEvents {
         watchers.changed(self)
     }
 
-    func restored() { managersChanged() }
+    func storeRestored() { managersChanged() }
 
     /// What is applied again after a start, or is from before this node joined, is older than what it knows.
     private func managersChanged() {
@@ -201,7 +201,7 @@ extension Manager: MemberEvents {
         host?.managersChanged(store.managerAddresses)
     }
 
-    func changed(_ role: Consensus.Role, _ term: Term, leader: MemberID) {
+    func roleChanged(_ role: Consensus.Role, _ term: Term, leader: MemberID) {
         if role == .leader {
             logger.info("member \(identity.member) leads term \(term)", ["term": "\(term)"])
         } else if leading != nil {
@@ -218,7 +218,7 @@ extension Manager: MemberEvents {
         let consensus = member.consensus
         guard leading == nil, !isStopped, consensus.hasCommittedOwnTerm, store.term == consensus.term else { return }
         // One that was started from a copy of its state gets them from another leader.
-        guard keys.cluster != nil else { return member.transfer(to: nil) }
+        guard keys.cluster != nil else { return member.transferLeadership(to: nil) }
         knownAlone = store.cluster.map { (store.time, $0.lastMember) }
         leading = Leading(self)
         leading?.start()
@@ -231,9 +231,9 @@ extension Manager: MemberEvents {
     /// grow; clocks may have been set, but what they said is signed.
     func turnedAway(_ other: CertifiedNode, _ member: MemberID) {
         guard let knownAlone, member > knownAlone.lastMember, other.issuedAt > knownAlone.time.seconds,
-            ReplicatedStore.areOfOneBeginning(member, identity.member)
+            ReplicatedStore.areOfSameFounding(member, identity.member)
         else { return }
-        fatal(
+        haltProcess(
             Failure(
                 .integrity, "this manager was started from an old copy of its state",
                 why: "manager \(other.nodeID.short) joined later and is missing from that copy",
@@ -244,12 +244,12 @@ extension Manager: MemberEvents {
                     """))
     }
 
-    func bulk(to member: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
+    func openSnapshotChannel(to member: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
         guard let node = node(of: member), let peer = links.peers[node] else { return done(nil) }
-        peer.bulk { done($0) }
+        peer.openBulkPort { done($0) }
     }
 
-    func fatal(_ failure: Failure) { host?.fatal(failure) }
+    func haltProcess(_ failure: Failure) { host?.haltProcess(failure) }
 }
 
 // MARK: - Frames from other nodes
@@ -262,18 +262,18 @@ extension Manager {
             guard port.role == .manager, let raft = try? RaftMessage.decode(message.body), raft.to == identity.member,
                 isMember(raft.from, port)
             else { return true }
-            member.received(raft)
+            member.receiveRaftMessage(raft)
         case .snapshotOffer:
             guard port.role == .manager, let offer = try? SnapshotOffer.decode(message.body), let from = id(of: port)
             else { return true }
-            member.transfers.offered(offer, from: from, port, message.stream)
+            member.transfers.receiveOffer(offer, from: from, port, message.stream)
         case .snapshotChunk:
             guard port.role == .manager, let chunk = try? SnapshotChunk.decode(message.body) else { return true }
             let (count, stream) = (message.body.count, message.stream)
-            member.transfers.received(chunk, port, stream) { [weak port] in port?.consumed(count, of: stream) }
+            member.transfers.receiveChunk(chunk, port, stream) { [weak port] in port?.returnCredit(count, of: stream) }
         case .snapshotAnswer:
             guard port.role == .manager, let answer = try? SnapshotAnswer.decode(message.body) else { return true }
-            member.transfers.answered(answer, port, message.stream)
+            member.transfers.receiveAnswer(answer, port, message.stream)
         case .register, .heartbeat, .assignmentApplied, .reportTasks: session(message, from: port)
         case .request: requests.receive(message, from: port, self)
         case .reply: requests.received(message, from: port, self)
@@ -284,7 +284,7 @@ extension Manager {
             .taskUsage, .failure:
             if relays.relay(message, from: port) { return true }
             // Or its sender could not read a snapshot to its end, or its receiver has too much to do.
-            if message.type == .failure, port.isBulk { member.transfers.closed(port, stream: message.stream) }
+            if message.type == .failure, port.isBulk { member.transfers.streamsClosed(port, stream: message.stream) }
             return false
         case .clusterKeys: clusterKeys(message, from: port)
         case .clusterKeysStored:
@@ -319,16 +319,16 @@ extension Manager {
     /// Another manager hears first how far its log once was: one that was started from an old copy knows it by that.
     func opened(_ peer: Peer) {
         guard peer.role == .manager, let id = id(of: peer), id != .none else { return }
-        member.reached(id)
+        member.memberReached(id)
     }
 
     func closed(_ port: Port) {
         relays.closed(port)
-        member.transfers.closed(port)
+        member.transfers.streamsClosed(port)
         if port.isBulk { return }
         leading?.closed(port)
         requests.closed(port, self)
-        if let row = store.node(port.node), row.member != .none { member.unreachable(row.member) }
+        if let row = store.node(port.node), row.member != .none { member.memberUnreachable(row.member) }
     }
 
     private func session(_ message: Multiplexer.Incoming, from port: Port) {
@@ -339,10 +339,10 @@ extension Manager {
                 redirect.managers = store.managerAddresses
                 redirect.leader = redirect.managers.first { $0.nodeID == leader && leader != identity.nodeID }
             }
-            return port.send(.redirect, redirect.encoded())
+            return port.sendFrame(.redirect, redirect.encoded())
         }
         // Also of a manager's agent, whose link stays open for consensus.
-        environment.caution.perform(Duty(.listening, port.node)) { leading.session(message, from: port) }
+        environment.caution.performUnlessOmitted(Duty(.listening, port.node)) { leading.session(message, from: port) }
     }
 
     /// The leader hands over the cluster's keys: they are on disk before they are acknowledged.
@@ -355,7 +355,7 @@ extension Manager {
         else { return logger.warning("the received cluster keys can't be opened") }
         let commitment = cluster.commitment.bytes
         if keys.cluster?.commitment != cluster.commitment || !isKeyringStored {
-            let keyring = keys.adopt(cluster)
+            let keyring = keys.adoptClusterKeys(cluster)
             isKeyringStored = false
             do throws(SystemError) {
                 try state.save(keyring)
@@ -368,6 +368,6 @@ extension Manager {
         var stored = ClusterKeysStored()
         stored.nodeID = identity.nodeID
         stored.commitment = commitment
-        port.send(.clusterKeysStored, stored.encoded())
+        port.sendFrame(.clusterKeysStored, stored.encoded())
     }
 }

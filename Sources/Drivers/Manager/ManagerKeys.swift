@@ -25,7 +25,7 @@ final class ManagerKeys: @unchecked Sendable {
     var cluster: ClusterKeyring? { keyring.cluster }
 
     /// The cluster's keys arrived: the keyring with them, to be written before anything is acknowledged.
-    func adopt(_ cluster: ClusterKeyring) -> Keyring {
+    func adoptClusterKeys(_ cluster: ClusterKeyring) -> Keyring {
         keyring.cluster = cluster
         keyring.generation += 1
         return keyring
@@ -42,7 +42,7 @@ final class ManagerKeys: @unchecked Sendable {
     static func place(of handle: Handle) -> SecretID { SecretID(high: handle.high, low: handle.low) }
 
     /// The token that a handle names, opened once.
-    func token(_ handle: Handle, in cluster: Cluster?) -> JoinSecret? {
+    func joinToken(_ handle: Handle, in cluster: Cluster?) -> JoinSecret? {
         guard let row = cluster?.tokens.first(where: { $0.handle == handle }) else {
             tokens[handle] = nil
             return nil
@@ -68,19 +68,19 @@ final class ManagerKeys: @unchecked Sendable {
         row.role = role
         row.handle = token.handle
         row.publicKey = token.signingKey.publicKey.bytes
-        row.sealed = try seal(token.secret, Self.place(of: token.handle), from: &generator)
+        row.sealed = try sealValue(token.secret, Self.place(of: token.handle), from: &generator)
         return (token, row)
     }
 
     /// Seals a value for its place under the current payload key.
-    private func seal(
+    private func sealValue(
         _ value: SecretBox, _ secret: SecretID, from generator: inout SecureGenerator
     ) throws(Failure) -> Bytes {
         guard let sealer = sealer else {
             throw Failure(
                 .unavailable, "this manager has not received the cluster's keys yet", try: "again in a second")
         }
-        return sealer.seal(value, secret, from: &generator)
+        return sealer.sealValue(value, secret, from: &generator)
     }
 
     /// What a job needs to seal values; `nil` before the cluster's keys arrived.

@@ -12,23 +12,23 @@ import Store
 extension Member {
     func carryOut(_ effect: Persistence.Effect) {
         switch effect {
-        case .write(let batch): write(batch)
-        case .witness: witness()
-        case .stored(let batch): stored(batch)
+        case .write(let batch): writeBatch(batch)
+        case .witness: syncTail()
+        case .stored(let batch): batchStored(batch)
         case .promised(let term, let messages):
-            send(messages)
+            sendMessages(messages)
             step(.promised(term))
-        case .room(let hasRoom): changed(hasRoom: hasRoom)
+        case .room(let hasRoom): roomChanged(hasRoom: hasRoom)
         case .take: takeSnapshot()
         case .compact(let index): step(.compact(index))
-        case .remove(let names): remove(names)
+        case .remove(let names): removeSnapshots(names)
         case .copy(let name): copyNamed(name)
-        case .scrub(let mark): scrub(mark)
+        case .scrub(let mark): scrubSnapshot(mark)
         case .makeRoom: makeRoom()
-        case .accept(let offer, let offset, let isNew): transfers.accept(offer, offset, isNew: isNew)
-        case .answer(let offer, let isSettled): transfers.answer(offer, isSettled ? .settled : .refused)
-        case .append: transfers.append()
-        case .discard: transfers.discard()
+        case .accept(let offer, let offset, let isNew): transfers.acceptOffer(offer, offset, isNew: isNew)
+        case .answer(let offer, let isSettled): transfers.concludeOffer(offer, isSettled ? .settled : .refused)
+        case .append: transfers.appendPortion()
+        case .discard: transfers.discardReceived()
         case .received(let mark, let from, let term): step(.snapshotReceived(mark, from: from, term: term))
         case .receiving(let isReceiving): step(.receivingSnapshot(isReceiving))
         }
@@ -36,13 +36,13 @@ extension Member {
 
     // MARK: - The log
 
-    private func write(_ batch: LogBatch) {
+    private func writeBatch(_ batch: LogBatch) {
         let writer = writer
         writing.submit(
             { () -> (error: LogError?, bytes: UInt64, wantsSpare: Bool) in
                 do throws(LogError) {
                     try writer.append(batch)
-                    if batch.snapshot != nil { try writer.recycle() }
+                    if batch.snapshot != nil { try writer.recycleSegments() }
                     return (nil, UInt64(writer.segmentCount * LogLimits.segmentBytes), writer.wantsSpare)
                 } catch {
                     return (error, 0, false)
@@ -55,56 +55,56 @@ extension Member {
                     logBytes = result.bytes
                     // After this batch is acknowledged, before the next one is written.
                     if result.wantsSpare, !persistence.isFull { growSpare() }
-                    tell(.written)
-                case .full?: tell(.refused)
-                case let error?: events?.fatal(Failure(logError: error, stateDirectory: stateDirectory))
+                    stepStorage(.written)
+                case .full?: stepStorage(.refused)
+                case let error?: events?.haltProcess(Failure(logError: error, stateDirectory: stateDirectory))
                 }
             })
     }
 
     private func growSpare() {
         let writer = writer
-        inLog { () throws(LogError) in try writer.growSpare() }
+        runOnLogThread { () throws(LogError) in try writer.growSpare() }
     }
 
-    private func witness() {
+    private func syncTail() {
         let writer = writer
         // Only who votes can be counted on: who has left, or learns, may have nothing.
         let configuration = consensus.configuration
         let others = consensus.known.filter { configuration.voters.isEmpty || configuration.isVoter($0.member) }
         let known = Dictionary(uniqueKeysWithValues: others.map { ($0.member, $0.position) })
-        inLog { () throws(LogError) in try writer.witness(known) }
+        runOnLogThread { () throws(LogError) in try writer.syncTail(known) }
     }
 
     private func makeRoom() {
         let writer = writer
-        inLog { () throws(LogError) in try writer.makeRoom() }
+        runOnLogThread { () throws(LogError) in try writer.removeUnfinishedSpare() }
         let files = snapshots
         snapshotting.submit({ logError { () throws(LogError) in try SnapshotCopy.removeAll(files) } }, done: { _ in })
     }
 
     /// Work on the log's thread that nobody waits for.
-    private func inLog(_ work: @escaping @Sendable () throws(LogError) -> Void) {
+    private func runOnLogThread(_ work: @escaping @Sendable () throws(LogError) -> Void) {
         writing.submit(
             { logError(of: work) },
             done: { [weak self] error in
                 guard let self, let error, error != .full else { return }
-                events?.fatal(Failure(logError: error, stateDirectory: stateDirectory))
+                events?.haltProcess(Failure(logError: error, stateDirectory: stateDirectory))
             })
     }
 
-    private func stored(_ batch: Consensus.Batch) {
-        send(batch.messages)
+    private func batchStored(_ batch: Consensus.Batch) {
+        sendMessages(batch.messages)
         step(.persisted(batch.id))
     }
 
-    private func send(_ messages: [RaftMessage]) {
+    private func sendMessages(_ messages: [RaftMessage]) {
         for message in messages {
-            if message.to == consensus.id { step(.received(message)) } else { events?.send(message) }
+            if message.to == consensus.id { step(.received(message)) } else { events?.sendRaftMessage(message) }
         }
     }
 
-    private func changed(hasRoom: Bool) {
+    private func roomChanged(hasRoom: Bool) {
         if hasRoom {
             logger.info("the disk has space again")
         } else {
@@ -117,8 +117,8 @@ extension Member {
 
     private func takeSnapshot() {
         // A snapshot replaces the log: it is whole, or there is none.
-        guard store.unsaved(environment.caution).isEmpty, let mark = consensus.mark(at: store.index) else {
-            return tell(.notTaken)
+        guard store.skippedSavingDuties(environment.caution).isEmpty, let mark = consensus.mark(at: store.index) else {
+            return stepStorage(.notTaken)
         }
         let writing = SnapshotWriting(
             snapshots, identity: identity, keys: keys, head: mark, store: store.snapshot(environment.caution),
@@ -129,52 +129,54 @@ extension Member {
     /// A portion at a time, so that what else there is to do with snapshots gets its turn.
     private func writeSnapshot(_ snapshot: SnapshotWriting) {
         snapshotting.submit(
-            { [caution = environment.caution] in caution.during(Duty(.saving)) { snapshot.next() } },
+            { [caution = environment.caution] in caution.during(Duty(.saving)) { snapshot.writeNextPortion() } },
             done: { [weak self] progress in
                 guard let self, !isStopped else { return }
                 switch progress {
                 case .more: writeSnapshot(snapshot)
                 case .done(let mark):
                     logger.info("snapshot taken", ["index": "\(mark.index)"])
-                    taken(mark)
+                    snapshotTaken(mark)
                 case .failed(.full):
                     logger.warning("no space for a snapshot; the log is not compacted yet")
-                    tell(.notTaken)
+                    stepStorage(.notTaken)
                 case .failed(.corrupt(let file, let offset)):
                     // Nothing was given up for it yet: the log and the snapshot before it have all of it.
                     logger.error(
                         "the data on disk differs from what was written; the log is not compacted yet",
                         ["file": file, "offset": "\(offset)"])
-                    tell(.notTaken)
+                    stepStorage(.notTaken)
                 case .failed(.missing(let file)):
                     logger.error(
                         "a snapshot was removed while it was being written; the log is not compacted yet",
                         ["file": file])
-                    tell(.notTaken)
+                    stepStorage(.notTaken)
                 case .failed(.unsavable(let failure)):
                     logger.error(
                         "\(failure.message); the log is not compacted yet", ["why": failure.why, "try": failure.advice])
-                    tell(.notTaken)
-                case .failed(let error): events?.fatal(Failure(logError: error, stateDirectory: stateDirectory))
+                    stepStorage(.notTaken)
+                case .failed(let error): events?.haltProcess(Failure(logError: error, stateDirectory: stateDirectory))
                 }
             })
     }
 
     /// The snapshot before goes once this one is named. Where nobody else could send it, it is here twice by then; one that
     /// can't even be copied is none.
-    private func taken(_ mark: LogMark) {
-        guard persistence.isAlone, !persistence.isFull else { return tell(.taken(mark)) }
+    private func snapshotTaken(_ mark: LogMark) {
+        guard persistence.isAlone, !persistence.isFull else { return stepStorage(.taken(mark)) }
         let name = SnapshotFile.name(mark)
-        copy(SnapshotCopy(snapshots, of: name)) { [weak self] error in
-            guard error == .failed(file: name, code: FileError.unreadableCode) else { self?.tell(.taken(mark)); return }
-            self?.remove([name])
-            self?.tell(.notTaken)
+        copySnapshot(SnapshotCopy(snapshots, of: name)) { [weak self] error in
+            guard error == .failed(file: name, code: FileError.unreadableCode) else {
+                self?.stepStorage(.taken(mark)); return
+            }
+            self?.removeSnapshots([name])
+            self?.stepStorage(.notTaken)
         }
     }
 
     /// Copies the snapshot that the log names.
     private func copyNamed(_ name: String) {
-        copy(SnapshotCopy(snapshots, of: name)) { [weak self] error in
+        copySnapshot(SnapshotCopy(snapshots, of: name)) { [weak self] error in
             // What can't be copied can't be loaded by the next start either.
             guard let self, let error, error == .failed(file: name, code: FileError.unreadableCode),
                 let mark = persistence.named, SnapshotFile.name(mark) == name
@@ -184,51 +186,51 @@ extension Member {
     }
 
     /// - Parameter done: when there is a second file, or with why there is none.
-    private func copy(_ copy: SnapshotCopy, done: @escaping (LogError?) -> Void) {
+    private func copySnapshot(_ copy: SnapshotCopy, done: @escaping (LogError?) -> Void) {
         snapshotting.submit(
             { () -> (isDone: Bool, error: LogError?) in
-                do throws(LogError) { return (try copy.next(), nil) } catch { return (true, error) }
+                do throws(LogError) { return (try copy.copyNextPortion(), nil) } catch { return (true, error) }
             },
             done: { [weak self] progress in
                 guard let self, !isStopped else { return }
                 if let error = progress.error {
                     logger.warning("the snapshot's second copy could not be written: \(error)")
-                    tell(.notCopied)
+                    stepStorage(.notCopied)
                 }
-                if progress.isDone { done(progress.error) } else { self.copy(copy, done: done) }
+                if progress.isDone { done(progress.error) } else { self.copySnapshot(copy, done: done) }
             })
     }
 
-    private func scrub(_ mark: LogMark) {
+    private func scrubSnapshot(_ mark: LogMark) {
         let source = SnapshotSource { [files = snapshots.reopened, identity, keys] () throws(LogError) in
             try SnapshotReader(files, identity: identity, keys: keys, name: SnapshotFile.name(mark))
         }
-        scrub(mark, source, upTo: SnapshotWriting.portionBytes)
+        scrubSnapshot(mark, source, upTo: SnapshotWriting.portionBytes)
     }
 
-    private func scrub(_ mark: LogMark, _ source: SnapshotSource, upTo offset: UInt64) {
+    private func scrubSnapshot(_ mark: LogMark, _ source: SnapshotSource, upTo offset: UInt64) {
         snapshotting.submit(
-            { Result { () throws(LogError) in try source.next(from: offset) } },
+            { Result { () throws(LogError) in try source.nextPortion(from: offset) } },
             done: { [weak self] result in
                 guard let self, !isStopped else { return }
                 switch result {
-                case .success(.some): return scrub(mark, source, upTo: offset + SnapshotWriting.portionBytes)
+                case .success(.some): return scrubSnapshot(mark, source, upTo: offset + SnapshotWriting.portionBytes)
                 case .success(nil): break
                 // Too many open files, for one, say nothing of the snapshot.
                 case .failure(.failed(_, let code)) where code != FileError.unreadableCode: break
                 case .failure(let error): foundUnreadable(mark, error)
                 }
-                tell(.scrubbed(mark))
+                stepStorage(.scrubbed(mark))
             })
     }
 
     func foundUnreadable(_ mark: LogMark, _ error: LogError) {
         let why = Failure(logError: error, stateDirectory: stateDirectory).message
         logger.error("a snapshot can't be read; taking a new one: \(why)")
-        tell(.unreadable(mark))
+        stepStorage(.unreadable(mark))
     }
 
-    private func remove(_ names: [String]) {
+    private func removeSnapshots(_ names: [String]) {
         let files = snapshots
         snapshotting.submit(
             { logError { () throws(LogError) in try SnapshotFile.remove(names, files) } },
@@ -237,9 +239,10 @@ extension Member {
 
     // MARK: - A leader's snapshot
 
-    func install(_ mark: SnapshotMark) {
+    func installSnapshot(_ mark: SnapshotMark) {
         guard let loaded = transfers.takeStore(), loaded.index == mark.index else {
-            events?.fatal(Failure(.integrity, "the snapshot of entry \(mark.index) can't be installed: it is missing"))
+            events?.haltProcess(
+                Failure(.integrity, "the snapshot of entry \(mark.index) can't be installed: it is missing"))
             return
         }
         let old = Discarded(store)
@@ -248,8 +251,8 @@ extension Member {
         snapshotting.submit({ old.free() }, done: {})
         hashes = []
         logger.info("snapshot installed", ["index": "\(mark.index)"])
-        events?.restored()
-        tell(.applied(mark.index, bytes: 0, weight: store.savedBytes))
+        events?.storeRestored()
+        stepStorage(.applied(mark.index, bytes: 0, weight: store.savedBytes))
         step(.applied(mark.index, stateHash: store.stateHash))
     }
 }
@@ -303,11 +306,11 @@ private final class SnapshotWriting: @unchecked Sendable {
         self.random = random
     }
 
-    func next() -> Progress {
+    func writeNextPortion() -> Progress {
         // A state that nobody needs any more is freed here, not on the loop.
         guard var saved = store.take() else { preconditionFailure("L5: a snapshot goes on behind its end") }
         do throws(LogError) {
-            let writer = try begun()
+            let writer = try openedWriter()
             let end = writer.count + Self.portionBytes
             while writer.count < end {
                 guard try writer.appendNext(of: &saved) else { return .done(try writer.finish()) }
@@ -323,9 +326,9 @@ private final class SnapshotWriting: @unchecked Sendable {
         }
     }
 
-    private func begun() throws(LogError) -> SnapshotWriter {
+    private func openedWriter() throws(LogError) -> SnapshotWriter {
         if let writer { return writer }
-        try files.remake()
+        try files.recreateFolder()
         let writer = try SnapshotWriter(files, identity: identity, keys: keys, head: head, random: random)
         self.writer = writer
         return writer

@@ -12,16 +12,16 @@ import Wire
 /// What a member tells the manager that it is part of. On the loop.
 package protocol MemberEvents: AnyObject {
     /// Goes out to another member; may be lost.
-    func send(_ message: RaftMessage)
+    func sendRaftMessage(_ message: RaftMessage)
     /// An entry was applied.
-    func applied(_ applied: Applied)
+    func entryApplied(_ applied: Applied)
     /// The store was replaced by a snapshot.
-    func restored()
-    func changed(_ role: Consensus.Role, _ term: Term, leader: MemberID)
+    func storeRestored()
+    func roleChanged(_ role: Consensus.Role, _ term: Term, leader: MemberID)
     /// What carries snapshots to another member, when it is there; `nil`: it can't be reached.
-    func bulk(to member: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void)
+    func openSnapshotChannel(to member: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void)
     /// The member can't go on: the process ends with these words.
-    func fatal(_ failure: Failure)
+    func haltProcess(_ failure: Failure)
 }
 
 /// A manager's part in consensus, carried out: the cores of consensus and of storage, their threads, the store.
@@ -137,7 +137,7 @@ package final class Member {
                 "part of the log is damaged; missing entries will be fetched from the other managers",
                 ["file": damage.file, "offset": String(damage.offset)])
         }
-        if let rule = store.fault() {
+        if let rule = store.brokenInvariant() {
             logger.error("the state is inconsistent; using it anyway, but please report this", ["rule": rule])
         }
         if let cut = log.cut {
@@ -151,30 +151,30 @@ package final class Member {
     static let pauseAfterTransfer = Duration.seconds(1)
 
     /// Begins to tick.
-    package func start() {
-        tick()
+    package func startTicking() {
+        scheduleTick()
         step(.endTurn)
     }
 
-    private func tick() {
+    private func scheduleTick() {
         guard !isStopped else { return }
         environment.time.after(Self.tick) { [weak self] in
             self?.step(.tick)
-            self?.tell(.tick)
-            self?.tick()
+            self?.stepStorage(.tick)
+            self?.scheduleTick()
         }
     }
 
     /// Stops; `done` when the log's thread has finished what was queued.
-    package func stop(_ done: @escaping () -> Void) {
-        tell(.closing)
+    package func stopMember(_ done: @escaping () -> Void) {
+        stepStorage(.closing)
         isStopped = true
-        fail(all: Failure(.unavailable, "the manager is stopping"))
-        snapshotting.finish {}
-        writing.finish(done)
+        failPending(all: Failure(.unavailable, "the manager is stopping"))
+        snapshotting.finishThread {}
+        writing.finishThread(done)
     }
 
-    private func fail(all failure: Failure) {
+    private func failPending(all failure: Failure) {
         // In the order in which they were asked, so that a run can be repeated.
         let all = (proposed, waiting, reads, changes)
         proposed = [:]
@@ -194,7 +194,7 @@ extension Member {
     var leader: MemberID { consensus.leader }
 
     /// Proposes a command; `done` when it is applied here, or can't be known to be.
-    package func propose(
+    package func proposeEntry(
         _ proposal: Proposal, sealed: Bytes = Bytes(), done: @escaping (Result<Applied, Failure>) -> Void
     ) {
         var proposal = proposal
@@ -212,26 +212,26 @@ extension Member {
     }
 
     /// Calls `done` once this store has applied all that was committed when it was asked.
-    package func read(_ done: @escaping (Result<Index, Failure>) -> Void) {
+    package func readIndex(_ done: @escaping (Result<Index, Failure>) -> Void) {
         let context = nextContext
         nextContext += 1
         reads[context] = done
         step(.read(context: context))
     }
 
-    package func change(_ wish: [MemberChange], done: @escaping (Result<Index, Failure>) -> Void) {
+    package func changeMembers(_ wish: [MemberChange], done: @escaping (Result<Index, Failure>) -> Void) {
         let context = nextContext
         nextContext += 1
         changes[context] = done
         step(.change(wish, note: Bytes(), context: context))
     }
 
-    package func received(_ message: RaftMessage) { step(.received(message)) }
+    package func receiveRaftMessage(_ message: RaftMessage) { step(.received(message)) }
     /// A channel to the member opened.
-    package func reached(_ member: MemberID) { step(.reached(member)) }
-    package func unreachable(_ member: MemberID) { step(.unreachable(member)) }
+    package func memberReached(_ member: MemberID) { step(.reached(member)) }
+    package func memberUnreachable(_ member: MemberID) { step(.unreachable(member)) }
     package func campaign() { step(.campaign) }
-    package func transfer(to member: MemberID?) { step(.transfer(to: member, context: 0)) }
+    package func transferLeadership(to member: MemberID?) { step(.transfer(to: member, context: 0)) }
 }
 
 // MARK: - Stepping
@@ -260,7 +260,7 @@ extension Member {
     }
 
     /// Tells storage what happened.
-    func tell(_ event: Persistence.Event) {
+    func stepStorage(_ event: Persistence.Event) {
         guard !isStopped else { return }
         persistence.step(event, &storageEffects)
         guard !isStoring else { return }
@@ -271,10 +271,10 @@ extension Member {
 
     private func carryOut(_ effect: Consensus.Effect) {
         switch effect {
-        case .send(let message): events?.send(message)
-        case .persist(let batch): tell(.issued(batch))
-        case .apply(let entries): apply(entries)
-        case .install(let mark): install(mark)
+        case .send(let message): events?.sendRaftMessage(message)
+        case .persist(let batch): stepStorage(.issued(batch))
+        case .apply(let entries): applyEntries(entries)
+        case .install(let mark): installSnapshot(mark)
         case .sendSnapshot(let member): sendSnapshot(to: member)
         case .accepted(let context, let index, let term):
             if let done = proposed.removeValue(forKey: context) {
@@ -288,13 +288,13 @@ extension Member {
             changes.removeValue(forKey: context)?(.failure(failure))
             reads.removeValue(forKey: context)?(.failure(failure))
         case .readable(let context, let index): reads.removeValue(forKey: context)?(.success(index))
-        case .compare(let index, let hash): compare(index, hash)
+        case .compare(let index, let hash): compareStateHash(index, hash)
         case .changed(let role, let term, let leader):
             if role != .leader { giveUpWaiting() }
-            events?.changed(role, term, leader: leader)
+            events?.roleChanged(role, term, leader: leader)
         case .configured:
             persistence.isAlone = consensus.configuration.isOnlyVoter(consensus.id)
-        case .halt(let halt): events?.fatal(Failure(halt: halt))
+        case .halt(let halt): events?.haltProcess(Failure(halt: halt))
         }
     }
 
@@ -307,7 +307,7 @@ extension Member {
 
     private static let deposed = Failure(.notLeader, "another manager is now the leader")
 
-    private func apply(_ entries: [Entry]) {
+    private func applyEntries(_ entries: [Entry]) {
         var bytes = 0
         for entry in entries {
             bytes += entry.weight
@@ -315,12 +315,12 @@ extension Member {
             do throws(StoreError) {
                 applied = try store.apply(entry)
             } catch {
-                events?.fatal(
+                events?.haltProcess(
                     Failure(
                         .integrity, "this manager can't apply entry \(entry.index) of the Raft log", why: "\(error)"))
                 return
             }
-            events?.applied(applied)
+            events?.entryApplied(applied)
             if let (term, done) = waiting.removeValue(forKey: entry.index.rawValue) {
                 // Another leader's entry may have taken the place of this one's before this one knew of it.
                 done(term == entry.term ? .success(applied) : .failure(Self.deposed))
@@ -331,14 +331,14 @@ extension Member {
         if hashes.count > Self.keptHashes { hashes.removeFirst(Self.keptHashes / 2) }
         step(.applied(last, stateHash: store.stateHash))
         if let every = store.cluster?.spec?.snapshotEntries, every > 0 { persistence.snapshotEntries = every }
-        tell(.applied(last, bytes: bytes, weight: store.savedBytes))
+        stepStorage(.applied(last, bytes: bytes, weight: store.savedBytes))
     }
 
     /// Streams the newest snapshot to a follower. Which one that is, and whether this member leads still, is known only when
     /// the channel is open: meanwhile an older one may have gone.
     private func sendSnapshot(to member: MemberID) {
         guard let events else { return snapshotSent(to: member, nil) }
-        events.bulk(to: member) { [weak self] channel in
+        events.openSnapshotChannel(to: member) { [weak self] channel in
             guard let self else { return }
             guard let channel, !isStopped, consensus.isLeader, let mark = persistence.named else {
                 return snapshotSent(to: member, nil)
@@ -347,7 +347,7 @@ extension Member {
             if snapshotsTold.updateValue(mark.index, forKey: member) != mark.index {
                 logger.info("sending a snapshot", ["to": "\(member)", "index": "\(mark.index)"])
             }
-            transfers.send(mark, term: consensus.term, over: channel) { [weak self] isSettled in
+            transfers.sendSnapshot(mark, term: consensus.term, over: channel) { [weak self] isSettled in
                 self?.snapshotSent(to: member, isSettled ? mark.index : nil)
             }
         }
@@ -362,9 +362,9 @@ extension Member {
     }
 
     /// Equal entries make equal stores (S1): a member that differs stops rather than answer.
-    private func compare(_ index: Index, _ hash: UInt64) {
+    private func compareStateHash(_ index: Index, _ hash: UInt64) {
         guard hash != 0, let own = hashes.last(where: { $0.index == index })?.hash, own != hash else { return }
-        events?.fatal(
+        events?.haltProcess(
             Failure(
                 .integrity, "this manager's state differs from the leader's at entry \(index)",
                 why: "either this manager or the leader lost data or was started from an old copy",

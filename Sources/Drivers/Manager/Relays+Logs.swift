@@ -113,7 +113,7 @@ extension Relays {
             || reader.start.follow && reader.service.map { manager.store.service($0) != nil } ?? false
         guard reader.open.isEmpty, reader.opening == 0, reader.waiting.isEmpty, !isFollowed else { return }
         forget(key)
-        port.send(.logsEnd, stream: reader.stream, flags: [.response, .end], LogsEnd().encoded())
+        port.sendFrame(.logsEnd, stream: reader.stream, flags: [.response, .end], LogsEnd().encoded())
         port.closeSent(reader.stream)
     }
 
@@ -125,7 +125,7 @@ extension Relays {
         source.slot = task.slot
         source.nodeID = task.nodeID
         source.node = manager.flatMap { $0.store.node(task.nodeID).map($0.store.shownName) } ?? task.nodeID.short
-        reader.port?.send(.logsSource, stream: reader.stream, flags: .response, source.encoded())
+        reader.port?.sendFrame(.logsSource, stream: reader.stream, flags: .response, source.encoded())
         guard let worker = manager?.leading?.port(of: task.nodeID) else {
             return lose(task.id, reader, Failure(.unavailable, "its node can't be reached"))
         }
@@ -135,7 +135,7 @@ extension Relays {
         }
         let inner = reader.inner(task.id)
         reader.opening += 1
-        worker.bulk { [self, inner] other in
+        worker.openBulkPort { [self, inner] other in
             reader.opening -= 1
             guard let manager, let key = reader.key, readers[key] === reader, let port = reader.port, port.isOpen else {
                 return
@@ -156,7 +156,7 @@ extension Relays {
         var end = LogsEnd()
         end.taskID = task
         end.failure = failure?.bounded
-        reader.port?.send(.logsEnd, stream: reader.stream, flags: .response, end.encoded())
+        reader.port?.sendFrame(.logsEnd, stream: reader.stream, flags: .response, end.encoded())
     }
 
     private func lookAgain(_ reader: LogReaders) {

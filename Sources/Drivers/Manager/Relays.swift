@@ -135,7 +135,7 @@ final class Relays {
         _ port: Port, _ stream: UInt32, to node: Port, _ opening: Opening, failed: (() -> Void)? = nil
     ) {
         let key = Key(port: port.number, stream: stream)
-        node.bulk { [self, weak port] other in
+        node.openBulkPort { [self, weak port] other in
             // Whoever asked may have gone while the connection was opened.
             guard let port, port.isOpen, early[key] != nil else { return forgetEarly(key) }
             guard let other else {
@@ -155,14 +155,14 @@ final class Relays {
         others[Key(port: port.number, stream: stream), default: []]
             .append(End(other, inner, opening.kind, isTask: true, from: port))
         others[Key(port: other.number, stream: inner)] = [End(port, stream, opening.kind, isTask: false, from: other)]
-        other.send(opening.type, stream: inner, opening.encoded)
+        other.sendFrame(opening.type, stream: inner, opening.encoded)
         return inner
     }
 
     func refuse(_ failure: Failure, _ kind: Kind, _ port: Port, _ stream: UInt32) {
         forgetEarly(Key(port: port.number, stream: stream))
         let (type, body) = kind.refusal(failure)
-        port.send(type, stream: stream, flags: [.end, .response], body)
+        port.sendFrame(type, stream: stream, flags: [.end, .response], body)
     }
 
     func forgetEarly(_ key: Key) {
@@ -217,7 +217,7 @@ final class Relays {
             others[key] = nil
             return message.drop()
         }
-        target.send(message.type, stream: end.stream, flags: flags, message.body)
+        target.sendFrame(message.type, stream: end.stream, flags: flags, message.body)
         if message.type.isStreamed {
             end.owed += message.body.count
             settle(key, end)
@@ -255,7 +255,8 @@ final class Relays {
             early[key]?.append(message)
         } else {
             forgetEarly(key)
-            port.fail(Failure(.unavailable, "too much input was sent before the task answered"), stream: message.stream)
+            port.failStream(
+                Failure(.unavailable, "too much input was sent before the task answered"), stream: message.stream)
         }
         return true
     }
@@ -272,7 +273,7 @@ final class Relays {
     private func giveBack(_ key: Key, _ end: End) -> Bool {
         guard let target = end.port, target.isOpen, let sender = end.sender else { return true }
         guard target.heldBytes(of: end.stream) < Self.heldBytes else { return false }
-        sender.consumed(end.owed, of: key.stream)
+        sender.returnCredit(end.owed, of: key.stream)
         end.owed = 0
         return true
     }
@@ -304,7 +305,7 @@ final class Relays {
     /// Nobody hears a task any more: the program is ended, and nothing more is read.
     func giveUp(_ stream: UInt32, of task: Port, _ kind: Kind) {
         task.closeStream(stream)
-        if let (type, body) = kind.givingUp { task.send(type, stream: stream, flags: .end, body) }
+        if let (type, body) = kind.givingUp { task.sendFrame(type, stream: stream, flags: .end, body) }
     }
 
     /// The stream that went on at `end` is gone.

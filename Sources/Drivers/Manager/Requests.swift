@@ -59,7 +59,7 @@ final class Requests {
             guard let port, port.isOpen else { return }
             let body = reply.wireBody
             guard body.count <= Limits.messageBytes else { return sendTooLarge(body.count, port) }
-            port.send(.reply, stream: stream, flags: [.end, .response], body)
+            port.sendFrame(.reply, stream: stream, flags: [.end, .response], body)
         }
 
         /// Who asked for more than fits can ask for less.
@@ -68,7 +68,7 @@ final class Requests {
             reply.failure = Failure(
                 .invalid, "the answer has \(bytes) bytes; the limit is \(Limits.messageBytes)",
                 try: "ask for less: by name, or with --filter")
-            port.send(.reply, stream: stream, flags: [.end, .response], reply.wireBody)
+            port.sendFrame(.reply, stream: stream, flags: [.end, .response], reply.wireBody)
         }
 
         func fail(_ failure: Failure) {
@@ -202,7 +202,7 @@ extension Requests {
             return pending.answer(reply)
         }
         guard !pending.isDone, let port = pending.port, port.isOpen else { return }
-        port.send(.reply, stream: pending.stream, flags: .response, reply.encoded())
+        port.sendFrame(.reply, stream: pending.stream, flags: .response, reply.encoded())
         pending.request.page = reply.nextPage
         pending.deadline = manager.environment.time.now + Self.timeout(of: pending.request)
         wait(pending)
@@ -216,7 +216,7 @@ extension Requests {
     private func refuse(_ failure: Failure, _ port: Port, _ stream: UInt32) {
         var reply = Reply()
         reply.failure = failure
-        port.send(.reply, stream: stream, flags: [.end, .response], reply.encoded())
+        port.sendFrame(.reply, stream: stream, flags: [.end, .response], reply.encoded())
     }
 
     private func serve(_ pending: Pending, _ manager: Manager) {
@@ -246,7 +246,7 @@ extension Requests {
         case .anyManager:
             if pending.request.stale { return manager.answerRead(pending) }
             if manager.leading != nil || manager.leaderNode != nil {
-                return manager.member.read { result in
+                return manager.member.readIndex { result in
                     switch result {
                     case .success: manager.answerRead(pending)
                     case .failure: manager.requests.wait(pending)
@@ -342,7 +342,7 @@ extension Requests {
         let stream = peer.openStream()
         pending.attempts += 1
         forwarded[Key(port: peer.number, stream: stream)] = Forwarded(pending: pending, leader: peer.node)
-        peer.send(.request, stream: stream, flags: .end, body)
+        peer.sendFrame(.request, stream: stream, flags: .end, body)
     }
 
     func received(_ message: Multiplexer.Incoming, from port: Port, _ manager: Manager) {
@@ -386,7 +386,7 @@ extension Requests {
     private func lead(_ pending: Pending, _ manager: Manager) {
         switch pending.request.operation {
         case .getStatus:
-            return manager.member.read { result in
+            return manager.member.readIndex { result in
                 guard case .success = result else { return manager.requests.wait(pending) }
                 var reply = Reply()
                 reply.index = manager.store.index
@@ -394,7 +394,7 @@ extension Requests {
                 pending.answer(reply)
             }
         case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks:
-            return manager.member.read { result in
+            return manager.member.readIndex { result in
                 guard case .success = result else { return manager.requests.wait(pending) }
                 manager.answerRead(pending)
             }
@@ -444,7 +444,7 @@ extension Requests {
 
     /// Gives the first answer to a request that was executed before; `false`: it was not.
     private func answerAgain(_ pending: Pending, _ manager: Manager) -> Bool {
-        guard let outcome = Gateway(manager.store).remembered(pending.request) else { return false }
+        guard let outcome = Gateway(manager.store).rememberedOutcome(pending.request) else { return false }
         manager.answer(outcome, at: manager.store.index, pending)
         return true
     }
@@ -452,7 +452,7 @@ extension Requests {
     /// Refuses what can't be planned, once it is certain that this manager still led when it looked: one that was cut
     /// off does not know what another leader has committed since.
     private func refuse(_ pending: Pending, _ failure: Failure, _ manager: Manager) {
-        manager.member.read { [self] result in
+        manager.member.readIndex { [self] result in
             guard case .success = result else { return wait(pending) }
             // Asked twice, and executed meanwhile.
             if !answerAgain(pending, manager) { pending.fail(failure) }
@@ -485,10 +485,10 @@ extension Requests {
                 {
                     var generator = generator
                     return values.map { value, secret, current, older in
-                        if let old = sealer.version(of: value, secret, among: older, but: current) {
+                        if let old = sealer.outdatedVersion(of: value, secret, among: older, but: current) {
                             return Result<Bytes, OldValue>.failure(OldValue(version: old))
                         }
-                        return .success(sealer.seal(value, secret, unless: current, from: &generator))
+                        return .success(sealer.sealValue(value, secret, unless: current, from: &generator))
                     }
                 },
                 done: { sealed in

@@ -32,13 +32,13 @@ extension Manager {
     /// and its request goes to its successor.
     func release(_ id: NodeID, _ pending: Requests.Pending) {
         guard let row = store.node(id), row.role == .manager else {
-            return member.read { [requests] result in
+            return member.readIndex { [requests] result in
                 guard case .success = result else { return requests.wait(pending) }
                 pending.answer(Reply())
             }
         }
         guard id != identity.nodeID else {
-            member.transfer(to: nil)
+            member.transferLeadership(to: nil)
             return requests.wait(pending)
         }
         var spec = row.spec ?? NodeSpec()

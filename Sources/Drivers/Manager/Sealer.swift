@@ -13,10 +13,10 @@ struct Sealer: Sendable {
 
     /// - Parameter current: an envelope of the same secret; when it holds the same value, nothing is sealed.
     /// - Returns: the envelope; empty: `current` will do.
-    func seal(
+    func sealValue(
         _ value: SecretBox, _ secret: SecretID, unless current: Bytes? = nil, from generator: inout SecureGenerator
     ) -> Bytes {
-        if let current, holds(current, value, secret) { return Bytes() }
+        if let current, envelopeHolds(current, value, secret) { return Bytes() }
         return key.lend { key in
             value.lend { value in
                 ValueEnvelope(
@@ -27,13 +27,14 @@ struct Sealer: Sendable {
     }
 
     /// The last of `older` that has the value, while `current` has another one.
-    func version(of value: SecretBox, _ secret: SecretID, among older: [SecretVersion], but current: Bytes?) -> UInt64?
+    func outdatedVersion(of value: SecretBox, _ secret: SecretID, among older: [SecretVersion], but current: Bytes?)
+        -> UInt64?
     {
-        guard !older.isEmpty, !(current.map { holds($0, value, secret) } ?? false) else { return nil }
-        return older.last { holds($0.sealed, value, secret) }?.number
+        guard !older.isEmpty, !(current.map { envelopeHolds($0, value, secret) } ?? false) else { return nil }
+        return older.last { envelopeHolds($0.sealed, value, secret) }?.number
     }
 
-    private func holds(_ envelope: Bytes, _ value: SecretBox, _ secret: SecretID) -> Bool {
+    private func envelopeHolds(_ envelope: Bytes, _ value: SecretBox, _ secret: SecretID) -> Bool {
         guard let envelope = try? ValueEnvelope.decode(envelope),
             let held = try? envelope.open(secretID: secret, clusterID: clusterID, keys: keys)
         else { return false }
@@ -41,7 +42,7 @@ struct Sealer: Sendable {
     }
 
     /// Opens a value and seals it to a worker; the plaintext exists only here (D3). `nil`: it can't be opened.
-    func deliver(
+    func sealDelivery(
         _ envelope: Bytes, of secret: SecretID, version: UInt64, to task: TaskID, on node: NodeID, sealKey: Bytes,
         from generator: inout SecureGenerator
     ) -> Bytes? {

@@ -25,9 +25,9 @@ final class SnapshotReceiver: @unchecked Sendable {
     }
 
     /// Takes in a portion; with the last one the snapshot's mark.
-    func take(_ chunk: SnapshotChunk) -> Result<LogMark?, LogError> {
+    func appendChunk(_ chunk: SnapshotChunk) -> Result<LogMark?, LogError> {
         do throws(LogError) {
-            let writer = try begun()
+            let writer = try openedWriter()
             try writer.append(stream: chunk.data)
             guard chunk.last else { return .success(nil) }
             let finished = try writer.finish(reset: true)
@@ -40,15 +40,15 @@ final class SnapshotReceiver: @unchecked Sendable {
         }
     }
 
-    private func begun() throws(LogError) -> SnapshotWriter {
+    private func openedWriter() throws(LogError) -> SnapshotWriter {
         if let writer { return writer }
-        try files.remake()
+        try files.recreateFolder()
         let writer = try SnapshotWriter(files, identity: identity, keys: keys, head: mark, random: random)
         self.writer = writer
         return writer
     }
 
-    func discard() {
+    func discardSnapshot() {
         store = nil
         try? writer?.discard()
     }

@@ -43,69 +43,71 @@ final class SnapshotSender {
     /// - Parameters:
     ///   - unreadable: the snapshot's own file is damaged.
     ///   - done: called once, with whether the follower has all that the snapshot covers.
-    func start(unreadable: @escaping (LogError) -> Void, _ done: @escaping (Bool) -> Void) {
+    func offerSnapshot(unreadable: @escaping (LogError) -> Void, _ done: @escaping (Bool) -> Void) {
         self.done = done
         self.unreadable = unreadable
         var offer = SnapshotOffer()
         offer.mark = SnapshotMark(
             index: mark.index, term: mark.term, configuration: mark.configuration ?? Configuration())
         offer.term = term
-        port.send(.snapshotOffer, stream: stream, flags: [], offer.encoded())
+        port.sendFrame(.snapshotOffer, stream: stream, flags: [], offer.encoded())
         environment.time.after(Self.answerTimeout) { [weak self] in
             guard let self, self.done != nil, offset == nil else { return }
-            giveUp("the offer was not answered in time")
+            abandonTransfer("the offer was not answered in time")
         }
     }
 
-    func answered(_ answer: SnapshotAnswer) {
-        guard answer.outcome == .unspecified else { return finish(answer.outcome == .settled) }
+    func offerAnswered(_ answer: SnapshotAnswer) {
+        guard answer.outcome == .unspecified else { return finishTransfer(answer.outcome == .settled) }
         guard offset == nil else { return }
         offset = answer.offset
-        next(from: answer.offset)
+        sendNextPortion(from: answer.offset)
     }
 
-    func lost() { finish(false) }
+    func channelLost() { finishTransfer(false) }
 
     /// The follower is told: it would wait for the rest, and meanwhile take no snapshot of its own and not stand for election.
-    private func giveUp(_ why: String) {
+    private func abandonTransfer(_ why: String) {
         guard done != nil else { return }
         // First: what waits for credit would be ahead of the word.
-        finish(false)
-        port.fail(Failure(.unavailable, why), stream: stream)
+        finishTransfer(false)
+        port.failStream(Failure(.unavailable, why), stream: stream)
     }
 
-    private func next(from offset: UInt64) {
+    private func sendNextPortion(from offset: UInt64) {
         guard done != nil else { return }
-        guard port.isOpen else { return finish(false) }
+        guard port.isOpen else { return finishTransfer(false) }
         guard port.heldBytes(of: stream) < Self.ahead, !port.isFull else {
-            environment.time.after(.milliseconds(5)) { [weak self] in self?.next(from: offset) }
+            environment.time.after(.milliseconds(5)) { [weak self] in self?.sendNextPortion(from: offset) }
             return
         }
         let source = source
         work.submit(
             { () -> Result<Bytes?, LogError> in
-                do throws(LogError) { return .success(try source.next(from: offset)) } catch { return .failure(error) }
+                do throws(LogError) { return .success(try source.nextPortion(from: offset)) } catch {
+                    return .failure(error)
+                }
             },
-            done: { [weak self] result in self?.read(result, at: offset) })
+            done: { [weak self] result in self?.portionRead(result, at: offset) })
     }
 
-    private func read(_ result: Result<Bytes?, LogError>, at offset: UInt64) {
+    private func portionRead(_ result: Result<Bytes?, LogError>, at offset: UInt64) {
         guard done != nil else { return }
         let portion: Bytes?
         do throws(LogError) { portion = try result.get() } catch {
             unreadable?(error)
-            return giveUp("the snapshot can't be read")
+            return abandonTransfer("the snapshot can't be read")
         }
         var chunk = SnapshotChunk()
         chunk.offset = offset
         chunk.data = portion ?? Bytes()
         chunk.last = portion == nil
-        port.send(.snapshotChunk, stream: stream, flags: [], chunk.encoded())
+        port.sendFrame(.snapshotChunk, stream: stream, flags: [], chunk.encoded())
         // The follower says when it has loaded it.
-        if !chunk.last { next(from: offset + UInt64(chunk.data.count)) }
+        if !chunk.last { sendNextPortion(from: offset + UInt64(chunk.data.count)) }
     }
 
-    private func finish(_ isSettled: Bool) {
+    private func finishTransfer(_ isSettled: Bool) {
         guard let done else { return }
         self.done = nil
         port.closeStream(stream)
@@ -122,7 +124,7 @@ final class SnapshotSource: @unchecked Sendable {
 
     init(_ makeReader: @escaping @Sendable () throws(LogError) -> SnapshotReader) { self.makeReader = makeReader }
 
-    private func opened() throws(LogError) -> SnapshotReader {
+    private func openedReader() throws(LogError) -> SnapshotReader {
         if let reader { return reader }
         let reader = try makeReader()
         self.reader = reader
@@ -130,9 +132,9 @@ final class SnapshotSource: @unchecked Sendable {
     }
 
     /// The next portion that begins at `offset` or, after a cut, holds it; `nil`: the stream ends there.
-    func next(from offset: UInt64) throws(LogError) -> Bytes? {
-        let reader = try opened()
-        while let portion = try reader.next() {
+    func nextPortion(from offset: UInt64) throws(LogError) -> Bytes? {
+        let reader = try openedReader()
+        while let portion = try reader.nextPortion() {
             let begin = position
             position += UInt64(portion.count)
             guard position > offset else { continue }

@@ -17,7 +17,7 @@ package protocol SnapshotChannel: AnyObject {
     /// Whether its other end leaves too much unread.
     var isFull: Bool { get }
     func openStream() -> UInt32
-    func send(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes)
+    func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes)
     /// Data that waits for credit, in bytes.
     func heldBytes(of stream: UInt32) -> Int
     func closeStream(_ stream: UInt32)
@@ -60,7 +60,9 @@ package final class SnapshotTransfers {
     // MARK: - Sending
 
     /// Sends the newest snapshot to a follower; `done` with whether the follower has it, when that is known.
-    package func send(_ mark: LogMark, term: Term, over port: any SnapshotChannel, done: @escaping (Bool) -> Void) {
+    package func sendSnapshot(
+        _ mark: LogMark, term: Term, over port: any SnapshotChannel, done: @escaping (Bool) -> Void
+    ) {
         let (files, identity, keys) = (member.snapshots, member.identity, member.keys)
         let sender = SnapshotSender(
             port, mark, term: term, member.environment, member.snapshotting,
@@ -69,44 +71,46 @@ package final class SnapshotTransfers {
             })
         let key = Key(port: port.number, stream: sender.stream)
         senders[key] = sender
-        member.tell(.reading(mark))
+        member.stepStorage(.reading(mark))
         let unreadable: (LogError) -> Void = { [weak member] in member?.foundUnreadable(mark, $0) }
-        sender.start(unreadable: unreadable) { [weak self] isSettled in
+        sender.offerSnapshot(unreadable: unreadable) { [weak self] isSettled in
             self?.senders[key] = nil
-            self?.member.tell(.read(mark))
+            self?.member.stepStorage(.read(mark))
             done(isSettled)
         }
     }
 
-    package func answered(_ answer: SnapshotAnswer, _ port: any SnapshotChannel, _ stream: UInt32) {
-        if let sender = senders[Key(port: port.number, stream: stream)] { return sender.answered(answer) }
+    package func receiveAnswer(_ answer: SnapshotAnswer, _ port: any SnapshotChannel, _ stream: UInt32) {
+        if let sender = senders[Key(port: port.number, stream: stream)] { return sender.offerAnswered(answer) }
         // It waits for what was given up meanwhile.
         guard answer.outcome == .unspecified else { return }
-        port.fail(Failure(.unavailable, "the snapshot is no longer being sent"), stream: stream)
+        port.failStream(Failure(.unavailable, "the snapshot is no longer being sent"), stream: stream)
     }
 
     // MARK: - Receiving
 
-    package func offered(_ offer: SnapshotOffer, from: MemberID, _ port: any SnapshotChannel, _ stream: UInt32) {
+    package func receiveOffer(_ offer: SnapshotOffer, from: MemberID, _ port: any SnapshotChannel, _ stream: UInt32) {
         lastOffer += 1
         offers[lastOffer] = Offer(port: port, stream: stream)
         numbers[Key(port: port.number, stream: stream)] = lastOffer
-        guard let mark = offer.mark, offer.term >= member.consensus.term else { return answer(lastOffer, .refused) }
-        member.tell(.offered(mark, offer: lastOffer, from: from, term: offer.term))
+        guard let mark = offer.mark, offer.term >= member.consensus.term else {
+            return concludeOffer(lastOffer, .refused)
+        }
+        member.stepStorage(.offered(mark, offer: lastOffer, from: from, term: offer.term))
     }
 
     /// A portion came; `consumed` is called when it may be forgotten, so that its sender goes on.
-    package func received(
+    package func receiveChunk(
         _ chunk: SnapshotChunk, _ port: any SnapshotChannel, _ stream: UInt32, consumed: @escaping () -> Void
     ) {
         guard let offer = numbers[Key(port: port.number, stream: stream)] else { return consumed() }
         guard member.snapshotting.pending < Self.mostPortions else {
             member.logger.warning("a snapshot was rejected: it arrives in too many small chunks")
             consumed()
-            return member.tell(.notLoaded)
+            return member.stepStorage(.notLoaded)
         }
         portion = (chunk, consumed)
-        member.tell(
+        member.stepStorage(
             .portion(offer: offer, offset: chunk.offset, count: chunk.data.count, isLast: chunk.last))
         // One that nobody asked for, or of a stream that was given up.
         portion?.consumed()
@@ -114,41 +118,41 @@ package final class SnapshotTransfers {
     }
 
     /// The stream, or all of the port's, ended.
-    package func closed(_ port: any SnapshotChannel, stream: UInt32? = nil) {
+    package func streamsClosed(_ port: any SnapshotChannel, stream: UInt32? = nil) {
         for key in senders.keys.filter({ $0.port == port.number && (stream ?? $0.stream) == $0.stream }) {
-            senders[key]?.lost()
+            senders[key]?.channelLost()
         }
         for (key, offer) in numbers.filter({ $0.key.port == port.number && (stream ?? $0.key.stream) == $0.key.stream })
         {
             numbers[key] = nil
             offers[offer] = nil
-            member.tell(.cut(offer: offer))
+            member.stepStorage(.cut(offer: offer))
         }
     }
 
     // MARK: - What storage decides
 
-    func accept(_ offer: UInt64, _ offset: UInt64, isNew: Bool) {
+    func acceptOffer(_ offer: UInt64, _ offset: UInt64, isNew: Bool) {
         if isNew { receiver = nil }
         var answer = SnapshotAnswer()
         answer.offset = offset
-        send(answer, to: offer, flags: .response)
+        sendAnswer(answer, to: offer, flags: .response)
     }
 
-    func answer(_ offer: UInt64, _ outcome: SnapshotOutcome) {
+    func concludeOffer(_ offer: UInt64, _ outcome: SnapshotOutcome) {
         var answer = SnapshotAnswer()
         answer.outcome = outcome
-        send(answer, to: offer, flags: [.end, .response])
+        sendAnswer(answer, to: offer, flags: [.end, .response])
         guard let gone = offers.removeValue(forKey: offer), let port = gone.port else { return }
         numbers[Key(port: port.number, stream: gone.stream)] = nil
     }
 
-    private func send(_ answer: SnapshotAnswer, to offer: UInt64, flags: FrameFlags) {
+    private func sendAnswer(_ answer: SnapshotAnswer, to offer: UInt64, flags: FrameFlags) {
         guard let offer = offers[offer], let port = offer.port, port.isOpen else { return }
-        port.send(.snapshotAnswer, stream: offer.stream, flags: flags, answer.encoded())
+        port.sendFrame(.snapshotAnswer, stream: offer.stream, flags: flags, answer.encoded())
     }
 
-    func append() {
+    func appendPortion() {
         guard let (chunk, consumed) = portion, let mark = member.persistence.arriving else { return }
         portion = nil
         let receiver =
@@ -158,28 +162,28 @@ package final class SnapshotTransfers {
                 random: member.environment.makeGenerator())
         self.receiver = receiver
         member.snapshotting.submit(
-            { receiver.take(chunk) },
+            { receiver.appendChunk(chunk) },
             done: { [weak self] result in
                 consumed()
-                self?.taken(result, receiver)
+                self?.portionStored(result, receiver)
             })
     }
 
-    private func taken(_ result: Result<LogMark?, LogError>, _ receiver: SnapshotReceiver) {
+    private func portionStored(_ result: Result<LogMark?, LogError>, _ receiver: SnapshotReceiver) {
         guard self.receiver === receiver else { return }
         switch result {
         case .success(nil): break
         case .success(let mark?):
             store = receiver.store
             self.receiver = nil
-            member.tell(.loaded(mark))
+            member.stepStorage(.loaded(mark))
         case .failure(let error):
             member.logger.warning("a snapshot could not be received: \(error)")
-            member.tell(.notLoaded)
+            member.stepStorage(.notLoaded)
         }
     }
 
-    func discard() {
+    func discardReceived() {
         let gone = Discarded(store)
         let receiver = receiver
         store = nil
@@ -187,7 +191,7 @@ package final class SnapshotTransfers {
         member.snapshotting.submit(
             {
                 gone.free()
-                receiver?.discard()
+                receiver?.discardSnapshot()
             }, done: {})
     }
 

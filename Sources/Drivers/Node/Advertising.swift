@@ -24,8 +24,8 @@ struct Advertising {
 
     /// - Parameter wish: `host`, `host:port`, an interface's name in the place of `host`, or empty.
     /// - Throws: `invalid` for an address that nobody could dial, or when there is none to choose.
-    func choose(_ wish: String) throws(Failure) -> Choice {
-        if !wish.isEmpty { return try check(wish) }
+    func chooseAddress(_ wish: String) throws(Failure) -> Choice {
+        if !wish.isEmpty { return try checkWish(wish) }
         guard SocketAddress.isWildcard(listenHost) else { return Choice(address: endpoint(listenHost)) }
         let hosts = usable.map(\.address)
         if hosts.count == 1 { return Choice(address: endpoint(hosts[0])) }
@@ -47,7 +47,7 @@ struct Advertising {
                 + "--advertise-addr chooses another")
     }
 
-    private func check(_ wish: String) throws(Failure) -> Choice {
+    private func checkWish(_ wish: String) throws(Failure) -> Choice {
         guard case .tcp(var host, let port)? = SocketAddress(wish, defaultPort: listenPort), !host.isEmpty, port != 0,
             !SocketAddress.isWildcard(host)
         else {
@@ -61,11 +61,11 @@ struct Advertising {
             throw Failure(
                 .invalid, "an address has at most \(StoreLimits.addressBytes) bytes", try: "--advertise-addr host:port")
         }
-        return Choice(address: "\(address)", warning: address.isLoopback ? "" : doubt(host, port))
+        return Choice(address: "\(address)", warning: address.isLoopback ? "" : addressWarning(host, port))
     }
 
     /// Such an address is right behind a forwarded port, and else a mistake.
-    private func doubt(_ host: String, _ port: UInt16) -> String {
+    private func addressWarning(_ host: String, _ port: UInt16) -> String {
         let isNumeric = IPAddress(endpoint: host) != nil
         guard isNumeric || host.contains(".") else {
             return

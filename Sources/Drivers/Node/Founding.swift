@@ -15,7 +15,7 @@ extension Joining {
         name: String, address: String, at now: Timestamp, from generator: inout SecureGenerator
     ) -> (NodeIdentity, Keyring) {
         let cluster = ClusterKeyring(random: &generator)
-        var (identity, keyring) = draw(for: cluster, of: nil, from: &generator)
+        var (identity, keyring) = drawNodeKeys(for: cluster, of: nil, from: &generator)
         identity.member = MemberID(1)
         identity.name = name
         identity.address = address
@@ -31,7 +31,7 @@ extension Joining {
         _ store: ReplicatedStore, cluster: ClusterKeyring, name: String, address: String, at now: Timestamp,
         from generator: inout SecureGenerator
     ) -> (NodeIdentity, Keyring) {
-        var (identity, keyring) = draw(for: cluster, of: store.cluster?.id, from: &generator)
+        var (identity, keyring) = drawNodeKeys(for: cluster, of: store.cluster?.id, from: &generator)
         identity.member = store.drawFounder(from: &generator)
         identity.name = name
         identity.address = address
@@ -42,7 +42,7 @@ extension Joining {
     }
 
     /// A node's own keys, and an identity that they are not certified in yet.
-    private static func draw(
+    private static func drawNodeKeys(
         for cluster: ClusterKeyring, of known: ClusterID?, from generator: inout SecureGenerator
     ) -> (NodeIdentity, Keyring) {
         guard let linkKey = cluster.linkKeys.key(of: cluster.linkEpoch) else {

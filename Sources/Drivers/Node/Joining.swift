@@ -165,7 +165,7 @@ final class Joining: LinkAuthority {
                         : "The swarm does not have a leader",
                     why: dialErrors[answer.leader] ?? "", try: isNamed ? Self.checkPort : "")
                 if isNamed, !tried.contains(answer.leader) { addresses.insert(answer.leader, at: 0) }
-                peer?.close()
+                peer?.closeChannel()
                 return
             }
             return finish(.failure(failure))
@@ -202,25 +202,25 @@ final class Joining: LinkAuthority {
     private func finish(_ outcome: Outcome) {
         guard let done else { return }
         self.done = nil
-        peer?.close()
+        peer?.closeChannel()
         done(outcome)
     }
 
     // MARK: - Who is at the other end
 
-    func answer(_ hello: LinkHello) -> (SecretBox, ResponderPayload)? { nil }
-    func isFresh(_ ephemeral: Bytes) -> Bool { false }
+    func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)? { nil }
+    func isFreshOpening(_ ephemeral: Bytes) -> Bool { false }
     func dialBulk(beside control: Peer) {}
-    func weigh(_ peer: Peer) {}
+    func weighChannel(_ peer: Peer) {}
 
-    func judge(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload {
+    func judgeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload {
         guard let root = VerifyingKey(payload.rootKey) else { throw .unauthorised("no root key") }
         let clusterID = payload.parameters?.clusterID ?? .none
         guard Root.digest(clusterID: clusterID, rootKey: root).matches(token.rootDigest) else {
             throw .unauthorised("the token is for another cluster")
         }
         do throws(IdentityError) {
-            let certified = try Anchor(clusterID: clusterID, rootKey: root).check(
+            let certified = try Anchor(clusterID: clusterID, rootKey: root).checkChain(
                 certificate: payload.certificate, issuer: payload.issuer, at: environment.time.wallClock)
             guard certified.key == key, certified.role == .manager, !certified.isExpired else {
                 throw .certificate("it is not a manager")
@@ -239,7 +239,7 @@ final class Joining: LinkAuthority {
         return own
     }
 
-    func judge(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError) {
+    func judgeInitiator(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError) {
         throw .refused
     }
 }

@@ -54,7 +54,7 @@ final class LocalNode {
     private var leaderWatch = LeaderWatch()
     private var onFatal: (Failure) -> Void
     private var isStopped = false
-    /// The list of managers is being written; `stop` waits for that, since the state directory may be discarded next.
+    /// The list of managers is being written; `stopNode` waits for that, since the state directory may be discarded next.
     private var isSavingManagers = false
     private var afterSaving: (() -> Void)?
 
@@ -78,7 +78,7 @@ final class LocalNode {
             manager = try Manager(
                 environment: parts.environment, logger: parts.logger, identity: identity, keyring: keyring,
                 state: state, links: links, sizes: parts.logSizes)
-            try noteLog()
+            try recordLogExists()
         }
         links.events = self
         manager?.host = self
@@ -98,7 +98,7 @@ final class LocalNode {
     }
 
     /// Before anything is promised on the strength of the log: from now on it can't be taken for a new one.
-    private func noteLog() throws(Failure) {
+    private func recordLogExists() throws(Failure) {
         guard !identity.hasLog else { return }
         identity.hasLog = true
         do throws(SystemError) { try state.save(identity) } catch {
@@ -106,7 +106,7 @@ final class LocalNode {
         }
     }
 
-    func start() {
+    func startNode() {
         manager?.start()
         var managers = identity.managers
         if manager != nil, !managers.contains(where: { $0.nodeID == identity.nodeID }) {
@@ -115,13 +115,13 @@ final class LocalNode {
             own.address = identity.address
             managers.insert(own, at: 0)
         }
-        agent?.start(managers: managers)
+        agent?.startAgent(managers: managers)
         watchLeader()
     }
 
     private func watchLeader() {
         guard !isStopped else { return }
-        switch leaderWatch.look(hasSession: hasSession, at: parts.environment.time.now) {
+        switch leaderWatch.observeSession(hasSession: hasSession, at: parts.environment.time.now) {
         case .missing(let time)?:
             parts.logger.warning(
                 "this node has had no leader for \(time.components.seconds) s, and keeps trying", ["why": whyLeaderless]
@@ -133,10 +133,10 @@ final class LocalNode {
     }
 
     /// The daemon ends: tasks go on.
-    func stop(_ done: @escaping () -> Void) {
+    func stopNode(_ done: @escaping () -> Void) {
         isStopped = true
         agent?.shutDown()
-        links.stop()
+        links.closeAllLinks()
         port = nil
         programs = nil
         let finish = { [self] in if isSavingManagers { afterSaving = done } else { done() } }
@@ -144,9 +144,9 @@ final class LocalNode {
     }
 
     /// The node leaves the cluster: its tasks are stopped and wiped, then it stops.
-    func leave(_ done: @escaping () -> Void) {
-        guard let agent else { return stop(done) }
-        agent.leave { [self] in stop(done) }
+    func leaveCluster(_ done: @escaping () -> Void) {
+        guard let agent else { return stopNode(done) }
+        agent.leaveCluster { [self] in stopNode(done) }
     }
 
     /// Zero: it can't be read.
@@ -178,24 +178,24 @@ extension LocalNode: LinksEvents {
     func row(of node: NodeID) -> Node? { manager?.store.node(node) }
     var managersKnownAt: Timestamp { manager?.store.time ?? identity.managersKnownAt }
     var isLed: Bool { manager?.isLed == true }
-    func turnedAway(_ manager: CertifiedNode, _ peer: Peer) {
+    func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer) {
         self.manager?.turnedAway(manager, peer.parameters.member)
     }
-    func token(_ handle: Handle) -> JoinSecret? { manager?.keys.token(handle, in: manager?.store.cluster) }
+    func joinToken(_ handle: Handle) -> JoinSecret? { manager?.keys.joinToken(handle, in: manager?.store.cluster) }
     func linkKey(_ epoch: UInt32) -> SecretBox? { manager?.keys.linkKey(epoch) }
 
-    func opened(_ peer: Peer) {
+    func linkOpened(_ peer: Peer) {
         manager?.opened(peer)
         // A worker dials for its agent alone, and may find another manager than it expected.
-        if peer.node == awaited || manager == nil && awaited != nil { attach(peer) }
+        if peer.node == awaited || manager == nil && awaited != nil { attachSession(peer) }
     }
 
-    func closed(_ peer: Peer) {
+    func linkClosed(_ peer: Peer) {
         manager?.closed(peer)
         if programs === peer { forgetPrograms() }
         if port === peer {
             port = nil
-            agent?.lost()
+            agent?.linkLost()
         }
     }
 
@@ -204,16 +204,16 @@ extension LocalNode: LinksEvents {
         agent?.lostStreams()
     }
 
-    func message(_ message: Multiplexer.Incoming, from peer: Peer) {
+    func frameReceived(_ message: Multiplexer.Incoming, from peer: Peer) {
         guard peer.role == .worker else { return received(message, from: peer) }
         let (caution, duty) = (parts.environment.caution, Duty(.listening, peer.node))
         guard !caution.omits(duty) else {
-            return peer.close(Failure(.unavailable, "the manager crashed on this node's messages"))
+            return peer.closeChannel(Failure(.unavailable, "the manager crashed on this node's messages"))
         }
         caution.during(duty) { received(message, from: peer) }
     }
 
-    func enrol(_ enrol: Enrol, token: Handle, peer: Peer) {
+    func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer) {
         manager?.enrol(enrol, token: token, peer: peer)
     }
 
@@ -229,7 +229,7 @@ extension LocalNode: LinksEvents {
             guard port.node == self.port?.node else {
                 // Between two sessions; whoever asked may ask again.
                 if message.type.isOpening {
-                    port.fail(Failure(.notLeader, "the task's node has no leader yet"), stream: message.stream)
+                    port.failStream(Failure(.notLeader, "the task's node has no leader yet"), stream: message.stream)
                 }
                 return
             }
@@ -248,16 +248,16 @@ extension LocalNode: LinksEvents {
 // MARK: - The manager's host
 
 extension LocalNode: ManagerHost {
-    func fatal(_ failure: Failure) { onFatal(failure) }
+    func haltProcess(_ failure: Failure) { onFatal(failure) }
 
-    func managersChanged(_ managers: [ManagerAddress]) { remember(managers) }
+    func managersChanged(_ managers: [ManagerAddress]) { rememberManagers(managers) }
     var knownManagers: [ManagerAddress] { identity.managers }
 }
 
 // MARK: - The agent's link
 
 extension LocalNode: AgentLink {
-    package func dial(_ manager: ManagerAddress) {
+    package func dialManager(_ manager: ManagerAddress) {
         port = nil
         programs = nil
         if manager.nodeID == identity.nodeID, let own = self.manager {
@@ -271,18 +271,18 @@ extension LocalNode: AgentLink {
                 _ = own.received(message, from: far)
             }
             far.onClosed = { [weak own] in own?.closed(far) }
-            attach(near)
+            attachSession(near)
             return
         }
-        if let peer = links.peers[manager.nodeID], peer.isOpen { return attach(peer) }
+        if let peer = links.peers[manager.nodeID], peer.isOpen { return attachSession(peer) }
         awaited = manager.nodeID
         if self.manager == nil {
-            links.dial(manager.nodeID, manager.address) { [weak self] in self?.gaveUp(manager.nodeID) }
+            links.dialNode(manager.nodeID, manager.address) { [weak self] in self?.dialTimedOut(manager.nodeID) }
         }
-        parts.environment.time.after(Self.linkTimeout) { [weak self] in self?.gaveUp(manager.nodeID) }
+        parts.environment.time.after(Self.linkTimeout) { [weak self] in self?.dialTimedOut(manager.nodeID) }
     }
 
-    private func attach(_ port: Port) {
+    private func attachSession(_ port: Port) {
         awaited = nil
         self.port = port
         // Within a process there is one port for all.
@@ -290,14 +290,14 @@ extension LocalNode: AgentLink {
         // Never inside the agent's own step.
         parts.environment.time.atEndOfTurn { [weak self, weak port] in
             guard let self, let port, port === self.port else { return }
-            agent?.connected(stream: 0)
+            agent?.linkConnected(stream: 0)
         }
     }
 
-    private func gaveUp(_ node: NodeID) {
+    private func dialTimedOut(_ node: NodeID) {
         guard awaited == node, !isStopped else { return }
         awaited = nil
-        agent?.lost()
+        agent?.linkLost()
     }
 
     package func hangUp() {
@@ -306,18 +306,18 @@ extension LocalNode: AgentLink {
         port = nil
         programs = nil
         // A link between managers carries more than the agent's session.
-        if let old, manager == nil || old is LocalPort { old.close() }
+        if let old, manager == nil || old is LocalPort { old.closeChannel() }
     }
 
-    package func send(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
-        (type.lane == .bulk ? programs : port)?.send(type, stream: stream, flags: flags, body)
+    package func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
+        (type.lane == .bulk ? programs : port)?.sendFrame(type, stream: stream, flags: flags, body)
     }
 
-    package func consumed(_ bytes: Int, of stream: UInt32) { programs?.consumed(bytes, of: stream) }
+    package func returnCredit(_ bytes: Int, of stream: UInt32) { programs?.returnCredit(bytes, of: stream) }
     package func heldBytes(of stream: UInt32) -> Int { programs?.heldBytes(of: stream) ?? 0 }
-    package func finished(_ stream: UInt32) { programs?.closeStream(stream) }
+    package func closeStream(_ stream: UInt32) { programs?.closeStream(stream) }
 
-    package func remember(_ managers: [ManagerAddress]) {
+    package func rememberManagers(_ managers: [ManagerAddress]) {
         guard !managers.isEmpty, managers != identity.managers else { return }
         identity.managers = managers
         identity.managersKnownAt = parts.environment.time.wallClock
@@ -343,7 +343,7 @@ extension LocalNode: AgentLink {
         }
     }
 
-    package func open(_ value: AssignedValue, done: @escaping (SecretBox?) -> Void) {
+    package func openDelivery(_ value: AssignedValue, done: @escaping (SecretBox?) -> Void) {
         guard let delivery = try? SealedDelivery.decode(value.sealed) else { return done(nil) }
         let destination = Destination(
             clusterID: identity.clusterID, secretID: value.secretID, version: value.version, taskID: value.taskID,

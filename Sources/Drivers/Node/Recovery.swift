@@ -55,11 +55,11 @@ package final class Recovery {
             throw Failure(.notFound, "there is no node state in \(path)", try: "--state-dir")
         }
         state = StateDirectory(environment, path)
-        do throws(Failure) { try state.open() } catch {
+        do throws(Failure) { try state.openAndLock() } catch {
             guard error.code == .conflict else { throw error }
             throw Failure(.conflict, error.message, why: error.why, try: "stop it first")
         }
-        guard let (identity, keyring) = try state.load() else {
+        guard let (identity, keyring) = try state.loadNode() else {
             throw Failure(.notFound, "there is no node state in \(path)", try: "--state-dir")
         }
         guard identity.member != .none else {
@@ -76,7 +76,7 @@ package final class Recovery {
     package var path: String { state.path }
 
     /// All that is there, as a leader with this log would have it. Changes nothing.
-    package func read() throws(Failure) -> Found {
+    package func salvageState() throws(Failure) -> Found {
         let (log, snapshots) = (
             LogFolder(environment.files, "\(state.path)/log"), LogFolder(environment.files, "\(state.path)/snapshots")
         )
@@ -121,7 +121,7 @@ package final class Recovery {
         try next.writeLog(store, keyring, environment.files, state.path, generator)
         do throws(SystemError) {
             try state.save(next)
-            try state.adopt(next.incarnation)
+            try state.adoptPreparedLog(next.incarnation)
         } catch {
             throw StateDirectory.unwritable(error)
         }

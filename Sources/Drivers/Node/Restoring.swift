@@ -52,29 +52,30 @@ final class Restoring {
         reader = BackupReader(opening: AgreementKey(secret: key))
         worker = environment.work.makeSerial("restore", bound: Self.mostPortions + 1)
         heardAt = environment.time.now
-        watch()
+        watchSilence()
     }
 
-    private func watch() {
+    private func watchSilence() {
         guard done != nil, let heardAt else { return }
         guard environment.time.now < heardAt + Self.patience || worker.pending > 0 else {
-            return finish(.failure(Failure(.timedOut, "the rest of the backup did not arrive", try: "again")))
+            return finishRestore(.failure(Failure(.timedOut, "the rest of the backup did not arrive", try: "again")))
         }
-        environment.time.after(.seconds(5)) { [weak self] in self?.watch() }
+        environment.time.after(.seconds(5)) { [weak self] in self?.watchSilence() }
     }
 
     /// The next bytes of the backup, if they are of its stream.
-    func take(_ message: Multiplexer.Incoming, from port: Port) {
+    func receiveBackupChunk(_ message: Multiplexer.Incoming, from port: Port) {
         guard done != nil, port === self.port, message.stream == stream else { return }
         guard worker.pending < Self.mostPortions, let chunk = try? BackupChunk.decode(message.body) else {
-            return finish(.failure(Failure(.invalid, "the backup can't be read, or arrives in too many small chunks")))
+            return finishRestore(
+                .failure(Failure(.invalid, "the backup can't be read, or arrives in too many small chunks")))
         }
         heardAt = message.isLast ? nil : environment.time.now
         let (reader, count) = (reader, message.body.count)
         worker.submit(
             { () -> BackupError? in
                 do throws(BackupError) {
-                    try reader.take(chunk.data)
+                    try reader.addPortion(chunk.data)
                     return nil
                 } catch {
                     return error
@@ -82,18 +83,18 @@ final class Restoring {
             },
             done: { [weak self] error in
                 guard let self else { return }
-                port.consumed(count, of: message.stream)
-                if let error { finish(.failure(Failure(error, "the backup"))) }
+                port.returnCredit(count, of: message.stream)
+                if let error { finishRestore(.failure(Failure(error, "the backup"))) }
             })
-        if message.isLast { begin() }
+        if message.isLast { finishReading() }
     }
 
     /// Whoever sent it is gone.
-    func closed(_ port: Port) {
-        if port === self.port { finish(.failure(Failure(.unavailable, "the connection was lost"))) }
+    func senderClosed(_ port: Port) {
+        if port === self.port { finishRestore(.failure(Failure(.unavailable, "the connection was lost"))) }
     }
 
-    private func begin() {
+    private func finishReading() {
         let (reader, place, files) = (reader, place, environment.files)
         let (now, generator) = (environment.time.wallClock, environment.makeGenerator())
         worker.submit(
@@ -101,16 +102,16 @@ final class Restoring {
                 do throws(Failure) {
                     let backup: Backup
                     do throws(BackupError) { backup = try reader.finish() } catch { throw Failure(error, "the backup") }
-                    return .success(try Self.begin(backup, place, files, now, generator))
+                    return .success(try Self.foundCluster(backup, place, files, now, generator))
                 } catch {
                     return .failure(error)
                 }
             },
-            done: { [weak self] in self?.finish($0) })
+            done: { [weak self] in self?.finishRestore($0) })
     }
 
     /// Draws the new manager and writes its log; all of it is void until the state directory names its identity.
-    private static func begin(
+    private static func foundCluster(
         _ backup: consuming Backup, _ place: Place, _ files: any Files, _ now: Timestamp, _ generator: SecureGenerator
     ) throws(Failure) -> (NodeIdentity, Keyring) {
         guard backup.keys.canFound else { throw Failure(.integrity, "the backup lacks some of the cluster's keys") }
@@ -125,10 +126,10 @@ final class Restoring {
         return (identity, keyring)
     }
 
-    private func finish(_ outcome: Outcome) {
+    private func finishRestore(_ outcome: Outcome) {
         guard let done else { return }
         self.done = nil
-        worker.finish {}
+        worker.finishThread {}
         done(outcome)
     }
 }
@@ -140,7 +141,7 @@ extension NodeIdentity {
         _ generator: SecureGenerator
     ) throws(Failure) {
         let folders: (log: String, snapshots: String)
-        do throws(SystemError) { folders = try StateDirectory.prepare(files, state, incarnation) } catch {
+        do throws(SystemError) { folders = try StateDirectory.prepareLogFolders(files, state, incarnation) } catch {
             throw StateDirectory.unwritable(error)
         }
         do throws(LogError) {

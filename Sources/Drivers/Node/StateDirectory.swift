@@ -34,13 +34,13 @@ final class StateDirectory {
 
     private var files: any Files { environment.files }
 
-    private func at(_ name: String) -> String { "\(path)/\(name)" }
-    private func second(_ name: String) -> String { at(name) + Self.secondSuffix }
+    private func pathOf(_ name: String) -> String { "\(path)/\(name)" }
+    private func pathOfCopy(_ name: String) -> String { pathOf(name) + Self.secondSuffix }
 
     /// Makes the folder, checks its mode and takes its lock.
     ///
     /// - Throws: `Failure` that says what stands in the way.
-    func open() throws(Failure) {
+    func openAndLock() throws(Failure) {
         do throws(SystemError) {
             try makePath(path)
             var found = try files.status(path)
@@ -52,7 +52,7 @@ final class StateDirectory {
             guard status.mode & 0o077 == 0 else {
                 throw SystemError("use", path, detail: "group or others may read it: chmod 0700 \(path)")
             }
-            lock = try files.lock(at("LOCK"))
+            lock = try files.lock(pathOf("LOCK"))
         } catch {
             guard error.code == EWOULDBLOCK else {
                 throw Failure(
@@ -76,16 +76,18 @@ final class StateDirectory {
     ///
     /// - Throws: `Failure` for files that can't be read, of code `integrity` when they are damaged, or were written by a
     ///   newer version.
-    func load() throws(Failure) -> (NodeIdentity, Keyring)? {
+    func loadNode() throws(Failure) -> (NodeIdentity, Keyring)? {
         do throws(SystemError) {
-            var isThere = try files.status(at("identity")) != nil
-            if !isThere, try files.status(at("left")) == nil { isThere = try files.status(second("identity")) != nil }
+            var isThere = try files.status(pathOf("identity")) != nil
+            if !isThere, try files.status(pathOf("left")) == nil {
+                isThere = try files.status(pathOfCopy("identity")) != nil
+            }
             guard isThere else {
                 guard try !isOrphaned() else {
                     throw SystemError(
-                        "read", at("identity"), detail: "it is missing, but a manager's log is still here")
+                        "read", pathOf("identity"), detail: "it is missing, but a manager's log is still here")
                 }
-                try discard()
+                try discardNode()
                 return nil
             }
             let identity = try readIdentity()
@@ -97,7 +99,7 @@ final class StateDirectory {
             } else {
                 try Self.synchronise(in: path, files)
             }
-            try adopt(identity.incarnation)
+            try adoptPreparedLog(identity.incarnation)
             try makeFolders()
             return (identity, keyring)
         } catch {
@@ -121,10 +123,10 @@ final class StateDirectory {
     /// A small file or its second one, with what it holds; `nil`: it can't be read.
     private typealias Half = (path: String, content: Bytes?)
 
-    private func halves(_ name: String) throws(SystemError) -> [Half] {
+    private func readBothCopies(_ name: String) throws(SystemError) -> [Half] {
         var all: [Half] = []
         var failure: SystemError?
-        for path in [at(name), second(name)] {
+        for path in [pathOf(name), pathOfCopy(name)] {
             do throws(SystemError) { all.append((path, try files.read(path, limit: Self.fileBytes))) } catch {
                 guard [ENOENT, EFBIG, EIO].contains(error.code) else { throw error }
                 failure = failure ?? error
@@ -136,7 +138,7 @@ final class StateDirectory {
     }
 
     private func readIdentity() throws(SystemError) -> NodeIdentity {
-        let found = try halves("identity")
+        let found = try readBothCopies("identity")
         for content in found.compactMap(\.content) {
             guard var identity = try? NodeIdentity.decode(content) else { continue }
             guard identity.version <= NodeIdentity.currentVersion else {
@@ -152,13 +154,13 @@ final class StateDirectory {
             }
             return identity
         }
-        throw SystemError("read", at("identity"), detail: "it is damaged")
+        throw SystemError("read", pathOf("identity"), detail: "it is damaged")
     }
 
     private func readKeyring() throws(SystemError) -> Keyring {
-        let keys = try halves("unlock")
+        let keys = try readBothCopies("unlock")
         defer { for key in keys { key.content?.wipe() } }
-        let found = try halves("keyring")
+        let found = try readBothCopies("keyring")
         var isReadable = false
         for content in found.compactMap(\.content) {
             guard let sealed = try? SealedKeyring.decode(content) else { continue }
@@ -172,49 +174,50 @@ final class StateDirectory {
                     try? files.replace(half.path, with: content, mode: 0o600)
                 }
                 for half in keys where half.content != key {
-                    try? erase(half.path)
+                    try? wipeFile(half.path)
                     try? files.createSecret(half.path, unlock, mode: 0o600, uid: 0, gid: 0)
                 }
                 return keyring
             }
         }
-        guard isReadable else { throw SystemError("read", at("keyring"), detail: "it is damaged") }
-        throw SystemError("open", at("keyring"), detail: "the unlock key does not match it")
+        guard isReadable else { throw SystemError("read", pathOf("keyring"), detail: "it is damaged") }
+        throw SystemError("open", pathOf("keyring"), detail: "the unlock key does not match it")
     }
 
     /// Whether a manager's log lies here that nobody gave up.
     private func isOrphaned() throws(SystemError) -> Bool {
-        guard try files.status(at("left")) == nil, try files.status(at("log")) != nil else { return false }
-        return try files.list(at("log")).contains { $0.hasPrefix("seg-") }
+        guard try files.status(pathOf("left")) == nil, try files.status(pathOf("log")) != nil else { return false }
+        return try files.list(pathOf("log")).contains { $0.hasPrefix("seg-") }
     }
 
     /// Tries whether the disk takes as much as a new node needs: its small files, and `logBytes`.
     func checkRoom(logBytes: Int) throws(Failure) {
-        defer { _ = try? files.remove(at("probe")) }
+        defer { _ = try? files.remove(pathOf("probe")) }
         do throws(SystemError) {
             // What an earlier node left must go too, and may refuse to.
-            try discard()
-            try files.replace(at("probe"), with: Bytes([UInt8](repeating: 1, count: 65_536 + logBytes)), mode: 0o600)
+            try discardNode()
+            try files.replace(
+                pathOf("probe"), with: Bytes([UInt8](repeating: 1, count: 65_536 + logBytes)), mode: 0o600)
         } catch {
             throw Self.unwritable(error)
         }
     }
 
-    /// Begins a node: keyring first, identity last, all synchronised. A log that `prepare` made for it is its own.
-    func begin(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
+    /// Begins a node: keyring first, identity last, all synchronised. A log that `prepareLogFolders` made for it is its own.
+    func createNode(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
         do throws(SystemError) {
-            try discard(but: Self.waiting(identity.incarnation))
+            try discardNode(but: Self.preparedFolder(identity.incarnation))
             try makeFolders()
             var generator = environment.makeGenerator()
             let unlock = SecretBox(Random.secret(32, from: &generator))
-            for path in [at("unlock"), second("unlock")] {
+            for path in [pathOf("unlock"), pathOfCopy("unlock")] {
                 try files.createSecret(path, unlock, mode: 0o600, uid: 0, gid: 0)
             }
             try Self.synchronise(["unlock"], in: path, files)
             self.unlock = unlock
             try save(keyring)
             try save(identity)
-            try adopt(identity.incarnation)
+            try adoptPreparedLog(identity.incarnation)
         } catch {
             throw Self.unwritable(error)
         }
@@ -226,7 +229,7 @@ final class StateDirectory {
     }
 
     /// Overwrites and removes a file; where the disk can't write over it, it goes all the same.
-    private func erase(_ path: String) throws(SystemError) {
+    private func wipeFile(_ path: String) throws(SystemError) {
         do throws(SystemError) { try files.wipe(path) } catch { try files.remove(path) }
     }
 
@@ -244,15 +247,15 @@ final class StateDirectory {
     }
 
     func save(_ identity: NodeIdentity) throws(SystemError) {
-        try Self.replace(at("identity"), with: identity.summed, files)
+        try Self.replaceBothCopies(pathOf("identity"), with: identity.summed, files)
     }
 
     /// Saves off the loop. The caller neither saves the identity again nor discards the folder before `done`.
     func save(_ identity: NodeIdentity, done: @escaping (SystemError?) -> Void) {
-        let (path, content, files) = (at("identity"), identity.summed, files)
+        let (path, content, files) = (pathOf("identity"), identity.summed, files)
         environment.work.job(
             {
-                do throws(SystemError) { try Self.replace(path, with: content, files) } catch { return error }
+                do throws(SystemError) { try Self.replaceBothCopies(path, with: content, files) } catch { return error }
                 return nil
             }, done: done)
     }
@@ -266,11 +269,11 @@ final class StateDirectory {
         let sealed = unlock.lend { key in
             SealedKeyring(sealing: keyring, unlockKey: key, random: &generator)
         }
-        try Self.replace(at("keyring"), with: sealed.encoded(), files)
+        try Self.replaceBothCopies(pathOf("keyring"), with: sealed.encoded(), files)
     }
 
     /// With the first of the two it is done: an older second one must not outlast that.
-    private static func replace(_ path: String, with content: Bytes, _ files: any Files) throws(SystemError) {
+    private static func replaceBothCopies(_ path: String, with content: Bytes, _ files: any Files) throws(SystemError) {
         guard content.count <= fileBytes else {
             throw SystemError("write", path, code: EFBIG, detail: "it would be too large for the next start to read")
         }
@@ -281,27 +284,29 @@ final class StateDirectory {
     }
 
     private func makeFolders() throws(SystemError) {
-        for folder in Self.folders where try files.status(at(folder)) == nil {
-            try files.makeDirectory(at(folder), mode: 0o700)
+        for folder in Self.folders where try files.status(pathOf(folder)) == nil {
+            try files.makeDirectory(pathOf(folder), mode: 0o700)
         }
     }
 
     /// Removes all that a node keeps; its identity has another name first, so that a crash in between leaves no half of one.
-    func discard(but kept: String? = nil) throws(SystemError) {
-        var name = at("identity")
-        if try files.status(name) == nil, try files.status(at("left")) == nil { name = second("identity") }
+    func discardNode(but kept: String? = nil) throws(SystemError) {
+        var name = pathOf("identity")
+        if try files.status(name) == nil, try files.status(pathOf("left")) == nil { name = pathOfCopy("identity") }
         if try files.status(name) != nil {
-            try files.rename(name, to: at("left"))
+            try files.rename(name, to: pathOf("left"))
             try files.syncDirectory(path)
         }
         for name in try files.list(path) where name.hasPrefix("keyring") || name.hasPrefix("unlock") {
-            try erase(at(name))
+            try wipeFile(pathOf(name))
         }
-        if try files.status(second("identity")) != nil { try files.remove(second("identity")) }
-        for folder in Self.folders where try files.status(at(folder)) != nil { try files.removeTree(at(folder)) }
+        if try files.status(pathOfCopy("identity")) != nil { try files.remove(pathOfCopy("identity")) }
+        for folder in Self.folders where try files.status(pathOf(folder)) != nil {
+            try files.removeTree(pathOf(folder))
+        }
         try forgetWaiting(but: kept)
         try files.syncDirectory(path)
-        try files.remove(at("left"))
+        try files.remove(pathOf("left"))
         try files.syncDirectory(path)
     }
 }
@@ -319,13 +324,13 @@ extension NodeIdentity {
 // MARK: - A log that begins with a store
 
 extension StateDirectory {
-    private static func waiting(_ incarnation: Incarnation) -> String { "begin-\(incarnation)" }
+    private static func preparedFolder(_ incarnation: Incarnation) -> String { "begin-\(incarnation)" }
 
     /// Makes the folders in which the log and the snapshots of a member that is to be are written, and names them.
-    static func prepare(
+    static func prepareLogFolders(
         _ files: any Files, _ path: String, _ incarnation: Incarnation
     ) throws(SystemError) -> (log: String, snapshots: String) {
-        let folder = "\(path)/\(waiting(incarnation))"
+        let folder = "\(path)/\(preparedFolder(incarnation))"
         let (log, snapshots) = ("\(folder)/log", "\(folder)/snapshots")
         for path in [folder, log, snapshots] { try files.makeDirectory(path, mode: 0o700) }
         try files.syncDirectory(folder)
@@ -334,11 +339,11 @@ extension StateDirectory {
     }
 
     /// Puts the log that waited for this identity in the place of the old one; done again after a crash in between.
-    func adopt(_ incarnation: Incarnation) throws(SystemError) {
-        let folder = Self.waiting(incarnation)
-        for name in ["log", "snapshots"] where try files.status(at("\(folder)/\(name)")) != nil {
-            if try files.status(at(name)) != nil { try files.removeTree(at(name)) }
-            try files.rename(at("\(folder)/\(name)"), to: at(name))
+    func adoptPreparedLog(_ incarnation: Incarnation) throws(SystemError) {
+        let folder = Self.preparedFolder(incarnation)
+        for name in ["log", "snapshots"] where try files.status(pathOf("\(folder)/\(name)")) != nil {
+            if try files.status(pathOf(name)) != nil { try files.removeTree(pathOf(name)) }
+            try files.rename(pathOf("\(folder)/\(name)"), to: pathOf(name))
             try files.syncDirectory(path)
         }
         try forgetWaiting()
@@ -347,7 +352,7 @@ extension StateDirectory {
     /// Removes what was prepared for an identity that never came to be.
     private func forgetWaiting(but kept: String? = nil) throws(SystemError) {
         for name in try files.list(path) where name.hasPrefix("begin-") && name != kept {
-            try files.removeTree(at(name))
+            try files.removeTree(pathOf(name))
         }
     }
 }

@@ -73,8 +73,10 @@ extension ImageName {
     /// Lowercase letters and digits, with single separators between them.
     private static func isComponent(_ text: Substring) -> Bool {
         let units = text.utf8
-        guard let first = units.first, let last = units.last, isSmall(first), isSmall(last) else { return false }
-        return units.allSatisfy { isSmall($0) || "-_.".utf8.contains($0) } && !text.contains("..")
+        guard let first = units.first, let last = units.last, isLowercaseOrDigit(first), isLowercaseOrDigit(last) else {
+            return false
+        }
+        return units.allSatisfy { isLowercaseOrDigit($0) || "-_.".utf8.contains($0) } && !text.contains("..")
     }
 
     /// Whether the text looks like a host: the first part of `library/nginx` does not.
@@ -102,6 +104,10 @@ extension ImageName {
             && parts[1].utf8.allSatisfy { (0x30...0x39).contains($0) || (0x61...0x66).contains($0) }
     }
 
-    private static func isSmall(_ unit: UInt8) -> Bool { (0x30...0x39).contains(unit) || (0x61...0x7a).contains(unit) }
-    private static func isAlphanumeric(_ unit: UInt8) -> Bool { isSmall(unit) || (0x41...0x5a).contains(unit) }
+    private static func isLowercaseOrDigit(_ unit: UInt8) -> Bool {
+        (0x30...0x39).contains(unit) || (0x61...0x7a).contains(unit)
+    }
+    private static func isAlphanumeric(_ unit: UInt8) -> Bool {
+        isLowercaseOrDigit(unit) || (0x41...0x5a).contains(unit)
+    }
 }

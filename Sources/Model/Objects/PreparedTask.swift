@@ -17,7 +17,7 @@ extension HealthCheck {
     public var isOn: Bool { !test.isEmpty && test[0] != "NONE" }
 
     /// This check, with unset fields taken from the image's check.
-    public func over(_ image: HealthCheck?) -> HealthCheck {
+    public func withDefaults(_ image: HealthCheck?) -> HealthCheck {
         guard let image else { return self }
         func given<T: BinaryInteger>(_ mine: T, _ other: T) -> T { mine == 0 ? other : mine }
         var check = self

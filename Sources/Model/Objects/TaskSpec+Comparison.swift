@@ -13,7 +13,7 @@ extension TaskSpec {
 
     /// Carries over the one-off requests `forceUpdate` and `lookup`, which a stack file does not mention, so that their
     /// absence does not replace the tasks.
-    public mutating func keepRequests(of held: TaskSpec?) {
+    public mutating func keepOneOffRequests(of held: TaskSpec?) {
         forceUpdate = held?.forceUpdate ?? 0
         if container?.image == held?.container?.image { container?.lookup = held?.container?.lookup ?? 0 }
     }

@@ -33,19 +33,21 @@ final class ContainerExec: Execution {
         size = launch.terminal
     }
 
-    func start(in task: ContainerTask?, _ engine: Engine?) {
+    func createExec(in task: ContainerTask?, _ engine: Engine?) {
         guard let task, task.isRunning, let container = task.id else {
             host.time.atEndOfTurn { self.fail("the task is not running") }
             return
         }
         guard let engine else {
-            host.time.atEndOfTurn { self.over(.unreachable(reason: "the container engine has not been found yet")) }
+            host.time.atEndOfTurn {
+                self.finishExec(.unreachable(reason: "the container engine has not been found yet"))
+            }
             return
         }
         self.engine = engine
         engine.createExec(in: container, body) { result in
             switch result {
-            case .success(let id): self.open(id, engine)
+            case .success(let id): self.startExec(id, engine)
             case .failure(let error): self.fail(error)
             }
         }
@@ -66,20 +68,22 @@ final class ContainerExec: Execution {
         return .object(body)
     }
 
-    private func open(_ id: String, _ engine: Engine) {
+    private func startExec(_ id: String, _ engine: Engine) {
         guard events != nil else { return }
         self.id = id
         if launch.terminal == nil { parts = OutputDemultiplexer() }
-        call = engine.startExec(id, terminal: launch.terminal != nil) { [weak self] event in self?.happened(event) }
+        call = engine.startExec(id, terminal: launch.terminal != nil) { [weak self] event in
+            self?.handleCallEvent(event)
+        }
     }
 
-    private func happened(_ event: EngineCall.Event) {
+    private func handleCallEvent(_ event: EngineCall.Event) {
         switch event {
         case .head(let head): handedOver(head)
-        case .body(let bytes): output(bytes)
+        case .body(let bytes): forwardOutput(bytes)
         // The first `drained` may be for the request itself.
         case .drained: if isHandedOver { events?(.inputDrained) }
-        case .ended: conclude(tries: Self.mostTries)
+        case .ended: pollExitCode(tries: Self.mostTries)
         case .failed(let error): fail(error)
         }
     }
@@ -93,16 +97,16 @@ final class ContainerExec: Execution {
         events?(.started)
         for bytes in early { call?.write(bytes) }
         early = []
-        if endsEarly { call?.end() }
-        if let size { fit(size, tries: Self.mostTries) }
+        if endsEarly { call?.endInput() }
+        if let size { resizeTerminal(size, tries: Self.mostTries) }
         if isKilled { signal(SIGKILL) }
     }
 
-    private func output(_ bytes: Bytes) {
-        guard parts != nil else { return tell(.output(bytes)) }
+    private func forwardOutput(_ bytes: Bytes) {
+        guard parts != nil else { return deliverEvent(.output(bytes)) }
         do {
-            for piece in try parts?.take(bytes) ?? [] {
-                tell(piece.isError ? .errorOutput(piece.bytes) : .output(piece.bytes))
+            for piece in try parts?.demultiplex(bytes) ?? [] {
+                deliverEvent(piece.isError ? .errorOutput(piece.bytes) : .output(piece.bytes))
             }
         } catch {
             call?.cancel()
@@ -110,32 +114,32 @@ final class ContainerExec: Execution {
         }
     }
 
-    private func tell(_ event: ExecEvent) {
+    private func deliverEvent(_ event: ExecEvent) {
         if let events { events(event) } else { event.wipe() }
     }
 
     // MARK: - Execution
 
-    func input(_ bytes: Bytes) {
+    func writeInput(_ bytes: Bytes) {
         if isHandedOver { call?.write(bytes) } else { early.append(bytes) }
     }
 
     func endInput() {
-        if isHandedOver { call?.end() } else { endsEarly = true }
+        if isHandedOver { call?.endInput() } else { endsEarly = true }
     }
 
     func resize(_ size: WindowSize) {
         guard isHandedOver else { return self.size = size }
-        fit(size, tries: 1)
+        resizeTerminal(size, tries: 1)
     }
 
-    private func fit(_ size: WindowSize, tries: Int) {
+    private func resizeTerminal(_ size: WindowSize, tries: Int) {
         self.size = size
         guard tries > 0, events != nil, let id, let engine else { return }
         engine.resizeExec(id, size) { result in
             // The engine refuses until the program has started; a newer size has its own attempt.
             guard case .failure(.refused) = result, self.size == size else { return }
-            self.host.time.after(Self.pause) { self.fit(size, tries: tries - 1) }
+            self.host.time.after(Self.pause) { self.resizeTerminal(size, tries: tries - 1) }
         }
     }
 
@@ -147,7 +151,7 @@ final class ContainerExec: Execution {
         engine.inspectExec(id) { result in
             guard case .success(let found) = result, found["Running"]?.bool == true else { return }
             if let pid = found["Pid"]?.integer.flatMap({ Int32(exactly: $0) }), pid > 0 {
-                _ = try? self.host.processes.adopt(pid: pid, startTime: nil).signal(number)
+                _ = try? self.host.processes.adoptProcess(pid: pid, startTime: nil).signal(number)
             } else {
                 self.host.time.after(Self.pause) { self.signal(number, tries: tries - 1) }
             }
@@ -165,13 +169,13 @@ final class ContainerExec: Execution {
 
     // MARK: - End
 
-    private func conclude(tries: Int) {
+    private func pollExitCode(tries: Int) {
         guard let id, let engine else { return }
         engine.inspectExec(id) { result in
             switch result {
             case .success(let found) where found["Running"]?.bool == true && tries > 0:
-                self.host.time.after(Self.pause) { self.conclude(tries: tries - 1) }
-            case .success(let found): self.over(.ended(code: Int32(clamping: found["ExitCode"]?.integer ?? 125)))
+                self.host.time.after(Self.pause) { self.pollExitCode(tries: tries - 1) }
+            case .success(let found): self.finishExec(.ended(code: Int32(clamping: found["ExitCode"]?.integer ?? 125)))
             case .failure(let error): self.fail(error)
             }
         }
@@ -180,12 +184,12 @@ final class ContainerExec: Execution {
     private func fail(_ error: EngineError) {
         // The engine refuses with 409 if the container is paused.
         let isAway = error.isUnreachable || error.status == 409
-        over(isAway ? .unreachable(reason: "\(error)") : .failed(code: 125, reason: "\(error)"))
+        finishExec(isAway ? .unreachable(reason: "\(error)") : .failed(code: 125, reason: "\(error)"))
     }
 
-    private func fail(_ reason: String) { over(.failed(code: 125, reason: reason)) }
+    private func fail(_ reason: String) { finishExec(.failed(code: 125, reason: reason)) }
 
-    private func over(_ event: ExecEvent) {
+    private func finishExec(_ event: ExecEvent) {
         guard let events else { return }
         self.events = nil
         for bytes in early { bytes.wipe() }

@@ -71,7 +71,7 @@ struct ContainerLayout {
     func prepareSources() throws(RunnerError) {
         for file in files { try file.prepareSource() }
         guard let memory, detourPrefix != nil else { return }
-        try Folder(memory).make(Self.detour, mode: 0o755)
+        try Folder(memory).makeFolder(Self.detour, mode: 0o755)
         let links = try Folder("\(memory)/\(Self.detour)")
         try links.link("here", to: ".")
         try links.link("root", to: "..")

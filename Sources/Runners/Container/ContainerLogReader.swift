@@ -52,7 +52,7 @@ final class ContainerLogReader: LogReading {
         self.query.since = max(query.since, Timestamp(rawValue: begun.rawValue - min(begun.rawValue, Self.counted)))
     }
 
-    func start() { look(after: .zero) }
+    func startReading() { chooseSource(after: .zero) }
 
     func pause() {
         isPaused = true
@@ -64,15 +64,15 @@ final class ContainerLogReader: LogReading {
         source?.resume()
     }
 
-    func stop() {
+    func stopReading() {
         isStopped = true
-        source?.stop()
+        source?.stopReading()
         source = nil
     }
 
     // MARK: - Sources
 
-    private func look(after delay: Duration) {
+    private func chooseSource(after delay: Duration) {
         source = nil
         runner.host.time.after(delay) { [weak self] in
             guard let self, !isStopped else { return }
@@ -80,17 +80,17 @@ final class ContainerLogReader: LogReading {
             case .nobody where query.follow:
                 isCounting = false
                 query.tail = nil
-                look(after: Self.pause)
-            case .nobody: over(.ended)
-            case .engine(let id, let isOver): read(id, isLast: !isCounting && (isOver || !query.follow))
+                chooseSource(after: Self.pause)
+            case .nobody: finishReading(.ended)
+            case .engine(let id, let isOver): readFromEngine(id, isLast: !isCounting && (isOver || !query.follow))
             case .file: readFile()
             }
         }
     }
 
     /// The query for the remaining lines.
-    private func rest(follow: Bool) -> LogQuery {
-        cursor.begin()
+    private func remainingQuery(follow: Bool) -> LogQuery {
+        cursor.beginReplay()
         var rest = query
         rest.follow = follow
         if cursor.next > 0 {
@@ -101,23 +101,23 @@ final class ContainerLogReader: LogReading {
         return rest
     }
 
-    private func read(_ container: String, isLast: Bool) {
-        guard let engine = runner.engine else { return failed(.unreachable(runner.unavailable ?? "")) }
+    private func readFromEngine(_ container: String, isLast: Bool) {
+        guard let engine = runner.engine else { return engineStreamFailed(.unreachable(runner.unavailable ?? "")) }
         let terminal = launch.spec.program?.terminal ?? false
-        begin(
-            EngineLogs(engine, container, rest(follow: !isCounting && !isLast), terminal: terminal) {
+        useSource(
+            EngineLogs(engine, container, remainingQuery(follow: !isCounting && !isLast), terminal: terminal) {
                 [weak self] event in
                 guard let self, !isStopped else { return }
                 switch event {
-                case .lines(let lines): tell(lines, missed: 0)
-                case .ended: isLast ? over(.ended) : goOn()
-                case .failed(let error): failed(error)
+                case .lines(let lines): deliverLines(lines, missed: 0)
+                case .ended: isLast ? finishReading(.ended) : engineStreamEnded()
+                case .failed(let error): engineStreamFailed(error)
                 }
             })
     }
 
-    private func goOn() {
-        look(after: isCounting ? .zero : Self.pause)
+    private func engineStreamEnded() {
+        chooseSource(after: isCounting ? .zero : Self.pause)
         guard isCounting else { return }
         isCounting = false
         // Gives the reader a position to resume from.
@@ -125,42 +125,43 @@ final class ContainerLogReader: LogReading {
         events(.lines([], missed: 0, next: cursor.next > 0 ? cursor.next : beginning))
     }
 
-    private func failed(_ error: EngineError) {
+    private func engineStreamFailed(_ error: EngineError) {
         if error.isMissing {
-            look(after: Self.pause)
+            chooseSource(after: Self.pause)
         } else if query.follow {
-            look(after: Self.longPause)
+            chooseSource(after: Self.longPause)
         } else {
-            over(.failed(reason: "\(error)"))
+            finishReading(.failed(reason: "\(error)"))
         }
     }
 
     private func readFile() {
-        guard let file = runner.logFile(launch) else { return over(.ended) }
-        let reader = LogReader(runner.host, file, rest(follow: false), isOver: { true }) { [weak self] event in
+        guard let file = runner.logFile(launch) else { return finishReading(.ended) }
+        let reader = LogReader(runner.host, file, remainingQuery(follow: false), isOver: { true }) {
+            [weak self] event in
             guard let self, !isStopped else { return }
             switch event {
-            case .lines(let lines, let missed, _): tell(lines, missed: missed)
-            case .ended: over(.ended)
-            case .failed(let reason): over(.failed(reason: reason))
+            case .lines(let lines, let missed, _): deliverLines(lines, missed: missed)
+            case .ended: finishReading(.ended)
+            case .failed(let reason): finishReading(.failed(reason: reason))
             }
         }
-        begin(reader)
-        reader.start()
+        useSource(reader)
+        reader.startReading()
     }
 
-    private func begin(_ source: any LogReading) {
+    private func useSource(_ source: any LogReading) {
         self.source = source
         if isPaused { source.pause() }
     }
 
-    private func tell(_ lines: [LogLine], missed: UInt64) {
+    private func deliverLines(_ lines: [LogLine], missed: UInt64) {
         let new = lines.filter { cursor.isNew($0) && (!isCounting || $0.time > begun) }
         if !new.isEmpty || missed > 0 { events(.lines(new, missed: missed, next: cursor.next)) }
     }
 
-    private func over(_ event: LogEvent) {
-        stop()
+    private func finishReading(_ event: LogEvent) {
+        stopReading()
         events(event)
     }
 }

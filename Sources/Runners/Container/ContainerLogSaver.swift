@@ -20,21 +20,21 @@ final class ContainerLogSaver {
         self.done = done
     }
 
-    func start(_ engine: Engine, _ container: String, terminal: Bool) {
-        timer = host.time.after(Self.patience) { self.finish(true) }
-        source = EngineLogs(engine, container, LogQuery(), terminal: terminal) { self.happened($0) }
+    func startSaving(_ engine: Engine, _ container: String, terminal: Bool) {
+        timer = host.time.after(Self.patience) { self.finishSaving(true) }
+        source = EngineLogs(engine, container, LogQuery(), terminal: terminal) { self.handleLogEvent($0) }
     }
 
-    private func happened(_ event: EngineLogs.Event) {
+    private func handleLogEvent(_ event: EngineLogs.Event) {
         switch event {
-        case .lines(let lines): save(lines)
-        case .ended: finish(true)
-        case .failed(let error): finish(!error.isUnreachable)
+        case .lines(let lines): saveLines(lines)
+        case .ended: finishSaving(true)
+        case .failed(let error): finishSaving(!error.isUnreachable)
         }
     }
 
     /// The first lines replace any that were saved before: an earlier agent may not have finished.
-    private func save(_ lines: [LogLine]) {
+    private func saveLines(_ lines: [LogLine]) {
         source?.pause()
         let isFirst = !isBegun
         isBegun = true
@@ -46,9 +46,9 @@ final class ContainerLogSaver {
         }
     }
 
-    private func finish(_ isAll: Bool) {
+    private func finishSaving(_ isAll: Bool) {
         timer?.cancel()
-        source?.stop()
+        source?.stopReading()
         source = nil
         done?(isAll)
         done = nil

@@ -28,12 +28,12 @@ final class ContainerNetworks {
     }
 
     /// Counts `task` among the users of an existing network.
-    func use(_ name: String, by task: TaskID) { users[name, default: []].insert(task) }
+    func addUser(_ name: String, by task: TaskID) { users[name, default: []].insert(task) }
 
     /// Ensures that all networks in `names` exist.
-    func make(_ names: [String], for task: TaskID, _ engine: Engine, done: @escaping Engine.Answer<Void>) {
+    func ensureNetworks(_ names: [String], for task: TaskID, _ engine: Engine, done: @escaping Engine.Answer<Void>) {
         // The task is counted first, so that the networks are not removed in the meantime.
-        for name in names { use(name, by: task) }
+        for name in names { addUser(name, by: task) }
         takeTurn { [self] over in
             make(names[...], engine) { result in
                 over()
@@ -53,7 +53,7 @@ final class ContainerNetworks {
             case .success: next(.success(()))
             case .failure(let error) where error.isMissing: make(name, engine, done: next)
             // The name may be ambiguous.
-            case .failure(let error): settle(name, engine, own: nil, error, done: next)
+            case .failure(let error): resolveDuplicates(name, engine, own: nil, error, done: next)
             }
         }
     }
@@ -63,9 +63,9 @@ final class ContainerNetworks {
         engine.createNetwork(name, labels: labels) { [self] result in
             switch result {
             case .success(let id):
-                settle(name, engine, own: id, .refused(status: 404, "the network is gone"), done: done)
+                resolveDuplicates(name, engine, own: id, .refused(status: 404, "the network is gone"), done: done)
             // Another daemon of this host may have been first.
-            case .failure(let error): settle(name, engine, own: nil, error, done: done)
+            case .failure(let error): resolveDuplicates(name, engine, own: nil, error, done: done)
             }
         }
     }
@@ -77,7 +77,7 @@ final class ContainerNetworks {
     /// - Parameters:
     ///   - own: the ID of the network that this daemon just created, if any.
     ///   - error: the error to report if no network has the name.
-    private func settle(
+    private func resolveDuplicates(
         _ name: String, _ engine: Engine, own: String?, _ error: EngineError, tries: Int = ContainerNetworks.mostTries,
         done: @escaping Engine.Answer<Void>
     ) {
@@ -87,19 +87,22 @@ final class ContainerNetworks {
             let all = found.filter { $0.name == name }
             guard all.count > 1 else { return done(all.isEmpty ? .failure(error) : .success(())) }
             if let own, own != all[0].id {
-                engine.removeNetwork(own) { [self] _ in settle(name, engine, own: nil, error, tries: tries, done: done)
+                engine.removeNetwork(own) { [self] _ in
+                    resolveDuplicates(name, engine, own: nil, error, tries: tries, done: done)
                 }
             } else if tries > 0 {
-                time.after(Self.pause) { [self] in settle(name, engine, own: own, error, tries: tries - 1, done: done) }
+                time.after(Self.pause) { [self] in
+                    resolveDuplicates(name, engine, own: own, error, tries: tries - 1, done: done)
+                }
             } else {
-                thin(all.filter(\.isOurs)[...], of: all.count, engine, done: done)
+                removeDuplicates(all.filter(\.isOurs)[...], of: all.count, engine, done: done)
             }
         }
     }
 
     /// Removes the duplicates that remain because a daemon died or its network is in use. The newest are removed first;
     /// the engine refuses to remove a network that has a container.
-    private func thin(
+    private func removeDuplicates(
         _ rest: ArraySlice<EngineNetwork>, of count: Int, _ engine: Engine, done: @escaping Engine.Answer<Void>
     ) {
         guard count > 1 else { return done(.success(())) }
@@ -108,9 +111,9 @@ final class ContainerNetworks {
         }
         engine.removeNetwork(youngest.id) { [self] result in
             if case .success = result {
-                thin(rest.dropLast(), of: count - 1, engine, done: done)
+                removeDuplicates(rest.dropLast(), of: count - 1, engine, done: done)
             } else {
-                thin(rest.dropLast(), of: count, engine, done: done)
+                removeDuplicates(rest.dropLast(), of: count, engine, done: done)
             }
         }
     }
@@ -119,14 +122,14 @@ final class ContainerNetworks {
 
     /// Takes `task` out of all networks and removes those of ours that are now unused. A network that another daemon's
     /// container still uses stays.
-    func leave(_ task: TaskID, _ engine: Engine, done: @escaping () -> Void) {
+    func leaveNetworks(_ task: TaskID, _ engine: Engine, done: @escaping () -> Void) {
         let left = users.keys.sorted().filter { users[$0]?.contains(task) ?? false }
         for name in left {
             users[name]?.remove(task)
             if users[name]?.isEmpty ?? false { users[name] = nil }
         }
         takeTurn { [self] over in
-            remove(left[...], engine) {
+            removeUnusedNetworks(left[...], engine) {
                 over()
                 done()
             }
@@ -134,18 +137,18 @@ final class ContainerNetworks {
     }
 
     /// Removes unused networks that this daemon created: an agent may die between removing a task and its network.
-    func sweep(_ engine: Engine) {
+    func sweepNetworks(_ engine: Engine) {
         takeTurn { [self] over in
             engine.networks((name: "label", value: "\(ContainerPlan.Label.node)=\(node)")) { [self] result in
                 let names = ((try? result.get()) ?? []).map(\.name)
-                remove(names[...], engine, done: over)
+                removeUnusedNetworks(names[...], engine, done: over)
             }
         }
     }
 
-    private func remove(_ names: ArraySlice<String>, _ engine: Engine, done: @escaping () -> Void) {
+    private func removeUnusedNetworks(_ names: ArraySlice<String>, _ engine: Engine, done: @escaping () -> Void) {
         guard let name = names.first else { return done() }
-        let next = { [self] in remove(names.dropFirst(), engine, done: done) }
+        let next = { [self] in removeUnusedNetworks(names.dropFirst(), engine, done: done) }
         guard users[name] == nil else { return next() }
         engine.network(name) { [self] result in
             guard case .success(let found) = result, found.isOurs else { return next() }
@@ -158,15 +161,15 @@ final class ContainerNetworks {
 
     private func takeTurn(_ turn: @escaping Turn) {
         waiting.append(turn)
-        next()
+        runNextTurn()
     }
 
-    private func next() {
+    private func runNextTurn() {
         guard !isBusy, !waiting.isEmpty else { return }
         isBusy = true
         waiting.removeFirst()({ [self] in
             isBusy = false
-            next()
+            runNextTurn()
         })
     }
 }

@@ -17,27 +17,27 @@ struct ContainerOutput {
     init(terminal: Bool) { parts = terminal ? nil : OutputDemultiplexer() }
 
     /// - Throws: for invalid framing; the parser must not be used after that.
-    mutating func take(_ bytes: Bytes) throws(HTTPError) -> [LogLine] {
+    mutating func parseOutput(_ bytes: Bytes) throws(HTTPError) -> [LogLine] {
         var lines: [LogLine] = []
-        guard let pieces = try parts?.take(bytes) else {
-            output.take(bytes, isTerminal: true, &lines)
+        guard let pieces = try parts?.demultiplex(bytes) else {
+            output.appendBytes(bytes, isTerminal: true, &lines)
             return lines
         }
         for piece in pieces {
             if piece.isError {
-                errors.take(piece, &lines)
+                errors.appendPiece(piece, &lines)
             } else {
-                output.take(piece, &lines)
+                output.appendPiece(piece, &lines)
             }
         }
         return lines
     }
 
     /// Returns the remaining data as unterminated lines.
-    mutating func finish() -> [LogLine] {
+    mutating func flushLines() -> [LogLine] {
         var lines: [LogLine] = []
-        output.finish(&lines)
-        errors.finish(&lines)
+        output.flushLine(&lines)
+        errors.flushLine(&lines)
         return lines
     }
 }
@@ -57,12 +57,12 @@ private struct Line {
 
     init(isError: Bool) { self.isError = isError }
 
-    mutating func take(_ piece: OutputDemultiplexer.Piece, _ lines: inout [LogLine]) {
+    mutating func appendPiece(_ piece: OutputDemultiplexer.Piece, _ lines: inout [LogLine]) {
         if piece.isFirst { stamp = [] }
-        take(piece.bytes, isTerminal: false, &lines)
+        appendBytes(piece.bytes, isTerminal: false, &lines)
     }
 
-    mutating func take(_ bytes: Bytes, isTerminal: Bool, _ lines: inout [LogLine]) {
+    mutating func appendBytes(_ bytes: Bytes, isTerminal: Bool, _ lines: inout [LogLine]) {
         var rest = bytes
         while !rest.isEmpty {
             if stamp != nil {
@@ -86,7 +86,7 @@ private struct Line {
             newest = max(newest, Timestamp(rawValue: UInt64(clamping: moment)))
             rest = rest.slice(1..<rest.count)
         } else {
-            take(Bytes(text), isTerminal: isTerminal, &lines)
+            appendBytes(Bytes(text), isTerminal: isTerminal, &lines)
         }
     }
 
@@ -94,11 +94,11 @@ private struct Line {
         if rest.first == UInt8(ascii: "\n") {
             rest = rest.slice(1..<rest.count)
             if isTerminal, data.last == UInt8(ascii: "\r") { data.removeLast() }
-            end(&lines)
+            emitLine(&lines)
             if isTerminal { stamp = [] }
             return
         }
-        if data.count == LogFile.lineBytes { end(&lines) }
+        if data.count == LogFile.lineBytes { emitLine(&lines) }
         if data.isEmpty { time = newest }
         let most = rest.slice(0..<min(LogFile.lineBytes - data.count, rest.count))
         let part = most.slice(0..<(most.firstIndex(of: UInt8(ascii: "\n")) ?? most.count))
@@ -107,12 +107,12 @@ private struct Line {
         if isTerminal, data.count == LogFile.lineBytes { stamp = [] }
     }
 
-    mutating func finish(_ lines: inout [LogLine]) {
+    mutating func flushLine(_ lines: inout [LogLine]) {
         if let text = stamp, !text.isEmpty { data += text }
-        if !data.isEmpty { end(&lines) }
+        if !data.isEmpty { emitLine(&lines) }
     }
 
-    private mutating func end(_ lines: inout [LogLine]) {
+    private mutating func emitLine(_ lines: inout [LogLine]) {
         var line = LogLine()
         line.time = data.isEmpty ? newest : time
         line.data = Bytes(data)

@@ -40,7 +40,7 @@ struct ContainerPlan {
             "Image": JSON(container.image.isEmpty ? "" : image.reference), "Env": Self.strings(program.environment),
             "Labels": labels, "Tty": JSON(program.terminal), "OpenStdin": JSON(program.openInput),
             // The agent runs health checks itself, in the same way for all runners.
-            "Healthcheck": ["Test": ["NONE"]], "HostConfig": .object(host()),
+            "Healthcheck": ["Test": ["NONE"]], "HostConfig": .object(hostConfig()),
         ]
         if !program.command.isEmpty { body["Entrypoint"] = Self.strings(program.command) }
         if !program.arguments.isEmpty { body["Cmd"] = Self.strings(program.arguments) }
@@ -65,7 +65,7 @@ struct ContainerPlan {
         return .object(labels)
     }
 
-    private func host() -> JSONObject {
+    private func hostConfig() -> JSONObject {
         var host: JSONObject = [
             "NetworkMode": JSON(mode), "Mounts": .array(mounts), "RestartPolicy": ["Name": "no"],
             "Ulimits": .array(limits.ulimits(of: program.ulimits).map { Self.ulimit($0) }),

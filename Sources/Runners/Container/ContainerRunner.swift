@@ -61,16 +61,16 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     // MARK: - Runner
 
-    package func begin(keeping tasks: [TaskID], changed: @escaping () -> Void) {
+    package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {
         kept = Set(tasks)
-        finder.begin { [weak self] in
+        finder.startPolling { [weak self] in
             changed()
-            self?.sweep()
+            self?.sweepOrphans()
         }
         sweepLater()
     }
 
-    package func prepare(
+    package func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
         precondition(tasks[launch.task] == nil, "task \(launch.task) is prepared a second time")
@@ -79,12 +79,12 @@ package final class ContainerRunner: Runner, TaskKeeper {
         task.prepare(credentials: credentials, done: done)
     }
 
-    package func start(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+    package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         guard let task = tasks[launch.task] else { preconditionFailure("task \(launch.task) was not prepared") }
-        task.start(events)
+        task.startContainer(events)
     }
 
-    package func adopt(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+    package func adoptTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         precondition(tasks[launch.task] == nil, "task \(launch.task) is adopted a second time")
         let task = ContainerTask(launch, runner: self)
         tasks[launch.task] = task
@@ -96,14 +96,14 @@ package final class ContainerRunner: Runner, TaskKeeper {
         task.mountedFiles.refresh(done: done)
     }
 
-    package func stop(_ task: TaskID, grace: Duration) { tasks[task]?.stop(grace: grace) }
-    package func kill(_ task: TaskID) { tasks[task]?.kill() }
+    package func stopTask(_ task: TaskID, grace: Duration) { tasks[task]?.stop(grace: grace) }
+    package func killTask(_ task: TaskID) { tasks[task]?.kill() }
 
     package func exec(
         _ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void
     ) -> any Execution {
         let session = ContainerExec(launch, host: host, events: events)
-        session.start(in: tasks[task], engine)
+        session.createExec(in: tasks[task], engine)
         return session
     }
 
@@ -112,7 +112,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     ) -> (any LogReading)? {
         guard launch.logPath != nil else { return nil }
         let reader = ContainerLogReader(self, launch, query, events: events)
-        reader.start()
+        reader.startReading()
         return reader
     }
 
@@ -148,19 +148,19 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     private func sweepLater() {
         host.time.after(Self.sweepPause) { [weak self] in
-            self?.sweep()
+            self?.sweepOrphans()
             self?.sweepLater()
         }
     }
 
     /// Removes this daemon's containers that belong to no task, and unused networks. They are left when an agent dies
     /// between creating and recording one, when its records are lost, or when the engine creates one after a timeout.
-    private func sweep() {
+    private func sweepOrphans() {
         guard let engine, unavailable == nil else { return }
         let label = "\(ContainerPlan.Label.node)=\(options.stateDirectory)"
         engine.containers(labels: [label]) { [weak self] result in
             guard let self, case .success(let found) = result else { return }
-            remove(found.filter(isOrphan).compactMap { $0["Id"]?.string }[...], engine)
+            removeOrphans(found.filter(isOrphan).compactMap { $0["Id"]?.string }[...], engine)
         }
     }
 
@@ -170,8 +170,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
     }
 
     /// Networks are removed last: a network that still has a container can't be removed.
-    private func remove(_ orphans: ArraySlice<String>, _ engine: Engine) {
-        guard let id = orphans.first else { return networks.sweep(engine) }
-        engine.remove(id) { [weak self] _ in self?.remove(orphans.dropFirst(), engine) }
+    private func removeOrphans(_ orphans: ArraySlice<String>, _ engine: Engine) {
+        guard let id = orphans.first else { return networks.sweepNetworks(engine) }
+        engine.removeContainer(id) { [weak self] _ in self?.removeOrphans(orphans.dropFirst(), engine) }
     }
 }

@@ -83,7 +83,7 @@ final class ContainerTask: KeptTask {
         let plan = plan
         do throws(SystemError) {
             if let unavailable = runner.unavailable { throw Self.error(unavailable) }
-            try Self.check(credentials)
+            try Self.checkCredentials(credentials)
             guard !plan.container.image.isEmpty else { throw Self.error("no image is specified") }
             do throws(RunnerError) { try layout.prepareSources() } catch { throw Self.error("\(error)") }
         } catch {
@@ -92,12 +92,12 @@ final class ContainerTask: KeptTask {
         }
         guard let engine = runner.engine else { preconditionFailure("an engine that is available was not found") }
         let fail = { (error: EngineError) in done(.failure(Self.error("\(error)"))) }
-        image(plan.image, engine, credentials) { result in
+        ensureImage(plan.image, engine, credentials) { result in
             switch result {
             case .success(let prepared):
-                self.provideSurroundings(plan, engine) { result in
+                self.provideNetworksAndVolumes(plan, engine) { result in
                     switch result {
-                    case .success: self.create(plan, engine, prepared, done)
+                    case .success: self.createContainer(plan, engine, prepared, done)
                     case .failure(let error): fail(error)
                     }
                 }
@@ -107,8 +107,9 @@ final class ContainerTask: KeptTask {
     }
 
     /// Creates the networks and the prerequisites of the mounts.
-    private func provideSurroundings(_ plan: ContainerPlan, _ engine: Engine, done: @escaping Engine.Answer<Void>) {
-        runner.networks.make(plan.networks.map { $0.network }, for: launch.task, engine) { [self] result in
+    private func provideNetworksAndVolumes(_ plan: ContainerPlan, _ engine: Engine, done: @escaping Engine.Answer<Void>)
+    {
+        runner.networks.ensureNetworks(plan.networks.map { $0.network }, for: launch.task, engine) { [self] result in
             guard case .success = result, engine.isPodman else { return done(result) }
             PodmanMounts(mounts: plan.program.mounts).provide(by: engine, on: host, done: done)
         }
@@ -117,7 +118,7 @@ final class ContainerTask: KeptTask {
     private static func error(_ detail: String) -> SystemError { SystemError("start a task", detail: detail) }
 
     /// Refuses credentials with bytes that could end their header; the error does not quote them.
-    private static func check(_ credentials: SecretBox?) throws(SystemError) {
+    private static func checkCredentials(_ credentials: SecretBox?) throws(SystemError) {
         let isPlain = unsafe credentials?.borrow { bytes in unsafe bytes.allSatisfy { (0x21...0x7e).contains($0) } }
         guard isPlain ?? true else {
             throw error("the registry credentials are invalid: X-Registry-Auth must be one line of base64")
@@ -125,40 +126,40 @@ final class ContainerTask: KeptTask {
     }
 
     /// Provides the image, pulling it if it is missing or its tag must be resolved again.
-    private func image(
+    private func ensureImage(
         _ name: ImageName, _ engine: Engine, _ credentials: SecretBox?, done: @escaping Engine.Answer<PreparedTask>
     ) {
         let looksUp = name.digest == nil && plan.container.lookup > 0
         engine.image(name) { found in
             switch found {
             case .success(let image) where !looksUp:
-                return self.describe(image, name, engine, isFetched: false, done: done)
+                return self.describeImage(image, name, engine, isFetched: false, done: done)
             case .failure(let error) where !error.isMissing: return done(.failure(error))
             case .success, .failure: break
             }
             engine.pull(name, credentials: credentials) { pulled in
                 switch (pulled, found) {
-                case (.success, _): self.fetched(name, engine, done: done)
+                case (.success, _): self.inspectPulledImage(name, engine, done: done)
                 // If the registry is unreachable, the node's local image is run, as in Swarm.
                 case (.failure, .success(let image)):
-                    self.describe(image, name, engine, isFetched: false, done: done)
+                    self.describeImage(image, name, engine, isFetched: false, done: done)
                 case (.failure(let error), .failure):
-                    done(.failure(error.after("image \(name.reference) can't be fetched")))
+                    done(.failure(error.prefixed("image \(name.reference) can't be fetched")))
                 }
             }
         }
     }
 
-    private func fetched(_ name: ImageName, _ engine: Engine, done: @escaping Engine.Answer<PreparedTask>) {
+    private func inspectPulledImage(_ name: ImageName, _ engine: Engine, done: @escaping Engine.Answer<PreparedTask>) {
         engine.image(name) { result in
             switch result {
-            case .success(let image): self.describe(image, name, engine, isFetched: true, done: done)
+            case .success(let image): self.describeImage(image, name, engine, isFetched: true, done: done)
             case .failure(let error): done(.failure(error))
             }
         }
     }
 
-    private func describe(
+    private func describeImage(
         _ image: JSON, _ name: ImageName, _ engine: Engine, isFetched: Bool, done: @escaping Engine.Answer<PreparedTask>
     ) {
         var prepared = PreparedTask(image, name)
@@ -170,48 +171,50 @@ final class ContainerTask: KeptTask {
         }
     }
 
-    private func create(
+    private func createContainer(
         _ plan: ContainerPlan, _ engine: Engine, _ prepared: PreparedTask,
         _ done: @escaping (Result<PreparedTask, SystemError>) -> Void, isAgain: Bool = false
     ) {
         record = ContainerRecord()
         record?.boot = Boot.id
-        guard save() else {
+        guard saveRecord() else {
             return done(
                 .failure(SystemError("write", recordPath, detail: "without it the container would not be found")))
         }
-        engine.create(plan.name, plan.body()) { result in
+        engine.createContainer(plan.name, plan.body()) { result in
             switch result {
             case .success(let id):
                 self.record?.id = id
-                self.save()
+                self.saveRecord()
                 var prepared = prepared
                 prepared.containerID = id
-                self.join(plan.networks.filter { $0.network != plan.mode }[...], id, engine) { result in
+                self.joinNetworks(plan.networks.filter { $0.network != plan.mode }[...], id, engine) { result in
                     if case .success = result { self.state = .ready }
                     done(result.map { prepared }.mapError { Self.error("\($0)") })
                 }
             case .failure(let error) where error.status == 409 && !isAgain:
                 // A container from an earlier attempt has the name. It is this task's, since the name contains its ID.
-                engine.remove(plan.name) { _ in self.create(plan, engine, prepared, done, isAgain: true) }
+                engine.removeContainer(plan.name) { _ in
+                    self.createContainer(plan, engine, prepared, done, isAgain: true)
+                }
             case .failure(let error): done(.failure(Self.error("\(error)")))
             }
         }
     }
 
-    private func join(
+    private func joinNetworks(
         _ networks: ArraySlice<NetworkAttachment>, _ id: String, _ engine: Engine, done: @escaping Engine.Answer<Void>
     ) {
         guard let next = networks.first else { return done(.success(())) }
-        engine.connect(id, to: next.network, ContainerPlan.endpoint(next)) { result in
+        engine.connectContainer(id, to: next.network, ContainerPlan.endpoint(next)) { result in
             guard case .success = result else { return done(result) }
-            self.join(networks.dropFirst(), id, engine, done: done)
+            self.joinNetworks(networks.dropFirst(), id, engine, done: done)
         }
     }
 
     // MARK: - Start
 
-    func start(_ events: @escaping (TaskEvent) -> Void) {
+    func startContainer(_ events: @escaping (TaskEvent) -> Void) {
         self.events = events
         state = .starting
         guard let id, let engine = runner.engine else { preconditionFailure("task \(launch.task) is not ready") }
@@ -219,44 +222,46 @@ final class ContainerTask: KeptTask {
             // New values may have come while the image was fetched, and many programs read them only once.
             try layout.prepareSources()
         } catch {
-            host.time.atEndOfTurn { self.fail("\(error)") }
+            host.time.atEndOfTurn { self.reportFailure("\(error)") }
             return
         }
-        engine.start(id) { result in
+        engine.startContainer(id) { result in
             switch result {
             // An engine that did not answer may have started the container.
-            case .success, .failure(.unreachable): self.conclude(since: self.host.time.now)
-            case .failure(let error): self.fail(self.layout.explain(startFailure: "\(error)"))
+            case .success, .failure(.unreachable): self.pollState(since: self.host.time.now)
+            case .failure(let error): self.reportFailure(self.layout.explain(startFailure: "\(error)"))
             }
         }
     }
 
     /// Finds and checks the program of a container that was just seen running.
-    private func meet(_ found: ContainerState, _ since: Moment) {
-        guard let handle = try? host.processes.adopt(pid: found.pid, startTime: nil) else {
+    private func attachToProgram(_ found: ContainerState, _ since: Moment) {
+        guard let handle = try? host.processes.adoptProcess(pid: found.pid, startTime: nil) else {
             // The program has already exited, and the engine has not noticed yet.
-            return again(since, "its process \(found.pid) was not found on this host")
+            return pollStateAgain(since, "its process \(found.pid) was not found on this host")
         }
-        if let why = MountTable.current(of: found.pid).flatMap(layout.covered) ?? Self.stale(launch, in: found.pid) {
+        if let why = MountTable.current(of: found.pid).flatMap(layout.covered)
+            ?? Self.wrongFolderReason(launch, in: found.pid)
+        {
             _ = try? handle.signal(SIGKILL)
-            return fail(why)
+            return reportFailure(why)
         }
         if let signal = SignalName.number(found.stopSignal) { stopSignal = signal }
         record?.stopSignal = stopSignal
         record?.program = TaskRecord.Process(pid: handle.pid, startTime: handle.startTime)
-        run(handle)
+        enterRunning(handle)
     }
 
-    private func run(_ handle: any ProcessHandle) {
+    private func enterRunning(_ handle: any ProcessHandle) {
         program = handle
         state = .running
         if watchdog == nil {
-            watchdog = Watchdog.start(for: launch, endingWith: handle, host)
+            watchdog = Watchdog.spawnWatchdog(for: launch, endingWith: handle, host)
             record?.watchdog = watchdog?.noted
-            save()
+            saveRecord()
         }
-        handle.onExit { [weak self] _ in self?.exited() }
-        mountedFiles.follow(handle)
+        handle.onExit { [weak self] _ in self?.programExited() }
+        mountedFiles.attachToProgram(handle)
         events(.started(pid: handle.pid))
         if isKilled { kill() }
     }
@@ -264,7 +269,7 @@ final class ContainerTask: KeptTask {
     /// Checks which folders the container really has: an engine that resolves the secrets folder in a different mount
     /// namespace silently mounts another folder. A folder that can't be inspected, because the program has ended or
     /// changed its root, passes the check.
-    static func stale(_ launch: TaskLaunch, in pid: Int32) -> String? {
+    static func wrongFolderReason(_ launch: TaskLaunch, in pid: Int32) -> String? {
         for (ours, theirs) in ContainerLayout(launch).folders {
             guard let expected = FolderIdentity(ours),
                 let found = FolderIdentity("/proc/\(pid)/root\(theirs)")
@@ -283,23 +288,23 @@ final class ContainerTask: KeptTask {
     func adopt(_ events: @escaping (TaskEvent) -> Void) {
         self.events = events
         state = .starting
-        for network in plan.networks { runner.networks.use(network.network, by: launch.task) }
+        for network in plan.networks { runner.networks.addUser(network.network, by: launch.task) }
         guard let text = SmallFile.text(recordPath) else {
-            host.time.atEndOfTurn { self.fail("there is no trace of the task on this node") }
+            host.time.atEndOfTurn { self.reportFailure("there is no trace of the task on this node") }
             return
         }
         let noted = ContainerRecord(parsing: text)
         record = noted
         if let signal = noted.stopSignal { stopSignal = signal }
         if noted.boot == Boot.id, let program = noted.program,
-            let handle = try? host.processes.adopt(pid: program.pid, startTime: program.startTime)
+            let handle = try? host.processes.adoptProcess(pid: program.pid, startTime: program.startTime)
         {
             watchdog = Watchdog.find(noted.watchdog, for: launch, host)
             // The engine is not needed here, and may be unavailable.
-            host.time.atEndOfTurn { self.run(handle) }
+            host.time.atEndOfTurn { self.enterRunning(handle) }
             return
         }
-        runner.whenKnown { self.conclude(since: self.host.time.now) }
+        runner.whenKnown { self.pollState(since: self.host.time.now) }
     }
 
     // MARK: - Signals
@@ -318,86 +323,87 @@ final class ContainerTask: KeptTask {
     func kill() {
         guard state != .over else { return }
         isKilled = true
-        if let program, (try? program.signal(SIGKILL)) == true { return thaw() }
-        if let id { runner.engine?.remove(id) { _ in } }
+        if let program, (try? program.signal(SIGKILL)) == true { return unpauseUntilDead() }
+        if let id { runner.engine?.removeContainer(id) { _ in } }
     }
 
     /// Unpauses the container: under cgroups v1, a paused process does not die even of SIGKILL.
-    private func thaw() {
+    private func unpauseUntilDead() {
         guard thawTimer == nil else { return }
         thawTimer = host.time.after(Self.thawPause) { [weak self] in
             guard let self, state == .running else { return }
             thawTimer = nil
             if let id { runner.engine?.unpause(id) { _ in } }
-            thaw()
+            unpauseUntilDead()
         }
     }
 
     // MARK: - End
 
-    private func exited() {
+    private func programExited() {
         guard state == .running else { return }
         graceTimer?.cancel()
         graceTimer = nil
-        conclude(since: host.time.now)
+        pollState(since: host.time.now)
     }
 
     /// Polls the engine until it knows the container's state.
-    private func conclude(since: Moment) {
+    private func pollState(since: Moment) {
         guard state == .starting || state == .running else { return }
-        find { result in
+        findContainer { result in
             switch result {
-            case .success(let found) where found.isRunning && self.program == nil: self.meet(found, since)
+            case .success(let found) where found.isRunning && self.program == nil: self.attachToProgram(found, since)
             case .success(let found) where found.isRunning:
-                self.again(since, "the container engine reports that it is still running")
+                self.pollStateAgain(since, "the container engine reports that it is still running")
             case .success(let found) where found.isPassing:
-                self.again(since, "the container is being stopped or removed")
+                self.pollStateAgain(since, "the container is being stopped or removed")
             case .success(let found) where !found.hasRun:
-                self.fail(found.error.isEmpty ? "the container was never started" : found.error)
+                self.reportFailure(found.error.isEmpty ? "the container was never started" : found.error)
             case .success(let found):
-                self.end(found.exitCode, found.ranOutOfMemory ? "killed: out of memory" : found.error)
+                self.reportEnd(found.exitCode, found.ranOutOfMemory ? "killed: out of memory" : found.error)
             case .failure(let error) where error.isMissing:
-                self.program == nil ? self.fail("the container is gone") : self.end(-1, "the container was removed")
+                self.program == nil
+                    ? self.reportFailure("the container is gone") : self.reportEnd(-1, "the container was removed")
             case .failure(let error):
                 // The container may be running; if it were given up, it would run beside its replacement.
                 let mayRun =
                     error.isUnreachable && self.program == nil && self.record?.program == nil
                     && self.record?.boot == Boot.id
-                self.again(mayRun ? self.host.time.now : since, "\(error)")
+                self.pollStateAgain(mayRun ? self.host.time.now : since, "\(error)")
             }
         }
     }
 
-    private func again(_ since: Moment, _ why: String) {
+    private func pollStateAgain(_ since: Moment, _ why: String) {
         guard host.time.now < since + Self.patience else {
-            return program == nil ? fail(why) : end(-1, "the exit status is unknown: \(why)")
+            return program == nil ? reportFailure(why) : reportEnd(-1, "the exit status is unknown: \(why)")
         }
-        host.time.after(Self.pause) { self.conclude(since: since) }
+        host.time.after(Self.pause) { self.pollState(since: since) }
     }
 
     /// Finds the container by its ID, or by its label if the response with the ID was lost.
-    private func find(done: @escaping Engine.Answer<ContainerState>) {
+    private func findContainer(done: @escaping Engine.Answer<ContainerState>) {
         guard let engine = runner.engine else { return done(.failure(.unreachable(runner.unavailable ?? ""))) }
-        if let id { return engine.inspect(id, done: done) }
+        if let id { return engine.inspectContainer(id, done: done) }
         engine.containers(labels: ["\(ContainerPlan.Label.task)=\(launch.task)"]) { result in
             switch result {
             case .success(let found):
                 guard let id = found.first?["Id"]?.string else { return done(.failure(.refused(status: 404, "gone"))) }
                 self.record?.id = id
-                engine.inspect(id, done: done)
+                engine.inspectContainer(id, done: done)
             case .failure(let error): done(.failure(error))
             }
         }
     }
 
-    private func end(_ code: Int32, _ reason: String) {
+    private func reportEnd(_ code: Int32, _ reason: String) {
         guard state != .over else { return }
         if state == .starting { events(.started(pid: 0)) }
         state = .over
         events(.ended(code: code, reason: reason))
     }
 
-    private func fail(_ reason: String) {
+    private func reportFailure(_ reason: String) {
         guard state != .over else { return }
         state = .over
         events(.failed(reason: reason))
@@ -408,19 +414,19 @@ final class ContainerTask: KeptTask {
         state = .over
         graceTimer?.cancel()
         mountedFiles.close()
-        guard record != nil else { return leave(done) }
+        guard record != nil else { return leaveNetworks(done) }
         _ = try? program?.signal(SIGKILL)
         guard let engine = runner.engine else {
             return done(.failure(SystemError("remove a container", detail: runner.unavailable ?? "")))
         }
         saveOutput(engine) {
-            self.remove(engine, tries: Self.mostTries) { result in
+            self.removeContainer(engine, tries: Self.mostTries) { result in
                 switch result {
                 case .success:
                     self.record = nil
-                    self.watchdog?.end()
+                    self.watchdog?.killIfUnmounted()
                     _ = unsafe unlink(self.recordPath)
-                    self.leave(done)
+                    self.leaveNetworks(done)
                 case .failure(let error): done(.failure(SystemError("remove a container", detail: "\(error)")))
                 }
             }
@@ -433,17 +439,17 @@ final class ContainerTask: KeptTask {
             self.isSaved = isAll
             then()
         }
-        saver.start(engine, id, terminal: plan.program.terminal)
+        saver.startSaving(engine, id, terminal: plan.program.terminal)
     }
 
     /// An engine that has not yet processed a container's exit briefly refuses to remove it.
-    private func remove(_ engine: Engine, tries: Int, done: @escaping Engine.Answer<Void>) {
-        find { result in
+    private func removeContainer(_ engine: Engine, tries: Int, done: @escaping Engine.Answer<Void>) {
+        findContainer { result in
             switch result {
             case .success(let found):
-                engine.remove(self.id ?? found.id) { result in
+                engine.removeContainer(self.id ?? found.id) { result in
                     guard case .failure(.refused) = result, tries > 0 else { return done(result) }
-                    self.host.time.after(Self.pause) { self.remove(engine, tries: tries - 1, done: done) }
+                    self.host.time.after(Self.pause) { self.removeContainer(engine, tries: tries - 1, done: done) }
                 }
             case .failure(let error) where error.isMissing: done(.success(()))
             case .failure(let error): done(.failure(error))
@@ -451,18 +457,18 @@ final class ContainerTask: KeptTask {
         }
     }
 
-    private func leave(_ done: @escaping (Result<Void, SystemError>) -> Void) {
+    private func leaveNetworks(_ done: @escaping (Result<Void, SystemError>) -> Void) {
         guard let engine = runner.engine else {
             host.time.atEndOfTurn { done(.success(())) }
             return
         }
-        runner.networks.leave(launch.task, engine) { done(.success(())) }
+        runner.networks.leaveNetworks(launch.task, engine) { done(.success(())) }
     }
 
     /// Writes the record and returns whether that worked. If a write after the first fails, the container is still
     /// found by its label.
     @discardableResult
-    private func save() -> Bool {
+    private func saveRecord() -> Bool {
         guard let record else { return false }
         return (try? SmallFile.replace(recordPath, Array(record.text.utf8))) != nil
     }

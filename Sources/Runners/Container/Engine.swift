@@ -37,21 +37,22 @@ package final class Engine {
     // MARK: - Requests
 
     /// Sends a request and reads the whole response; an empty body is `null`.
-    package func ask(
+    package func requestJSON(
         _ request: HTTPRequest, silence: Duration = Engine.silence, done: @escaping Answer<JSON>
     ) {
-        Self.ask(request, at: socket, prefix: prefix, network, time, silence: silence, done: done)
+        Self.performRequest(request, at: socket, prefix: prefix, network, time, silence: silence, done: done)
     }
 
     /// Sends a request for which only the status matters. A success's body is ignored: Podman's may be a plain `OK`.
-    private func order(_ request: HTTPRequest, done: @escaping Answer<Void>) {
-        Self.ask(request, at: socket, prefix: prefix, network, time, silence: Self.silence, readsBody: false) {
+    private func requestAction(_ request: HTTPRequest, done: @escaping Answer<Void>) {
+        Self.performRequest(request, at: socket, prefix: prefix, network, time, silence: Self.silence, readsBody: false)
+        {
             done($0.map { _ in })
         }
     }
 
     /// Sends a request whose response is a stream.
-    private func open(
+    private func requestStream(
         _ request: HTTPRequest, silence: Duration?, events: @escaping (EngineCall.Event) -> Void
     ) -> EngineCall {
         EngineCall(
@@ -62,7 +63,8 @@ package final class Engine {
     package static func find(
         at socket: SocketAddress, network: any Network, time: any Time, done: @escaping Answer<Engine>
     ) {
-        ask(HTTPRequest(.get, "version"), at: socket, prefix: "", network, time, silence: .seconds(10)) { result in
+        performRequest(HTTPRequest(.get, "version"), at: socket, prefix: "", network, time, silence: .seconds(10)) {
+            result in
             switch result {
             case .success(let answer):
                 guard let newest = APIVersion(answer["ApiVersion"]?.string ?? ""), newest >= version else {
@@ -78,7 +80,7 @@ package final class Engine {
         }
     }
 
-    private static func ask(
+    private static func performRequest(
         _ request: HTTPRequest, at socket: SocketAddress, prefix: String, _ network: any Network, _ time: any Time,
         silence: Duration, readsBody: Bool = true, done: @escaping Answer<JSON>
     ) {
@@ -100,7 +102,7 @@ package final class Engine {
             case .drained: break
             case .ended:
                 call = nil
-                done(answer(head, body))
+                done(decodeResponse(head, body))
             case .failed(let error):
                 call = nil
                 done(.failure(error))
@@ -108,7 +110,7 @@ package final class Engine {
         }
     }
 
-    static func answer(_ head: HTTPHead, _ body: [UInt8]) -> Result<JSON, EngineError> {
+    static func decodeResponse(_ head: HTTPHead, _ body: [UInt8]) -> Result<JSON, EngineError> {
         let json = body.allSatisfy { $0 <= 32 } ? JSON.null : try? JSON.read(body)
         guard head.isGood else {
             let said = json?["message"]?.string ?? String(decoding: body.prefix(200), as: UTF8.self)
@@ -122,13 +124,13 @@ package final class Engine {
 
 extension Engine {
     func image(_ name: ImageName, done: @escaping Answer<JSON>) {
-        ask(HTTPRequest(.get, "images", name.reference, "json"), done: done)
+        requestJSON(HTTPRequest(.get, "images", name.reference, "json"), done: done)
     }
 
     /// The digest by which an image with several digests was pulled. Podman also lists the digest of the image for this
     /// platform, which other nodes may be unable to use. `nil`: the engine does not report it, as with Docker.
     func digest(_ name: ImageName, done: @escaping (String?) -> Void) {
-        ask(HTTPRequest(.get, "libpod", "images", name.reference, "json")) { result in
+        requestJSON(HTTPRequest(.get, "libpod", "images", name.reference, "json")) { result in
             done((try? result.get())?["Digest"]?.string)
         }
     }
@@ -146,7 +148,7 @@ extension Engine {
         ) { event in
             switch event {
             case .head(let head): progress.head = head
-            case .body(let bytes): progress.take(bytes)
+            case .body(let bytes): progress.parseProgress(bytes)
             case .drained: break
             case .ended:
                 call = nil
@@ -165,52 +167,54 @@ extension Engine {
 extension Engine {
     /// The containers that have all of `labels`, in any state.
     func containers(labels: [String], done: @escaping Answer<[JSON]>) {
-        list(["label": .array(labels.map { JSON($0) })], done: done)
+        listContainers(["label": .array(labels.map { JSON($0) })], done: done)
     }
 
     /// The containers that are in a network, started or not.
     func containers(in network: String, done: @escaping Answer<[JSON]>) {
-        list(["network": [JSON(network)]], done: done)
+        listContainers(["network": [JSON(network)]], done: done)
     }
 
-    private func list(_ filters: JSON, done: @escaping Answer<[JSON]>) {
-        ask(HTTPRequest(.get, "containers", "json", query: [("all", "1"), ("filters", filters.text)])) {
+    private func listContainers(_ filters: JSON, done: @escaping Answer<[JSON]>) {
+        requestJSON(HTTPRequest(.get, "containers", "json", query: [("all", "1"), ("filters", filters.text)])) {
             done($0.map { $0.array ?? [] })
         }
     }
 
     /// - Returns: the container's ID.
-    func create(_ name: String, _ body: JSON, done: @escaping Answer<String>) {
+    func createContainer(_ name: String, _ body: JSON, done: @escaping Answer<String>) {
         let request = HTTPRequest(
             .post, "containers", "create", query: [("name", name)], body: Bytes(utf8: body.text))
-        ask(request) { done(Self.identifier($0)) }
+        requestJSON(request) { done(Self.identifier($0)) }
     }
 
     /// Creates a volume; also succeeds if a volume with that name exists.
     func createVolume(_ volume: JSON, done: @escaping Answer<Void>) {
         let request = HTTPRequest(.post, "volumes", "create", body: Bytes(utf8: volume.text))
-        order(request) { [self] result in
+        requestAction(request) { [self] result in
             // Podman looks for the name before it creates, and refuses the second of two tasks that start together.
-            if case .failure(.refused) = result { order(request, done: done) } else { done(result) }
+            if case .failure(.refused) = result { requestAction(request, done: done) } else { done(result) }
         }
     }
 
-    func start(_ id: String, done: @escaping Answer<Void>) {
-        order(HTTPRequest(.post, "containers", id, "start"), done: done)
+    func startContainer(_ id: String, done: @escaping Answer<Void>) {
+        requestAction(HTTPRequest(.post, "containers", id, "start"), done: done)
     }
 
     func unpause(_ id: String, done: @escaping Answer<Void>) {
-        order(HTTPRequest(.post, "containers", id, "unpause"), done: done)
+        requestAction(HTTPRequest(.post, "containers", id, "unpause"), done: done)
     }
 
-    func inspect(_ id: String, done: @escaping Answer<ContainerState>) {
-        ask(HTTPRequest(.get, "containers", id, "json")) { done($0.map { ContainerState($0) }) }
+    func inspectContainer(_ id: String, done: @escaping Answer<ContainerState>) {
+        requestJSON(HTTPRequest(.get, "containers", id, "json")) { done($0.map { ContainerState($0) }) }
     }
 
     /// A container's current resource usage.
     func usage(of id: String, done: @escaping Answer<TaskUsage>) {
         let query = [(name: "stream", value: "false"), (name: "one-shot", value: "true")]
-        ask(HTTPRequest(.get, "containers", id, "stats", query: query)) { done($0.map { TaskUsage(engine: $0) }) }
+        requestJSON(HTTPRequest(.get, "containers", id, "stats", query: query)) {
+            done($0.map { TaskUsage(engine: $0) })
+        }
     }
 
     /// Streams a container's output, each line after its timestamp; with `follow`, until the container ends.
@@ -224,12 +228,12 @@ extension Engine {
         if let tail { query.append(("tail", "\(tail)")) }
         let request = HTTPRequest(.get, "containers", id, "logs", query: query.map { (name: $0.0, value: $0.1) })
         // A program may stay silent forever, and Podman sends nothing until it writes.
-        return open(request, silence: follow ? nil : Self.silence, events: events)
+        return requestStream(request, silence: follow ? nil : Self.silence, events: events)
     }
 
     /// Removes a container in any state, with its anonymous volumes. Succeeds if the container is already gone.
-    func remove(_ id: String, done: @escaping Answer<Void>) {
-        order(HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", "1")])) { result in
+    func removeContainer(_ id: String, done: @escaping Answer<Void>) {
+        requestAction(HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", "1")])) { result in
             if case .failure(let error) = result, !error.isMissing { return done(.failure(error)) }
             done(.success(()))
         }
@@ -246,7 +250,9 @@ extension Engine {
 
 extension Engine {
     func createExec(in id: String, _ body: JSON, done: @escaping Answer<String>) {
-        ask(HTTPRequest(.post, "containers", id, "exec", body: Bytes(utf8: body.text))) { done(Self.identifier($0)) }
+        requestJSON(HTTPRequest(.post, "containers", id, "exec", body: Bytes(utf8: body.text))) {
+            done(Self.identifier($0))
+        }
     }
 
     /// Starts an exec; the engine hands over the connection for the program's input and output.
@@ -254,16 +260,16 @@ extension Engine {
         let body: JSON = ["Detach": false, "Tty": JSON(terminal)]
         var request = HTTPRequest(.post, "exec", id, "start", body: Bytes(utf8: body.text))
         request.wantsUpgrade = true
-        return open(request, silence: Self.silence, events: events)
+        return requestStream(request, silence: Self.silence, events: events)
     }
 
     func inspectExec(_ id: String, done: @escaping Answer<JSON>) {
-        ask(HTTPRequest(.get, "exec", id, "json"), done: done)
+        requestJSON(HTTPRequest(.get, "exec", id, "json"), done: done)
     }
 
     func resizeExec(_ id: String, _ size: WindowSize, done: @escaping Answer<Void>) {
         let query = [(name: "h", value: "\(size.rows)"), (name: "w", value: "\(size.columns)")]
-        order(HTTPRequest(.post, "exec", id, "resize", query: query), done: done)
+        requestAction(HTTPRequest(.post, "exec", id, "resize", query: query), done: done)
     }
 }
 
@@ -272,13 +278,13 @@ extension Engine {
 extension Engine {
     /// Looks up a network by name or ID; refused if several networks have the name.
     func network(_ name: String, done: @escaping Answer<EngineNetwork>) {
-        ask(HTTPRequest(.get, "networks", name)) { done($0.map { EngineNetwork($0) }) }
+        requestJSON(HTTPRequest(.get, "networks", name)) { done($0.map { EngineNetwork($0) }) }
     }
 
     /// All networks with a name (engines allow duplicates) or with a label, oldest first.
     func networks(_ filter: (name: String, value: String), done: @escaping Answer<[EngineNetwork]>) {
         let filters: JSON = .object([filter.name: [JSON(filter.value)]])
-        ask(HTTPRequest(.get, "networks", query: [("filters", filters.text)])) {
+        requestJSON(HTTPRequest(.get, "networks", query: [("filters", filters.text)])) {
             done($0.map { ($0.array ?? []).map { EngineNetwork($0) }.sorted() })
         }
     }
@@ -286,15 +292,17 @@ extension Engine {
     /// - Returns: the network's ID.
     func createNetwork(_ name: String, labels: JSON, done: @escaping Answer<String>) {
         let body: JSON = ["Name": JSON(name), "Driver": "bridge", "CheckDuplicate": true, "Labels": labels]
-        ask(HTTPRequest(.post, "networks", "create", body: Bytes(utf8: body.text))) { done(Self.identifier($0)) }
+        requestJSON(HTTPRequest(.post, "networks", "create", body: Bytes(utf8: body.text))) {
+            done(Self.identifier($0))
+        }
     }
 
-    func connect(_ id: String, to network: String, _ endpoint: JSON, done: @escaping Answer<Void>) {
+    func connectContainer(_ id: String, to network: String, _ endpoint: JSON, done: @escaping Answer<Void>) {
         let body: JSON = ["Container": JSON(id), "EndpointConfig": endpoint]
-        order(HTTPRequest(.post, "networks", network, "connect", body: Bytes(utf8: body.text)), done: done)
+        requestAction(HTTPRequest(.post, "networks", network, "connect", body: Bytes(utf8: body.text)), done: done)
     }
 
     func removeNetwork(_ id: String, done: @escaping Answer<Void>) {
-        order(HTTPRequest(.delete, "networks", id), done: done)
+        requestAction(HTTPRequest(.delete, "networks", id), done: done)
     }
 }

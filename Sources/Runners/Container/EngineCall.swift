@@ -49,18 +49,18 @@ final class EngineCall: ConnectionEvents {
         dialing = network.connect(socket, timeout: Self.dialTimeout) { [self] result in
             dialing = nil
             switch result {
-            case .success(let connection): ask(request, prefix, credentials, over: connection)
+            case .success(let connection): sendRequest(request, prefix, credentials, over: connection)
             case .failure(let error): fail(.unreachable("\(error)"))
             }
         }
     }
 
-    private func ask(
+    private func sendRequest(
         _ request: HTTPRequest, _ prefix: String, _ credentials: SecretBox?, over connection: any Connection
     ) {
         guard events != nil else { return connection.abort() }
         self.connection = connection
-        connection.start(self)
+        connection.startEvents(self)
         if isPaused { connection.pause() }
         let (head, rest) = request.pieces(prefix: prefix)
         connection.write([head])
@@ -71,7 +71,7 @@ final class EngineCall: ConnectionEvents {
         }
         connection.write([rest])
         heard = time.now
-        watch()
+        armIdleTimer()
     }
 
     // MARK: - After the handover
@@ -82,7 +82,7 @@ final class EngineCall: ConnectionEvents {
     }
 
     /// Closes the sending side of the connection.
-    func end() { connection?.end() }
+    func endInput() { connection?.endWriting() }
 
     func pause() {
         isPaused = true
@@ -108,11 +108,11 @@ final class EngineCall: ConnectionEvents {
     func received(_ bytes: Bytes) {
         guard events != nil else { return bytes.wipe() }
         heard = time.now
-        take { parser throws(HTTPError) in try parser.take(bytes) }
+        deliverParsed { parser throws(HTTPError) in try parser.parseResponse(bytes) }
     }
 
     func receivedEnd() {
-        take { parser throws(HTTPError) in try parser.finish() }
+        deliverParsed { parser throws(HTTPError) in try parser.finish() }
         connection?.close()
     }
 
@@ -126,7 +126,7 @@ final class EngineCall: ConnectionEvents {
         }
     }
 
-    private func take(_ read: (inout HTTPResponseParser) throws(HTTPError) -> [HTTPResponseParser.Event]) {
+    private func deliverParsed(_ read: (inout HTTPResponseParser) throws(HTTPError) -> [HTTPResponseParser.Event]) {
         do {
             for event in try read(&parser) {
                 switch event {
@@ -134,7 +134,7 @@ final class EngineCall: ConnectionEvents {
                     if handsOver { silence = nil }
                     events?(.head(head))
                 case .body(let bytes): if let events { events(.body(bytes)) } else { bytes.wipe() }
-                case .end: conclude(.ended)
+                case .end: finishCall(.ended)
                 }
             }
         } catch {
@@ -143,9 +143,9 @@ final class EngineCall: ConnectionEvents {
         }
     }
 
-    private func fail(_ error: EngineError) { conclude(.failed(error)) }
+    private func fail(_ error: EngineError) { finishCall(.failed(error)) }
 
-    private func conclude(_ event: Event) {
+    private func finishCall(_ event: Event) {
         guard let events else { return }
         self.events = nil
         timer?.cancel()
@@ -155,12 +155,12 @@ final class EngineCall: ConnectionEvents {
     }
 
     /// Arms one idle timer, however much data arrives: the timer checks the last activity when it fires.
-    private func watch() {
+    private func armIdleTimer() {
         guard let silence else { return }
         timer = time.after(heard + silence - time.now) { [weak self] in
             guard let self, events != nil, self.silence != nil else { return }
             if isPaused { heard = time.now }
-            if time.now < heard + silence { return watch() }
+            if time.now < heard + silence { return armIdleTimer() }
             connection?.abort()
             fail(.unreachable("no response for \(silence.components.seconds) s"))
         }

@@ -16,7 +16,7 @@ package enum EngineError: Error, Equatable {
     var isUnreachable: Bool { if case .unreachable = self { true } else { false } }
 
     /// The same error, with the failed action prefixed to a refusal's reason.
-    func after(_ what: String) -> EngineError {
+    func prefixed(_ what: String) -> EngineError {
         guard case .refused(let status, let why) = self else { return self }
         return .refused(status: status, "\(what): \(why)")
     }

@@ -34,9 +34,9 @@ final class EngineFinder {
             ? "containers are turned off on this node (--engine none)" : "still looking for a container engine"
     }
 
-    func begin(_ changed: @escaping () -> Void) {
+    func startPolling(_ changed: @escaping () -> Void) {
         self.changed = changed
-        if !sockets.isEmpty { look(at: sockets[...], "") }
+        if !sockets.isEmpty { probeSockets(at: sockets[...], "") }
     }
 
     func whenKnown(_ body: @escaping () -> Void) {
@@ -44,27 +44,30 @@ final class EngineFinder {
     }
 
     /// Tries the sockets in order.
-    private func look(at rest: ArraySlice<SocketAddress>, _ reasons: String) {
-        guard let socket = rest.first else { return know(nil, "no container engine answers: \(reasons)") }
+    private func probeSockets(at rest: ArraySlice<SocketAddress>, _ reasons: String) {
+        guard let socket = rest.first else { return recordProbeResult(nil, "no container engine answers: \(reasons)") }
         Engine.find(at: socket, network: network, time: time) { [weak self] result in
             guard let self else { return }
             switch result {
-            case .success(let found): meet(found, at: socket)
+            case .success(let found): inspectEngineProcess(found, at: socket)
             case .failure(let error):
-                look(at: rest.dropFirst(), reasons.isEmpty ? "\(socket): \(error)" : "\(reasons); \(socket): \(error)")
+                probeSockets(
+                    at: rest.dropFirst(), reasons.isEmpty ? "\(socket): \(error)" : "\(reasons); \(socket): \(error)")
             }
         }
     }
 
     /// Identifies the engine's process from the peer credentials of a connection to its socket.
-    private func meet(_ found: Engine, at socket: SocketAddress) {
+    private func inspectEngineProcess(_ found: Engine, at socket: SocketAddress) {
         network.connect(socket, timeout: Self.pause) { [weak self] result in
             guard let self else { return }
-            guard case .success(let connection) = result else { return know(nil, "no container engine answers") }
+            guard case .success(let connection) = result else {
+                return recordProbeResult(nil, "no container engine answers")
+            }
             let pid = connection.credentials?.pid ?? 0
             connection.abort()
             limits = EngineLimits.of(pid)
-            know(found, Self.isApart(pid) ? Self.apart : nil)
+            recordProbeResult(found, Self.isInOtherMountNamespace(pid) ? Self.apart : nil)
         }
     }
 
@@ -74,14 +77,14 @@ final class EngineFinder {
 
     /// Whether process `pid` is in a different mount namespace. Unknown counts as no: the check of the running
     /// container will catch it.
-    static func isApart(_ pid: Int32) -> Bool {
+    static func isInOtherMountNamespace(_ pid: Int32) -> Bool {
         guard pid > 0, let theirs = try? Folder("/proc/\(pid)/ns"), let ours = try? Folder("/proc/self/ns"),
             let their = theirs.target(of: "mnt")
         else { return false }
         return their != ours.target(of: "mnt")
     }
 
-    private func know(_ found: Engine?, _ reason: String?) {
+    private func recordProbeResult(_ found: Engine?, _ reason: String?) {
         let wasReason = self.reason
         if let found { engine = found }
         self.reason = reason
@@ -92,7 +95,7 @@ final class EngineFinder {
         if reason != wasReason { changed() }
         time.after(Self.pause) { [weak self] in
             guard let self else { return }
-            look(at: engine.map { [$0.socket][...] } ?? sockets[...], "")
+            probeSockets(at: engine.map { [$0.socket][...] } ?? sockets[...], "")
         }
     }
 }

@@ -30,7 +30,7 @@ final class EngineLogs: LogReading {
         self.events = events
         output = ContainerOutput(terminal: terminal)
         call = engine.logs(of: container, follow: query.follow, since: query.since, tail: query.tail) {
-            [weak self] event in self?.happened(event)
+            [weak self] event in self?.handleCallEvent(event)
         }
     }
 
@@ -41,10 +41,10 @@ final class EngineLogs: LogReading {
 
     func resume() {
         isPaused = false
-        tell()
+        deliverLines()
     }
 
-    func stop() {
+    func stopReading() {
         call?.cancel()
         call = nil
         waiting = []
@@ -52,38 +52,38 @@ final class EngineLogs: LogReading {
         isPaused = true
     }
 
-    private func happened(_ event: EngineCall.Event) {
+    private func handleCallEvent(_ event: EngineCall.Event) {
         switch event {
         case .head(let said): head = said
         case .body(let bytes) where !head.isGood: refusal += bytes.slice(0..<min(bytes.count, room))
         case .body(let bytes):
             do {
-                waiting += try output.take(bytes)
+                waiting += try output.parseOutput(bytes)
             } catch {
                 call?.cancel()
                 last = .failed(.garbled(error.reason))
             }
         case .drained: break
         case .ended:
-            waiting += output.finish()
+            waiting += output.flushLines()
             last = .ended
-            if !head.isGood, case .failure(let error) = Engine.answer(head, refusal) { last = .failed(error) }
+            if !head.isGood, case .failure(let error) = Engine.decodeResponse(head, refusal) { last = .failed(error) }
         case .failed(let error): last = .failed(error)
         }
-        tell()
+        deliverLines()
     }
 
     private var room: Int { Self.refusalBytes - refusal.count }
 
-    private func tell() {
-        while !isPaused, !waiting.isEmpty { events(.lines(next())) }
+    private func deliverLines() {
+        while !isPaused, !waiting.isEmpty { events(.lines(nextBatch())) }
         guard !isPaused else { return call?.pause() ?? () }
         guard let last else { return call?.resume() ?? () }
-        stop()
+        stopReading()
         events(last)
     }
 
-    private func next() -> [LogLine] {
+    private func nextBatch() -> [LogLine] {
         var cost = 0
         let count = waiting.prefix {
             cost += $0.data.count + LogFile.lineCost

@@ -22,7 +22,7 @@ struct LogCursor {
     }
 
     /// Switches to a new source, which must begin no later than the first line at `time`.
-    mutating func begin() { told = 0 }
+    mutating func beginReplay() { told = 0 }
 
     /// Whether this line has not been delivered before.
     mutating func isNew(_ line: LogLine) -> Bool {

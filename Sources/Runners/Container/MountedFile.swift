@@ -38,8 +38,8 @@ struct MountedFile: Equatable {
 
     /// Makes `source` the file of the current generation. Only for a container that has not started.
     func prepareSource() throws(RunnerError) {
-        try Folder(memory).make(Self.parent, mode: 0o700)
-        try Folder("\(memory)/\(Self.parent)").make("\(number)", mode: 0o700)
+        try Folder(memory).makeFolder(Self.parent, mode: 0o700)
+        try Folder("\(memory)/\(Self.parent)").makeFolder("\(number)", mode: 0o700)
         try Folder(folder).link("link", to: "\(treeFolder)/..data/\(place.path)")
         if let pin = try pinCurrent() { try keepOnly(pin) }
     }

@@ -4,7 +4,7 @@ import Seams
 
 /// Keeps the files that are mounted into one container at the current generation.
 ///
-/// A round runs the helper's `replace` for each outdated file in turn. Rounds never overlap, and the first begins when
+/// A round runs the helper's `replaceFile` for each outdated file in turn. Rounds never overlap, and the first begins when
 /// the container runs.
 final class MountedFiles {
     typealias Answer = (Result<Void, SystemError>) -> Void
@@ -32,7 +32,7 @@ final class MountedFiles {
     }
 
     /// Called when the container runs. Always begins a round: an earlier agent may have died during one.
-    func follow(_ program: any ProcessHandle) {
+    func attachToProgram(_ program: any ProcessHandle) {
         self.program = program
         refresh { _ in }
     }
@@ -67,7 +67,7 @@ final class MountedFiles {
     private func continueRound(_ rest: ArraySlice<MountedFile>, failure: SystemError?, done: @escaping Answer) {
         guard let program, !isClosed else { return done(.success(())) }
         guard let file = rest.first else { return done(failure.map { .failure($0) } ?? .success(())) }
-        replace(file, in: program) { [self] reason in
+        replaceFile(file, in: program) { [self] reason in
             let own = reason.map {
                 SystemError("replace", file.target, detail: "\($0); the file is updated when the task next starts")
             }
@@ -76,7 +76,7 @@ final class MountedFiles {
     }
 
     /// - Parameter done: receives the reason why the container lacks the current file; `nil`: success.
-    private func replace(_ file: MountedFile, in program: any ProcessHandle, done: @escaping (String?) -> Void) {
+    private func replaceFile(_ file: MountedFile, in program: any ProcessHandle, done: @escaping (String?) -> Void) {
         var pinned: MountedFile.Pin?
         do {
             pinned = try file.pinCurrent()
@@ -90,7 +90,7 @@ final class MountedFiles {
             let timer = host.time.after(Self.helperTimeout) { _ = try? helper.signal(SIGKILL) }
             helper.onExit { status in
                 timer.cancel()
-                done(Self.settle(pin, of: file, after: status))
+                done(Self.settlePin(pin, of: file, after: status))
             }
         } catch {
             if let pinned { file.abandon(pinned) }
@@ -99,7 +99,7 @@ final class MountedFiles {
     }
 
     /// Keeps the pins that may be mounted after the helper has exited, and returns the reason if the helper failed.
-    private static func settle(_ pin: MountedFile.Pin, of file: MountedFile, after status: ExitStatus) -> String? {
+    private static func settlePin(_ pin: MountedFile.Pin, of file: MountedFile, after status: ExitStatus) -> String? {
         guard case .exited(let code) = status, code <= targetIsForeign else { return "the helper did not finish" }
         guard code != 0 else {
             do { try file.keepOnly(pin) } catch { return "\(error)" }

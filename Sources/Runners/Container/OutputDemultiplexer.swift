@@ -16,7 +16,7 @@ struct OutputDemultiplexer {
     private var left = 0
 
     /// - Throws: for an invalid header; the demultiplexer must not be used after that.
-    mutating func take(_ bytes: Bytes) throws(HTTPError) -> [Piece] {
+    mutating func demultiplex(_ bytes: Bytes) throws(HTTPError) -> [Piece] {
         var pieces: [Piece] = []
         var rest = bytes
         while !rest.isEmpty {
@@ -24,7 +24,7 @@ struct OutputDemultiplexer {
                 let count = min(8 - header.count, rest.count)
                 header += rest.slice(0..<count)
                 rest = rest.slice(count..<rest.count)
-                if header.count == 8 { try open() }
+                if header.count == 8 { try beginFrame() }
             } else {
                 let bytes = rest.slice(0..<min(left, rest.count))
                 rest = rest.slice(bytes.count..<rest.count)
@@ -36,7 +36,7 @@ struct OutputDemultiplexer {
         return pieces
     }
 
-    private mutating func open() throws(HTTPError) {
+    private mutating func beginFrame() throws(HTTPError) {
         guard header[0] <= 2, header[1...3].allSatisfy({ $0 == 0 }) else {
             throw HTTPError("the program's output stream has invalid framing")
         }

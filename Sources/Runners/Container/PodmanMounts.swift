@@ -48,7 +48,7 @@ struct PodmanMounts {
         ]
         engine.createVolume(volume) { result in
             guard case .failure(let error) = result else { return createVolumes(rest.dropFirst(), engine, done: done) }
-            done(.failure(error.after("the volume \(mount.source) can't be created")))
+            done(.failure(error.prefixed("the volume \(mount.source) can't be created")))
         }
     }
 }

@@ -13,7 +13,7 @@ struct PullProgress {
     /// The maximum length of a line; a longer line is skipped.
     private static let lineBytes = 64 << 10
 
-    mutating func take(_ bytes: Bytes) {
+    mutating func parseProgress(_ bytes: Bytes) {
         for byte in bytes {
             if byte == 10 {
                 readLine()

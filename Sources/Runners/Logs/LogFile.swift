@@ -6,13 +6,13 @@ import Seams
 /// The output of a task: a file that process 1 of its sandbox appends to.
 ///
 /// The daemon does not sit between a task and its log, or its death would block the task on a full pipe. So size and
-/// times are managed from outside: every second, and before each read, `look` records the file's length and
+/// times are managed from outside: every second, and before each read, `stampAndTrim` records the file's length and
 /// modification time, and frees the oldest bytes of a file that is too long. They become a hole: the file keeps growing
-/// at its end, no write of the task is lost, and a fast writer only adds more between two calls of `look`. A process
+/// at its end, no write of the task is lost, and a fast writer only adds more between two calls of `stampAndTrim`. A process
 /// limit (`RLIMIT_FSIZE`) would kill the task instead. If the daemon is late or dead, process 1 makes the hole,
 /// `slackBytes` further back.
 ///
-/// So the last line before a `look` has an exact time, and earlier lines share that time, at most a second late. Lines
+/// So the last line before a `stampAndTrim` has an exact time, and earlier lines share that time, at most a second late. Lines
 /// written while no daemon was running all get the time of the last one. A position counts all bytes that the task has
 /// ever written. Every call may block on the disk.
 ///
@@ -20,7 +20,7 @@ import Seams
 /// `clear` and `append`, each line with its time and, for the newest lines, whether it went to standard error.
 struct LogFile: Hashable, Sendable {
     var path: String
-    /// The bytes kept when a log is trimmed. A log may reach twice this size, plus the writes between two `look` calls.
+    /// The bytes kept when a log is trimmed. A log may reach twice this size, plus the writes between two `stampAndTrim` calls.
     var most: Int
 
     /// The default for `most`; a task's log may reach twice this size.
@@ -47,9 +47,9 @@ struct LogFile: Hashable, Sendable {
     ///
     /// - Returns: whether any bytes were freed.
     @discardableResult
-    func look() -> Bool {
+    func stampAndTrim() -> Bool {
         guard var opened = Opened(self) else { return false }
-        return opened.look()
+        return opened.stampAndTrim()
     }
 
     /// Empties the log, to make way for lines from the engine.
@@ -68,10 +68,10 @@ struct LogFile: Hashable, Sendable {
     /// The position of the first line that `query` selects, and the current end of the log.
     func range(_ query: LogQuery) -> (start: UInt64, end: UInt64) {
         guard var opened = Opened(self) else { return (0, 0) }
-        opened.look()
+        opened.stampAndTrim()
         // A position beyond the end came from another source of these lines, so the query's time is used instead.
         if let position = query.position, position <= opened.end { return (position, opened.end) }
-        return (opened.start(query), opened.end)
+        return (opened.startPosition(query), opened.end)
     }
 
     /// Lines from `position` on, empty at the end.
@@ -79,10 +79,10 @@ struct LogFile: Hashable, Sendable {
     /// - Parameter isOver: whether a last line without a newline counts as complete.
     func read(from position: UInt64, isOver: Bool) -> Piece {
         guard var opened = Opened(self) else { return Piece(next: position) }
-        opened.look()
+        opened.stampAndTrim()
         while true {
             let (piece, end) = (opened.read(from: position, isOver: isOver), opened.end)
-            opened.look()
+            opened.stampAndTrim()
             // If the log grew by more than this, the writer's hole may have reached the bytes that were read.
             if opened.end <= end + UInt64(Self.slackBytes) { return piece }
         }
@@ -122,12 +122,12 @@ private struct Opened: ~Copyable {
 
     /// - Returns: whether any bytes were freed.
     @discardableResult
-    mutating func look() -> Bool {
+    mutating func stampAndTrim() -> Bool {
         var status = stat()
         guard unsafe fstat(file, &status) == 0 else { return false }
         size = UInt64(status.st_size)
         // The writer has truncated the file.
-        if end < times.last.end { times.begin(at: times.last.end) }
+        if end < times.last.end { times.restartLog(at: times.last.end) }
         // The file of times was damaged.
         if !(times.base...end).contains(oldest) { times.forget(before: times.base) }
         if end > times.last.end {
@@ -135,7 +135,7 @@ private struct Opened: ~Copyable {
             times.append(.init(end: end, time: max(times.last.time, Timestamp(rawValue: written))))
         }
         guard end - oldest > 2 * UInt64(log.most) else { return false }
-        cut()
+        trimOldest()
         return true
     }
 
@@ -150,15 +150,15 @@ private struct Opened: ~Copyable {
             times.append(.init(end: end, time: max(times.last.time, line.time), isError: line.error))
         }
         _ = unsafe data.withUnsafeBytes { unsafe pwrite(file, $0.baseAddress, $0.count, off_t(at)) }
-        look()
+        stampAndTrim()
     }
 
-    private mutating func cut() {
+    private mutating func trimOldest() {
         // Recorded first: if the daemon dies in between, the file keeps more than the record says.
         times.forget(before: end - UInt64(log.most))
         guard size >= Self.longest || !makeHole(before: oldest - times.base) else { return }
         // On a file system without holes, the old output is dropped so that the size limit holds.
-        times.begin(at: end)
+        times.restartLog(at: end)
         _ = ftruncate(file, 0)
         size = 0
     }
@@ -175,19 +175,19 @@ private struct Opened: ~Copyable {
 
     // MARK: - Reading
 
-    func start(_ query: LogQuery) -> UInt64 {
+    func startPosition(_ query: LogQuery) -> UInt64 {
         var start = firstLine
         if query.since > .zero {
             let place = times.first { $0.time >= query.since }
             let before = place == times.count ? end : place > 0 ? times[place - 1].end : start
             start = max(start, lineStart(before))
         }
-        if let tail = query.tail { start = self.start(tail, after: start) }
+        if let tail = query.tail { start = self.tailPosition(tail, after: start) }
         return start
     }
 
     /// The position at which the last `count` lines begin.
-    private func start(_ count: UInt64, after first: UInt64) -> UInt64 {
+    private func tailPosition(_ count: UInt64, after first: UInt64) -> UInt64 {
         guard count > 0 else { return max(first, end) }
         var (at, left) = (end, count)
         while at > first {

@@ -30,7 +30,7 @@ final class LogReader: LogReading {
         self.events = events
     }
 
-    func start() {
+    func startReading() {
         environment.work.job { [file, query] in
             file.range(query)
         } done: { [self] range in
@@ -39,7 +39,7 @@ final class LogReader: LogReading {
             guard !isStopped else { return }
             // Gives the reader a position to resume from.
             events(.lines([], missed: 0, next: position))
-            next()
+            readNextPiece()
         }
     }
 
@@ -47,12 +47,12 @@ final class LogReader: LogReading {
 
     func resume() {
         isPaused = false
-        next()
+        readNextPiece()
     }
 
-    func stop() { isStopped = true }
+    func stopReading() { isStopped = true }
 
-    private func next() {
+    private func readNextPiece() {
         guard !isBusy, !isPaused, !isStopped else { return }
         isBusy = true
         // Checked before the read, so that output written in between gets one more read.
@@ -61,16 +61,16 @@ final class LogReader: LogReading {
             file.read(from: position, isOver: isLast)
         } done: { [self] piece in
             isBusy = false
-            if !isStopped { took(piece, isLast: isLast) }
+            if !isStopped { deliverPiece(piece, isLast: isLast) }
         }
     }
 
-    private func took(_ piece: LogFile.Piece, isLast: Bool) {
+    private func deliverPiece(_ piece: LogFile.Piece, isLast: Bool) {
         position = piece.next
         let isSome = !piece.lines.isEmpty || piece.missed > 0
         if isSome { events(.lines(piece.lines, missed: piece.missed, next: piece.next)) }
         if isSome && (query.follow || position < end) {
-            next()
+            readNextPiece()
         } else if isLast {
             isStopped = true
             events(.ended)
@@ -78,7 +78,7 @@ final class LogReader: LogReading {
             isBusy = true
             environment.time.after(Self.pause) { [weak self] in
                 self?.isBusy = false
-                self?.next()
+                self?.readNextPiece()
             }
         }
     }

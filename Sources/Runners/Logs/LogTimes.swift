@@ -72,34 +72,34 @@ struct LogTimes: ~Copyable {
             let older = stride(from: 1, to: count / 2, by: 2).map { Mark(end: self[$0].end, time: self[$0].time) }
             rewrite(older + marks(from: count / 2))
         }
-        put(Self.numbers(mark), at: Self.headBytes + count * Self.markBytes)
+        writeNumbers(Self.numbers(mark), at: Self.headBytes + count * Self.markBytes)
         count += 1
     }
 
     /// Records that the bytes before `oldest` are no longer kept.
     mutating func forget(before oldest: UInt64) {
         self.oldest = oldest
-        put([base, oldest], at: 0)
+        writeNumbers([base, oldest], at: 0)
         rewrite(marks(from: first { $0.end > oldest }))
     }
 
     /// Restarts the log file at `position`.
-    mutating func begin(at position: UInt64) {
+    mutating func restartLog(at position: UInt64) {
         base = position
         oldest = position
-        put([base, oldest], at: 0)
+        writeNumbers([base, oldest], at: 0)
     }
 
     /// Positions are counted from the beginning again.
     private mutating func reset() {
         rewrite([])
-        begin(at: 0)
+        restartLog(at: 0)
     }
 
     private func marks(from first: Int) -> [Mark] { (first..<count).map { self[$0] } }
 
     private mutating func rewrite(_ marks: [Mark]) {
-        put(marks.flatMap(Self.numbers), at: Self.headBytes)
+        writeNumbers(marks.flatMap(Self.numbers), at: Self.headBytes)
         count = marks.count
         _ = ftruncate(file, off_t(Self.headBytes + count * Self.markBytes))
     }
@@ -115,7 +115,7 @@ struct LogTimes: ~Copyable {
     }
 
     /// Writes numbers to the file. A full disk loses times, never output.
-    private func put(_ numbers: [UInt64], at offset: Int) {
+    private func writeNumbers(_ numbers: [UInt64], at offset: Int) {
         let encoded = numbers.map(\.littleEndian)
         _ = unsafe encoded.withUnsafeBytes { unsafe pwrite(file, $0.baseAddress, $0.count, off_t(offset)) }
     }

@@ -40,7 +40,7 @@ final class ExecSession: Execution {
 
     private var processes: any Processes { runner.host.processes }
 
-    func start(_ launch: ExecLaunch, in task: SandboxedTask?) {
+    func startExec(_ launch: ExecLaunch, in task: SandboxedTask?) {
         guard let task, let reaper = task.liveReaper else { return refuse("the task is not running") }
         let uid = launch.uid ?? task.record.uid
         guard uid != 0 || runner.options.allowsRoot else { return refuse("user 0 is not allowed on this node") }
@@ -53,7 +53,7 @@ final class ExecSession: Execution {
             standardInput?.abort()
             for output in outputs { output.abort() }
             // The node lacks the resources to run the program.
-            tellLast(.unreachable(reason: "\(error)"))
+            deliverFinalEvent(.unreachable(reason: "\(error)"))
         }
     }
 
@@ -102,7 +102,7 @@ final class ExecSession: Execution {
             spawned.onExit { status in
                 self.code = status.code ?? 125
                 self.runner.host.time.after(Self.outputGrace) { [weak self] in self?.limitOutputs() }
-                self.conclude()
+                self.finishIfComplete()
             }
             ours = [input, output, errors, orders, report]
             try attach(launch, ours: &ours)
@@ -114,12 +114,13 @@ final class ExecSession: Execution {
 
     /// Opens streams on our pipe ends, removing each from `ours`: input, output, errors, orders, report.
     private func attach(_ launch: ExecLaunch, ours: inout [Descriptor]) throws(SystemError) {
-        standardInput = try open(ours.removeFirst(), ExecStream { if $0 == .drained { self.events?(.inputDrained) } })
+        standardInput = try openStream(
+            ours.removeFirst(), ExecStream { if $0 == .drained { self.events?(.inputDrained) } })
         if !launch.wantsInput { standardInput?.close() }
         for isError in [false, true] {
             let pipe = ours.removeFirst()
             outputs.append(
-                try open(
+                try openStream(
                     pipe,
                     ExecStream { event in
                         switch event {
@@ -130,35 +131,35 @@ final class ExecSession: Execution {
                         case .drained: break
                         case .closed:
                             self.openOutputs[pipe] = nil
-                            self.conclude()
+                            self.finishIfComplete()
                         }
                     }))
             openOutputs[pipe] = outputs.last
         }
-        control = try open(ours.removeFirst(), ExecStream { _ in })
+        control = try openStream(ours.removeFirst(), ExecStream { _ in })
         let watch = EndOfStreamBox()
-        let report = EndOfStream { [weak self] in self?.reported(watch.stream?.content ?? []) }
+        let report = EndOfStream { [weak self] in self?.reportReceived(watch.stream?.content ?? []) }
         watch.stream = report
-        let stream = try processes.stream(ours.removeFirst())
+        let stream = try processes.openPipeStream(ours.removeFirst())
         report.connection = stream
-        stream.start(report)
+        stream.startEvents(report)
     }
 
-    private func open(_ descriptor: Descriptor, _ events: ExecStream) throws(SystemError) -> any Connection {
-        let stream = try processes.stream(descriptor)
+    private func openStream(_ descriptor: Descriptor, _ events: ExecStream) throws(SystemError) -> any Connection {
+        let stream = try processes.openPipeStream(descriptor)
         events.connection = stream
-        stream.start(events)
+        stream.startEvents(events)
         return stream
     }
 
     // MARK: - Execution
 
-    func input(_ bytes: Bytes) {
+    func writeInput(_ bytes: Bytes) {
         if let standardInput { standardInput.write(wiping: [bytes]) } else { bytes.wipe() }
     }
     func endInput() { standardInput?.close() }
-    func resize(_ size: WindowSize) { order("w", size.rows, size.columns) }
-    func signal(_ number: Int32) { order("s", UInt16(clamping: number), 0) }
+    func resize(_ size: WindowSize) { sendControl("w", size.rows, size.columns) }
+    func signal(_ number: Int32) { sendControl("s", UInt16(clamping: number), 0) }
     func pauseOutput() { for output in outputs { output.pause() } }
     func resumeOutput() { for output in outputs { output.resume() } }
 
@@ -168,14 +169,14 @@ final class ExecSession: Execution {
         for output in outputs { output.abort() }
     }
 
-    private func order(_ kind: Unicode.Scalar, _ first: UInt16, _ second: UInt16) {
+    private func sendControl(_ kind: Unicode.Scalar, _ first: UInt16, _ second: UInt16) {
         let words = [first, second, 0].flatMap { [UInt8(truncatingIfNeeded: $0), UInt8(truncatingIfNeeded: $0 >> 8)] }
         control?.write([Bytes([UInt8(ascii: kind), 0] + words)])
     }
 
     // MARK: - End
 
-    private func reported(_ content: [UInt8]) {
+    private func reportReceived(_ content: [UInt8]) {
         isReported = true
         let text = String(decoding: content, as: UTF8.self)
         if text.isEmpty {
@@ -183,7 +184,7 @@ final class ExecSession: Execution {
         } else {
             reason = HelperReport.reason(text.split(separator: "\n").first ?? "")
         }
-        conclude()
+        finishIfComplete()
     }
 
     /// Limits each output to the bytes now in its pipe, because a background child may keep the pipes open forever. All
@@ -201,7 +202,7 @@ final class ExecSession: Execution {
     }
 
     /// Reports the end once all output, the start report and the helper's exit code have arrived.
-    private func conclude() {
+    private func finishIfComplete() {
         guard let code, isReported, openOutputs.isEmpty, let events else { return }
         self.events = nil
         control?.abort()
@@ -211,9 +212,9 @@ final class ExecSession: Execution {
         }
     }
 
-    private func refuse(_ reason: String) { tellLast(.failed(code: 125, reason: reason)) }
+    private func refuse(_ reason: String) { deliverFinalEvent(.failed(code: 125, reason: reason)) }
 
-    private func tellLast(_ event: ExecEvent) {
+    private func deliverFinalEvent(_ event: ExecEvent) {
         runner.host.time.atEndOfTurn {
             self.events?(event)
             self.events = nil

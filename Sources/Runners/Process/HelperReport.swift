@@ -44,7 +44,7 @@ enum HelperReport {
         guard program.hasPrefix("/") else {
             return "\(program) is not in the task's working directory (/, or --workdir); use an absolute path"
         }
-        if let folder = ownFolders.first(where: { MountTable.rest(of: program, below: $0) != nil }) {
+        if let folder = ownFolders.first(where: { MountTable.relativePath(of: program, below: $0) != nil }) {
             return "a task has its own \(folder), without the host's \(program); move the program, for example to /srv"
         }
         guard isOnHost(program) else {

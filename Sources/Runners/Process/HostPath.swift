@@ -25,7 +25,7 @@ enum HostPath {
             let folder = walked.last ?? ""
             let place = "\(folder)/\(name)"
             guard let facts = facts(of: place), facts.st_mode & S_IFMT == S_IFLNK,
-                !covered.contains(where: { MountTable.rest(of: place, below: $0) != nil })
+                !covered.contains(where: { MountTable.relativePath(of: place, below: $0) != nil })
             else {
                 walked.append(place)
                 continue

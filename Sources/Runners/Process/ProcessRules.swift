@@ -8,7 +8,7 @@ struct ProcessRules {
     let masks: [String]
 
     /// - Throws: an error that names the unsupported feature and the reason.
-    func check(_ spec: TaskSpec) throws(SystemError) {
+    func checkSpec(_ spec: TaskSpec) throws(SystemError) {
         let program = spec.program ?? ProgramSpec()
         let asked: [(what: String, isAsked: Bool)] = [
             ("a network of its own", !spec.networks.isEmpty), ("a terminal of its own", program.terminal),
@@ -17,7 +17,7 @@ struct ProcessRules {
             ("a ulimit of this type", ResourceLimits.options(program.ulimits) == nil),
         ]
         for (what, isAsked) in asked where isAsked { throw Self.error("a host program can't have \(what)") }
-        _ = try checked(program.mounts)
+        _ = try checkedMounts(program.mounts)
     }
 
     private static func error(_ detail: String) -> SystemError { SystemError("start a task", detail: detail) }
@@ -28,7 +28,7 @@ struct ProcessRules {
     /// The mounts, with sources and targets as `HostPath` resolves them; outer ones first, as an engine orders them.
     ///
     /// - Throws: an error that names the refused mount and the reason.
-    func checked(_ mounts: [Mount]) throws(SystemError) -> [Mount] {
+    func checkedMounts(_ mounts: [Mount]) throws(SystemError) -> [Mount] {
         var all: [Mount] = []
         for var mount in mounts.sorted(by: { $0.target.pathParts.count < $1.target.pathParts.count }) {
             mount.target = try Self.target(mount.target, after: all)
@@ -43,11 +43,12 @@ struct ProcessRules {
         do { target = try HostPath.resolve(path, covered: taken + ["/tmp", "/run"] + earlier.map(\.target)) } catch {
             throw Self.error("\(refusal): \(error)")
         }
-        guard target != "/", !taken.contains(where: { MountTable.rest(of: target, below: $0) != nil }) else {
+        guard target != "/", !taken.contains(where: { MountTable.relativePath(of: target, below: $0) != nil }) else {
             throw error("\(refusal): the sandbox reserves that path")
         }
-        if let hidden = (taken + earlier.map(\.target)).first(where: { MountTable.rest(of: $0, below: target) != nil })
-        {
+        if let hidden = (taken + earlier.map(\.target)).first(where: {
+            MountTable.relativePath(of: $0, below: target) != nil
+        }) {
             throw error("\(refusal): it would hide \(hidden)")
         }
         return target
@@ -68,7 +69,8 @@ struct ProcessRules {
                 throw Self.error("\(mount.source) does not exist on this node")
             }
             let isShown = (masks + [DaemonRegistry.standard]).contains {
-                MountTable.rest(of: $0, below: source) != nil || MountTable.rest(of: source, below: $0) != nil
+                MountTable.relativePath(of: $0, below: source) != nil
+                    || MountTable.relativePath(of: source, below: $0) != nil
             }
             guard !isShown else {
                 throw Self.error(

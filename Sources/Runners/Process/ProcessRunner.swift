@@ -70,14 +70,14 @@ package final class ProcessRunner: Runner, TaskKeeper {
     // MARK: - Runner
 
     /// Does nothing: every running task has a record by which it is adopted, and this runner's availability is fixed.
-    package func begin(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
+    package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
 
-    package func prepare(
+    package func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
         let result: Result<PreparedTask, SystemError>
         do {
-            try check(launch)
+            try checkLaunch(launch)
             try makeGroup(launch)
             result = .success(PreparedTask())
         } catch {
@@ -86,7 +86,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
         host.time.atEndOfTurn { done(result) }
     }
 
-    package func start(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+    package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         precondition(tasks[launch.task] == nil, "task \(launch.task) is started a second time")
         let task = SandboxedTask(launch, runner: self, events: events)
         tasks[launch.task] = task
@@ -101,14 +101,14 @@ package final class ProcessRunner: Runner, TaskKeeper {
             // The task may have been stopped while it waited.
             guard !task.isOver else { continue }
             starting += 1
-            task.start(bubblewrap: bubblewrapPath) { [weak self] in
+            task.startSandbox(bubblewrap: bubblewrapPath) { [weak self] in
                 self?.starting -= 1
                 self?.startNext()
             }
         }
     }
 
-    package func adopt(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+    package func adoptTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         precondition(tasks[launch.task] == nil, "task \(launch.task) is adopted a second time")
         let task = SandboxedTask(launch, runner: self, events: events)
         tasks[launch.task] = task
@@ -116,11 +116,11 @@ package final class ProcessRunner: Runner, TaskKeeper {
         watchLogs()
     }
 
-    package func stop(_ task: TaskID, grace: Duration) {
+    package func stopTask(_ task: TaskID, grace: Duration) {
         tasks[task]?.stop(grace: grace)
     }
 
-    package func kill(_ task: TaskID) {
+    package func killTask(_ task: TaskID) {
         tasks[task]?.kill()
     }
 
@@ -128,7 +128,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
         _ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void
     ) -> any Execution {
         let session = ExecSession(runner: self, events: events)
-        session.start(launch, in: tasks[task])
+        session.startExec(launch, in: tasks[task])
         return session
     }
 
@@ -138,7 +138,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
         guard let file = logFile(launch) else { return nil }
         let isOver = { [weak self] in self?.tasks[launch.task]?.isOver ?? true }
         let reader = LogReader(host, file, query, isOver: isOver, events: events)
-        reader.start()
+        reader.startReading()
         return reader
     }
 
@@ -150,14 +150,14 @@ package final class ProcessRunner: Runner, TaskKeeper {
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         release(task) { [host] result in
             // A task that was prepared but never started still has a control group.
-            if case .success = result { try? host.cgroups.find(Self.groupName(task))?.destroy() }
+            if case .success = result { try? host.cgroups.findCgroup(Self.groupName(task))?.destroy() }
             done(result)
         }
     }
 
     // MARK: - Preparation
 
-    private func check(_ launch: TaskLaunch) throws(SystemError) {
+    private func checkLaunch(_ launch: TaskLaunch) throws(SystemError) {
         if let unavailable { throw SystemError("start a task", detail: unavailable) }
         guard let program = launch.arguments.first, !program.isEmpty else {
             throw SystemError("start a task", detail: "no command is specified")
@@ -170,7 +170,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
             throw SystemError("start a task", detail: "an image needs the container runner")
         }
         let mounts = launch.spec.program?.mounts ?? []
-        try ProcessRules(masks: mounts.isEmpty ? [] : masks(launch)).check(launch.spec)
+        try ProcessRules(masks: mounts.isEmpty ? [] : masks(launch)).checkSpec(launch.spec)
         for word in launch.arguments + launch.environment + [launch.hostname, launch.directory ?? ""]
         where word.utf8.contains(0) {
             throw SystemError("start a task", detail: "the command or environment contains a zero byte")
@@ -180,7 +180,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
     /// Creates the control group. Limits that cannot be enforced are refused; without limits, the group is optional.
     private func makeGroup(_ launch: TaskLaunch) throws(SystemError) {
         do {
-            _ = try host.cgroups.make(Self.groupName(launch.task), launch.limits)
+            _ = try host.cgroups.makeCgroup(Self.groupName(launch.task), launch.limits)
         } catch {
             guard launch.limits.isEmpty else { throw error }
         }
@@ -204,7 +204,7 @@ package final class ProcessRunner: Runner, TaskKeeper {
             guard let self else { return }
             let files = tasks.values.compactMap { logFile($0.launch) }
             host.work.job {
-                files.reduce(false) { $1.look() || $0 }
+                files.reduce(false) { $1.stampAndTrim() || $0 }
             } done: { [weak self] isFlooded in
                 self?.logTimer = nil
                 self?.watchLogs(after: isFlooded ? Self.floodPause : Self.logPause)

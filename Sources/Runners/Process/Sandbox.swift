@@ -15,7 +15,7 @@ struct Sandbox: Equatable {
     var configs: String?
     /// The paths of files that the task sees in place of the host's, by their name in `/etc`.
     var ownFiles: [String: String] = [:]
-    /// The bind and tmpfs mounts, as `ProcessRules.checked` returns them.
+    /// The bind and tmpfs mounts, as `ProcessRules.checkedMounts` returns them.
     var mounts: [Mount] = []
     /// The child's descriptor that bwrap writes its status to.
     var statusDescriptor: Int32
@@ -68,7 +68,7 @@ struct Sandbox: Equatable {
     private var targetOptions: [String] {
         mounts.enumerated().map { place, mount in
             let isNested = mounts[..<place].contains {
-                $0.type == .bind && MountTable.rest(of: mount.target, below: $0.target) != nil
+                $0.type == .bind && MountTable.relativePath(of: mount.target, below: $0.target) != nil
             }
             return "\(isNested ? "nested" : "mount")=\(mount.target)"
         }
@@ -77,7 +77,7 @@ struct Sandbox: Equatable {
     /// Whether `path` resolves into one of the spec's mounts, or a task could otherwise redirect it.
     func isLeftToSpec(_ path: String) -> Bool {
         guard let place = try? HostPath.resolve(path, covered: mounts.map(\.target)) else { return true }
-        return mounts.contains { MountTable.rest(of: place, below: $0.target) != nil }
+        return mounts.contains { MountTable.relativePath(of: place, below: $0.target) != nil }
     }
 
     /// The paths to mask for `folders`: as named, with links resolved, and wherever else their file systems are
@@ -90,7 +90,7 @@ struct Sandbox: Equatable {
         }
         var kept: [String] = []
         for path in all.sorted(by: { ($0.utf8.count, $0) < ($1.utf8.count, $1) })
-        where !kept.contains(where: { MountTable.rest(of: path, below: $0) != nil }) {
+        where !kept.contains(where: { MountTable.relativePath(of: path, below: $0) != nil }) {
             kept.append(path)
         }
         return kept.sorted()

@@ -69,27 +69,27 @@ final class SandboxedTask: KeptTask {
     // MARK: - Start
 
     /// - Parameter over: called once, as soon as the program runs or is known not to.
-    func start(bubblewrap: String, over: @escaping () -> Void) {
+    func startSandbox(bubblewrap: String, over: @escaping () -> Void) {
         state = .starting
         startOver = over
         self.bubblewrap = bubblewrap
         do {
             try spawn(bubblewrap)
         } catch {
-            later { $0.fail("\(error)") }
+            atEndOfTurn { $0.reportFailure("\(error)") }
         }
     }
 
     private func spawn(_ bubblewrap: String) throws(SystemError) {
         spawns += 1
         let processes = host.processes
-        group = host.cgroups.find(ProcessRunner.groupName(launch.task))
+        group = host.cgroups.findCgroup(ProcessRunner.groupName(launch.task))
         for path in [reportPath, recordPath] { _ = unsafe unlink(path) }
         // Allocates the disk block now: bwrap exits silently if it can't write its status.
-        try replace(statusPath, [UInt8(ascii: "\n")])
+        try replaceFile(statusPath, [UInt8(ascii: "\n")])
         let helper = try Helper.path(on: host)
         let account = TaskAccount(uid: launch.uid, gid: launch.gid)
-        try replace(environmentPath, account.addingHome(to: launch.environment).flatMap { Array($0.utf8) + [0] })
+        try replaceFile(environmentPath, account.addingHome(to: launch.environment).flatMap { Array($0.utf8) + [0] })
         var opened: [Descriptor] = []
         var descriptors: [(child: Descriptor, ours: Descriptor)] = []
         defer { for each in opened { processes.closeDescriptor(each) } }
@@ -110,7 +110,7 @@ final class SandboxedTask: KeptTask {
         let pipe = try processes.openPipe()
         opened.append(pipe.write)
         descriptors.append((child: Child.alive, ours: pipe.write))
-        var drop = self.drop(report: Child.report)
+        var drop = self.dropOptions(report: Child.report)
         drop += ["environment=\(Child.environment)", "log=\(Child.log)"]
         drop.append("kept=\(2 * runner.options.logBytes + LogFile.slackBytes)")
         do throws(SystemError) {
@@ -139,7 +139,7 @@ final class SandboxedTask: KeptTask {
             record.gid = launch.gid
             record.groups = launch.groups
             record.monitor = .init(pid: spawned.pid, startTime: spawned.startTime)
-            save()
+            saveRecord()
             spawned.onExit { [weak self, pid = spawned.pid] _ in
                 // A child that bwrap has not yet reported waits for bwrap forever; only its process group reaches it.
                 if let self, reaper == nil { Glibc.kill(-pid, SIGKILL) }
@@ -151,10 +151,10 @@ final class SandboxedTask: KeptTask {
         }
         // Every copy of the write end is closed once the program is executed or all processes are dead.
         let watch = EndOfStream { [weak self, spawns] in if self?.spawns == spawns { self?.executed() } }
-        let stream = try processes.stream(pipe.read)
+        let stream = try processes.openPipeStream(pipe.read)
         aliveStream = stream
         watch.connection = stream
-        stream.start(watch)
+        stream.startEvents(watch)
     }
 
     private func endStart() {
@@ -169,7 +169,7 @@ final class SandboxedTask: KeptTask {
         sandbox.masks = runner.masks(launch)
         let program = launch.spec.program ?? ProgramSpec()
         // Checked again: a path may resolve differently now than when the task was prepared.
-        sandbox.mounts = try ProcessRules(masks: sandbox.masks).checked(program.mounts)
+        sandbox.mounts = try ProcessRules(masks: sandbox.masks).checkedMounts(program.mounts)
         var files = account.tables
         if !program.hosts.isEmpty {
             files.append(("hosts", (SmallFile.text("/etc/hosts") ?? "").appending(lines: program.hosts)))
@@ -177,7 +177,7 @@ final class SandboxedTask: KeptTask {
         // Process 1 mounts these by path, with all capabilities, while the task runs.
         for (name, text) in files where !sandbox.isLeftToSpec("/etc/\(name)") {
             let path = "\(launch.stateDirectory)/\(name)"
-            try replace(path, Array(text.utf8), mode: 0o444)
+            try replaceFile(path, Array(text.utf8), mode: 0o444)
             sandbox.ownFiles[name] = path
         }
         sandbox.runPaths = NameResolution.paths()
@@ -196,7 +196,7 @@ final class SandboxedTask: KeptTask {
     }
 
     /// The helper's options for the task's user, groups, limits and working directory.
-    private func drop(report: Descriptor) -> [String] {
+    private func dropOptions(report: Descriptor) -> [String] {
         var words = ["uid=\(launch.uid)", "gid=\(launch.gid)", "report=\(report)"]
         words += launch.groups.map { "group=\($0)" }
         words += ResourceLimits.options(launch.spec.program?.ulimits ?? []) ?? []
@@ -210,67 +210,67 @@ final class SandboxedTask: KeptTask {
         endStart()
         guard state == .starting else { return }
         let report = SmallFile.text(reportPath) ?? ""
-        if !report.contains("helper: ") { findInside() }
-        if program != nil { run() }
+        if !report.contains("helper: ") { findSandboxProcesses() }
+        if program != nil { enterRunning() }
         if wantsKill { kill() }
     }
 
     /// Looks up the reaper and the program, and records them.
-    private func findInside() {
+    private func findSandboxProcesses() {
         // PIDs from another boot may belong to any process by now.
         guard reaper == nil, record.boot == Boot.id,
             let status = SmallFile.text(statusPath).map({ TaskStatus(parsing: $0) }),
             let pid = status.reaper, Self.isNamespace(status.pidNamespace, of: pid)
         else { return }
-        reaper = try? host.processes.adopt(pid: pid, startTime: nil)
+        reaper = try? host.processes.adoptProcess(pid: pid, startTime: nil)
         guard let reaper else { return }
         record.reaper = .init(pid: pid, startTime: reaper.startTime)
         if let first = host.processes.children(of: pid).first {
-            program = try? host.processes.adopt(pid: first, startTime: nil)
+            program = try? host.processes.adoptProcess(pid: first, startTime: nil)
             if let program { record.program = .init(pid: first, startTime: program.startTime) }
         }
-        save()
+        saveRecord()
     }
 
-    private func run() {
+    private func enterRunning() {
         state = .running
-        watch()
+        startWatchdog()
         events(.started(pid: program?.pid ?? reaper?.pid ?? 0))
     }
 
     /// Starts the watchdog, so that the task's files are wiped after its end even if the daemon dies.
-    private func watch() {
+    private func startWatchdog() {
         guard watchdog == nil, let reaper else { return }
-        watchdog = Watchdog.start(for: launch, endingWith: reaper, host)
+        watchdog = Watchdog.spawnWatchdog(for: launch, endingWith: reaper, host)
         record.watchdog = watchdog?.noted
-        save()
+        saveRecord()
     }
 
     // MARK: - Adoption
 
     func adopt() {
-        group = host.cgroups.find(ProcessRunner.groupName(launch.task))
+        group = host.cgroups.findCgroup(ProcessRunner.groupName(launch.task))
         if let text = SmallFile.text(recordPath) {
             record = TaskRecord(parsing: text)
         } else {
             // The disk was full, or the last daemon died before writing the record. bwrap's status file has the PID.
             (record.boot, record.uid, record.gid, record.groups) = (Boot.id, launch.uid, launch.gid, launch.groups)
-            findInside()
+            findSandboxProcesses()
             guard reaper != nil || exitCode != nil else {
-                return later { $0.fail("there is no trace of the task on this node") }
+                return atEndOfTurn { $0.reportFailure("there is no trace of the task on this node") }
             }
         }
         let isThisBoot = record.boot == Boot.id
         if isThisBoot {
-            monitor = Self.handle(record.monitor, host)
-            reaper = Self.handle(record.reaper, host)
-            program = Self.handle(record.program, host)
+            monitor = Self.adoptProcess(record.monitor, host)
+            reaper = Self.adoptProcess(record.reaper, host)
+            program = Self.adoptProcess(record.program, host)
             watchdog = Watchdog.find(record.watchdog, for: launch, host)
-            if reaper == nil { findInside() }
+            if reaper == nil { findSandboxProcesses() }
         }
         state = .starting
-        later { task in
-            if task.reaper != nil || task.monitor != nil { task.run() }
+        atEndOfTurn { task in
+            if task.reaper != nil || task.monitor != nil { task.enterRunning() }
             if let monitor = task.monitor {
                 monitor.onExit { [weak task] _ in task?.monitorEnded() }
             } else if let reaper = task.reaper {
@@ -282,9 +282,9 @@ final class SandboxedTask: KeptTask {
         }
     }
 
-    private static func handle(_ process: TaskRecord.Process?, _ host: any Host) -> (any ProcessHandle)? {
+    private static func adoptProcess(_ process: TaskRecord.Process?, _ host: any Host) -> (any ProcessHandle)? {
         guard let process else { return nil }
-        return try? host.processes.adopt(pid: process.pid, startTime: process.startTime)
+        return try? host.processes.adoptProcess(pid: process.pid, startTime: process.startTime)
     }
 
     // MARK: - Signals
@@ -292,7 +292,7 @@ final class SandboxedTask: KeptTask {
     func stop(grace: Duration) {
         guard state != .over, graceTimer == nil else { return }
         // The program may already be running, with the notification still in flight.
-        if state == .starting { findInside() }
+        if state == .starting { findSandboxProcesses() }
         guard state != .new, let program else { return kill() }
         _ = try? program.signal(launch.stopSignal)
         graceTimer = host.time.after(grace) { [weak self] in self?.kill() }
@@ -301,9 +301,9 @@ final class SandboxedTask: KeptTask {
     /// Kills the control group's processes and process 1 of the sandbox, which takes all the others with it.
     func kill() {
         guard state != .over else { return }
-        if state == .new { return later { $0.fail("the task was stopped before it started") } }
+        if state == .new { return atEndOfTurn { $0.reportFailure("the task was stopped before it started") } }
         wantsKill = true
-        if reaper == nil { findInside() }
+        if reaper == nil { findSandboxProcesses() }
         try? group?.kill()
         // bwrap's monitor alone is never killed: its child would live on, without a handle.
         guard let program else { return killReaper() }
@@ -332,16 +332,16 @@ final class SandboxedTask: KeptTask {
         let status = TaskStatus(parsing: SmallFile.text(statusPath) ?? "")
         let report = SmallFile.text(reportPath) ?? ""
         // The monitor may have been killed from outside: the processes inside must not keep running unmonitored.
-        if status.exitCode == nil { findInside() }
+        if status.exitCode == nil { findSandboxProcesses() }
         killReaper()
         if state == .starting {
             if respawn(after: report) { return }
             if !report.isEmpty || status.reaper == nil {
-                return fail(report.isEmpty ? "the sandbox could not be made" : reason(for: report))
+                return reportFailure(report.isEmpty ? "the sandbox could not be made" : reason(for: report))
             }
             events(.started(pid: status.reaper ?? 0))
         }
-        finish()
+        enterOver()
         let code = status.exitCode ?? -1
         let isMemory = code == 137 && (group?.memoryKills() ?? 0) > 0
         let reason = isMemory ? "killed: out of memory" : code == -1 ? "the task's monitor was lost" : ""
@@ -352,7 +352,7 @@ final class SandboxedTask: KeptTask {
         let (line, program) = (report.split(separator: "\n").last ?? "", launch.arguments.first ?? "")
         // A path below one of the spec's mounts is not a host path.
         let isMounted = (launch.spec.program?.mounts ?? []).contains {
-            MountTable.rest(of: program, below: $0.target) != nil
+            MountTable.relativePath(of: program, below: $0.target) != nil
         }
         return HelperReport.reason(line, of: isMounted ? nil : program) { unsafe access($0, F_OK) == 0 }
     }
@@ -364,17 +364,17 @@ final class SandboxedTask: KeptTask {
             report.contains("Unable to apply mount flags"), report.contains("No such file or directory")
         else { return false }
         (reaper, program, record) = (nil, nil, TaskRecord())
-        do { try spawn(bubblewrap) } catch { fail("\(error)") }
+        do { try spawn(bubblewrap) } catch { reportFailure("\(error)") }
         return true
     }
 
-    private func fail(_ reason: String) {
+    private func reportFailure(_ reason: String) {
         guard state != .over else { return }
-        finish()
+        enterOver()
         events(.failed(reason: reason))
     }
 
-    private func finish() {
+    private func enterOver() {
         state = .over
         endStart()
         graceTimer?.cancel()
@@ -389,22 +389,23 @@ final class SandboxedTask: KeptTask {
     private func cleanUp(tries: Int, _ done: @escaping (Result<Void, SystemError>) -> Void) {
         guard state == .over else {
             kill()
-            return retry(tries, SystemError("clean up", "\(launch.task)", detail: "the task is still running"), done)
+            return retryCleanUp(
+                tries, SystemError("clean up", "\(launch.task)", detail: "the task is still running"), done)
         }
         do {
             try group?.destroy()
         } catch {
             // The kernel takes a moment to release dead processes.
-            return retry(tries, error, done)
+            return retryCleanUp(tries, error, done)
         }
         group = nil
-        watchdog?.end()
+        watchdog?.killIfUnmounted()
         for path in [statusPath, reportPath, recordPath, environmentPath] { _ = unsafe unlink(path) }
         for name in ["hosts", "passwd", "group"] { _ = unsafe unlink("\(launch.stateDirectory)/\(name)") }
-        later { _ in done(.success(())) }
+        atEndOfTurn { _ in done(.success(())) }
     }
 
-    private func retry(
+    private func retryCleanUp(
         _ tries: Int, _ error: SystemError, _ done: @escaping (Result<Void, SystemError>) -> Void
     ) {
         guard tries > 0 else { return done(.failure(error)) }
@@ -413,12 +414,12 @@ final class SandboxedTask: KeptTask {
 
     // MARK: - Records
 
-    private func save() {
-        // Without its record a task can't be adopted, but it runs; the next `save` may succeed.
+    private func saveRecord() {
+        // Without its record a task can't be adopted, but it runs; the next `saveRecord` may succeed.
         try? SmallFile.replace(recordPath, Array(record.text.utf8))
     }
 
-    private func replace(_ path: String, _ bytes: [UInt8], mode: mode_t = 0o600) throws(SystemError) {
+    private func replaceFile(_ path: String, _ bytes: [UInt8], mode: mode_t = 0o600) throws(SystemError) {
         do {
             try SmallFile.replace(path, bytes, mode: mode)
         } catch {
@@ -426,7 +427,7 @@ final class SandboxedTask: KeptTask {
         }
     }
 
-    private func later(_ body: @escaping (SandboxedTask) -> Void) {
+    private func atEndOfTurn(_ body: @escaping (SandboxedTask) -> Void) {
         host.time.atEndOfTurn { body(self) }
     }
 

@@ -65,7 +65,7 @@ struct Generations {
         let number = last
         let bytes = files.reduce(0) { $0 + Self.cost($1.count) }
         do {
-            try folder.make(Self.name(number), mode: 0o755)
+            try folder.makeFolder(Self.name(number), mode: 0o755)
             for file in files { try Self.write(file, in: try folder.folder(Self.name(number))) }
         } catch {
             remove(number, in: folder)
@@ -120,7 +120,7 @@ struct Generations {
         var folder = generation
         let parts = try file.components()
         for part in parts.dropLast() {
-            try folder.make(part, mode: 0o755)
+            try folder.makeFolder(part, mode: 0o755)
             folder = try folder.folder(part)
         }
         let name = parts[parts.count - 1]

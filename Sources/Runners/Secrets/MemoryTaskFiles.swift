@@ -39,7 +39,7 @@ package final class MemoryTaskFiles: TaskFiles {
     /// Not the name of any task.
     private static let probeName = "probe"
 
-    package func prepare(_ task: TaskID, _ files: [TaskFile], required: Bool) throws(SystemError) -> TaskFolders {
+    package func prepareFiles(_ task: TaskID, _ files: [TaskFile], required: Bool) throws(SystemError) -> TaskFolders {
         precondition(systems[task] == nil, "the files of task \(task) are prepared a second time")
         do {
             let system = try SecretsFileSystem.mount(
@@ -49,16 +49,16 @@ package final class MemoryTaskFiles: TaskFiles {
         } catch {
             throw Self.error(error, task)
         }
-        try publish(task, files)
+        try publishFiles(task, files)
         return folders(systems[task]!)
     }
 
-    package func adopt(_ task: TaskID) -> TaskFolders? {
+    package func adoptFiles(_ task: TaskID) -> TaskFolders? {
         guard let system = SecretsFileSystem.adopt(at: path(task), capacity: 0, now: time.now) else { return nil }
         // The original capacity is not recorded; new files must fit beside the current ones even if they are smaller.
         try? system.grow(to: 2 * system.usedBytes)
         systems[task] = system
-        collect(after: system)
+        scheduleCollection(after: system)
         return folders(system)
     }
 
@@ -66,11 +66,11 @@ package final class MemoryTaskFiles: TaskFiles {
         systems[task].map { Self.protection($0.protection) } ?? .unspecified
     }
 
-    package func publish(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
+    package func publishFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
         guard let system = systems[task] else {
             throw SystemError("write the files of", "task \(task)", detail: "they are not mounted")
         }
-        defer { collect(after: system) }
+        defer { scheduleCollection(after: system) }
         let secrets = files.filter { $0.tree == .secrets }
         let others = files.filter { $0.tree == .configs }
         let wanted = others.compactMap { Config($0) }
@@ -93,7 +93,7 @@ package final class MemoryTaskFiles: TaskFiles {
         }
     }
 
-    package func wipe(_ task: TaskID) {
+    package func wipeFiles(_ task: TaskID) {
         configs[task] = nil
         if let system = systems.removeValue(forKey: task) {
             system.wipe()
@@ -102,7 +102,7 @@ package final class MemoryTaskFiles: TaskFiles {
         }
     }
 
-    package func sweep(keeping tasks: [TaskID]) {
+    package func wipeOrphanedFiles(keeping tasks: [TaskID]) {
         SecretsFileSystem.sweep(folder, keeping: Set(tasks.map { "\($0)" } + systems.keys.map { "\($0)" }))
     }
 
@@ -112,11 +112,11 @@ package final class MemoryTaskFiles: TaskFiles {
     private static let batch = Duration.milliseconds(100)
 
     /// Schedules the removal of the generations that `system` has replaced.
-    private func collect(after system: SecretsFileSystem) {
-        if let due = system.nextDue { collect(at: due) }
+    private func scheduleCollection(after system: SecretsFileSystem) {
+        if let due = system.nextDue { scheduleCollection(at: due) }
     }
 
-    private func collect(at due: Moment) {
+    private func scheduleCollection(at due: Moment) {
         guard timer == nil || due < timerDue else { return }
         timer?.cancel()
         timerDue = due
@@ -124,7 +124,7 @@ package final class MemoryTaskFiles: TaskFiles {
             guard let self else { return }
             timer = nil
             let next = systems.values.compactMap { $0.collect(now: self.time.now) }.min()
-            if let next { collect(at: next) }
+            if let next { scheduleCollection(at: next) }
         }
     }
 

@@ -77,7 +77,7 @@ package final class SecretsFileSystem {
             throw error
         }
         let root = try Folder(folder)
-        for tree in FileTree.allCases { try root.make(tree.rawValue, mode: 0o755) }
+        for tree in FileTree.allCases { try root.makeFolder(tree.rawValue, mode: 0o755) }
         return SecretsFileSystem(
             folder: folder, capacity: capacity, protection: MemoryMount.protection(of: kind),
             trees: FileTree.allCases.map { Generations(tree: $0) })

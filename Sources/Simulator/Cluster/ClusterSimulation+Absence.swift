@@ -11,9 +11,9 @@ extension ClusterSimulation {
     /// The absent manager then knows none of the current members, and must still catch up.
     package func replaceOthers() throws(Failure) {
         thinking = 1_000_000
-        try begin("--absence --seed \(seed)")
+        try startCluster("--absence --seed \(seed)")
         let absent = world.pick(managers)
-        note("\(absent.host.name) is away")
+        noteInStory("\(absent.host.name) is away")
         absent.losePower()
         let one = operators[0]
         one.isEnding = true
@@ -21,7 +21,7 @@ extension ClusterSimulation {
             try advance(for: 60, until: { one.replace(node) }, else: { "\(node.host.name) is not a manager" })
             try advance(for: 120, until: { one.isIdle }, else: { "\(node.host.name) is not replaced" })
         }
-        note("\(absent.host.name) returns")
+        noteInStory("\(absent.host.name) returns")
         boot(absent)
         try advance(
             for: 30, until: { (absent.daemon?.consensus?.leader ?? MemberID.none) != MemberID.none },

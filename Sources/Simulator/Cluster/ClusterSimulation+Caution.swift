@@ -11,14 +11,14 @@ extension ClusterSimulation {
     /// The crashes must stop by themselves and `status` must say why. The service can then be removed, harming no user.
     package func survive(faultIn kind: Duty.Kind) throws(Failure) {
         (thinking, load) = (kind == .saving ? 1_000_000 : 4_000_000, .updates)
-        try begin("--fault \(kind.rawValue) --seed \(seed)")
+        try startCluster("--fault \(kind.rawValue) --seed \(seed)")
         let worker = workers[0]
         var spec = ServiceSpec()
         (spec.name, spec.task, spec.global) = ("fatal", TaskSpec(), GlobalMode())
         spec.task?.program = make { $0.command = ["/bin/service"] }
         spec.task?.placement = make { $0.constraints = ["node.hostname==\(worker.host.name)"] }
-        try ask(managers[0], .putService(make { $0.spec = spec }))
-        try pass(1)
+        try awaitReply(managers[0], .putService(make { $0.spec = spec }))
+        try advanceSeconds(1)
         guard let service = try? managers[0].daemon?.store?.findService(spec.name).id,
             let node = worker.daemon?.inspectedNode
         else {
@@ -32,12 +32,13 @@ extension ClusterSimulation {
         try awaitLastCrash()
 
         let asked = kind == .running ? worker : managers[0]
-        guard case .status(let status)? = try ask(asked, .getStatus(GetStatus())).result, !status.careful.isEmpty else {
+        guard case .status(let status)? = try awaitReply(asked, .getStatus(GetStatus())).result, !status.careful.isEmpty
+        else {
             throw failure("the status of \(asked.host.name) says nothing of \(crashes) crashes")
         }
-        for notice in status.careful { note(notice) }
+        for notice in status.careful { noteInStory(notice) }
         if kind == .sending || kind == .listening { world.isFatal = { _ in false } }
-        try ask(managers[0], .deleteService(make { $0.reference = spec.name }))
+        try awaitReply(managers[0], .deleteService(make { $0.reference = spec.name }))
         // A rejected worker comes back after a clean restart of the managers.
         if kind == .listening { try restartAll() }
         try settle()

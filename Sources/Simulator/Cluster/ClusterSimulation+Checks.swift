@@ -24,7 +24,7 @@ struct StoredLog {
 
 extension ClusterSimulation {
     /// Checks the invariants of a node that has just had its turn.
-    func check(_ node: SimulatedNode) {
+    func checkNode(_ node: SimulatedNode) {
         guard let daemon = node.daemon else { return }
         // A member that has just left sent its last messages in the same turn.
         if let member = daemon.member ?? node.member {
@@ -57,10 +57,10 @@ extension ClusterSimulation {
         node.leadsTerm = consensus.term
         let place = node.host.place
         if let other = leaders.updateValue(place, forKey: consensus.term), other != place {
-            fault("R1: \(nodes[other].host.name) and \(node.host.name) lead term \(consensus.term)")
+            recordViolation("R1: \(nodes[other].host.name) and \(node.host.name) lead term \(consensus.term)")
         }
         if !isMajority(of: consensus.configuration, { $0.term >= consensus.term }) {
-            fault("R2: \(node.host.name) leads term \(consensus.term), which is not durable on a majority")
+            recordViolation("R2: \(node.host.name) leads term \(consensus.term), which is not durable on a majority")
         }
     }
 
@@ -69,7 +69,7 @@ extension ClusterSimulation {
         guard consensus.commit > committed else { return }
         committed = consensus.commit
         if !isMajority(of: consensus.configuration, { $0.index >= committed }) {
-            fault("R6: \(node.host.name) commits \(committed), which is not durable on a majority")
+            recordViolation("R6: \(node.host.name) commits \(committed), which is not durable on a majority")
         }
     }
 
@@ -83,10 +83,12 @@ extension ClusterSimulation {
     private func checkState(_ store: ReplicatedStore, _ node: SimulatedNode) {
         node.index = store.index
         if let known = states.updateValue(store.stateHash, forKey: store.index), known != store.stateHash {
-            fault("S1: \(node.host.name) has another state at \(store.index)")
+            recordViolation("S1: \(node.host.name) has another state at \(store.index)")
         }
         // This check reads the whole store, so it runs only occasionally.
-        if store.index.rawValue.isMultiple(of: 16), let rule = store.fault() { fault("\(node.host.name): \(rule)") }
+        if store.index.rawValue.isMultiple(of: 16), let rule = store.brokenInvariant() {
+            recordViolation("\(node.host.name): \(rule)")
+        }
     }
 
     /// Checks that each value sent since the last check was needed by a task assigned to its receiver (D1).
@@ -100,7 +102,8 @@ extension ClusterSimulation {
             let task = store.task(delivery.task)
             let needs = task?.spec?.program?.secrets.contains { $0.secretID == delivery.secret } ?? false
             if task?.nodeID != delivery.node || !needs || task?.hasEnded == true {
-                fault("D1: node \(delivery.node) was sent \(delivery.secret) for \(delivery.task), which is unneeded")
+                recordViolation(
+                    "D1: node \(delivery.node) was sent \(delivery.secret) for \(delivery.task), which is unneeded")
             }
             sent[delivery.task, default: []].append(
                 SentValue(node: delivery.node, secret: delivery.secret, version: delivery.version))
@@ -115,7 +118,7 @@ extension ClusterSimulation {
             check(driver.agent, id, node)
         }
         for task in node.host.shown.keys where !node.tasks.contains(task) && !driver.isDiscarding(task) {
-            return fault("W2: \(node.host.name) still shows the files of \(task), which has ended")
+            return recordViolation("W2: \(node.host.name) still shows the files of \(task), which has ended")
         }
     }
 
@@ -123,28 +126,30 @@ extension ClusterSimulation {
         let held = agent.unfinishedTasks
         if held != node.tasks {
             node.tasks = held
-            checkPlaces(held, id, node)
+            checkTaskPlacement(held, id, node)
         }
         for task in held {
             guard let task = agent.task(task) else { continue }
             for value in task.values {
                 guard task.secrets.contains(where: { $0.secretID == value.secretID }) else {
-                    return fault("D1: \(node.host.name) holds \(value.secretID), which \(task.task.id) does not need")
+                    return recordViolation(
+                        "D1: \(node.host.name) holds \(value.secretID), which \(task.task.id) does not need")
                 }
                 let trace = SentValue(node: id, secret: value.secretID, version: value.version)
                 guard sent[task.task.id]?.contains(trace) == true else {
-                    return fault("D1: \(node.host.name) was never sent version \(value.version) of \(value.secretID)")
+                    return recordViolation(
+                        "D1: \(node.host.name) was never sent version \(value.version) of \(value.secretID)")
                 }
             }
         }
     }
 
     /// Checks that an agent's tasks are assigned to its node and no other: a task never moves (D1).
-    private func checkPlaces(_ tasks: [TaskID], _ id: NodeID, _ node: SimulatedNode) {
+    private func checkTaskPlacement(_ tasks: [TaskID], _ id: NodeID, _ node: SimulatedNode) {
         guard let store = managers.compactMap({ $0.daemon?.store }).max(by: { $0.index < $1.index }) else { return }
         for task in tasks {
             guard let place = store.task(task)?.nodeID, place != id, place != .none else { continue }
-            return fault("D1: \(node.host.name) has \(task), which is assigned to \(place)")
+            return recordViolation("D1: \(node.host.name) has \(task), which is assigned to \(place)")
         }
     }
 
@@ -161,13 +166,13 @@ extension ClusterSimulation {
 
     /// Checks a task that starts running. Another task of its slot may still run only if that node's lease has lapsed
     /// at some point, so that the node could not be told; the order start-first allows one more.
-    func check(started program: SimulatedProgram, on host: SimulatedHost) {
+    func checkProgramStart(started program: SimulatedProgram, on host: SimulatedHost) {
         started += 1
         lastStarts[program.launch.name] = (host.place, world.now)
         // A few milliseconds pass between the agent's request and the program's start.
         let own = nodes[host.place]
         if own.leaseEnd + 50_000 < world.now, own.isRunning {
-            fault("D2: \(program.launch.name) starts on \(host.name), which holds no lease")
+            recordViolation("D2: \(program.launch.name) starts on \(host.name), which holds no lease")
         }
         let others = nodes.flatMap { node in
             node.host.programs.values.filter { isKept($0, on: node, beside: program) }.map { _ in node }
@@ -176,7 +181,8 @@ extension ClusterSimulation {
         // A greedy user gives a new service the name of one whose tasks are still stopping.
         if program.launch.name.hasPrefix(GreedyUser.prefix) { return }
         let told = others.map { "\($0.host.name), which holds its lease for \(($0.leaseEnd - world.now) / 1000) ms" }
-        fault("D2: \(program.launch.name) starts on \(host.name) and runs on \(told.joined(separator: " and on "))")
+        recordViolation(
+            "D2: \(program.launch.name) starts on \(host.name) and runs on \(told.joined(separator: " and on "))")
     }
 
     /// Whether another task of a program's slot runs on a node that held its lease all the time.
@@ -188,7 +194,7 @@ extension ClusterSimulation {
     // MARK: - At rest
 
     /// How the cluster differs from the state that its users left; `nil` if it does not.
-    func unrest(_ users: [SimulatedUser]) -> String? {
+    func unsettledReason(_ users: [SimulatedUser]) -> String? {
         let stores = managers.compactMap { $0.daemon?.store }
         guard let leader = managers.first(where: { $0.daemon?.consensus?.hasCommittedOwnTerm == true }),
             let store = leader.daemon?.store, stores.count == managers.count

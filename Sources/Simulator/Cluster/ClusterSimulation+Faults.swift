@@ -8,12 +8,12 @@ extension ClusterSimulation {
     func planFault() {
         world.plan(after: 50_000 + world.below(1_500_000)) { [self] in
             guard !isHealed else { return }
-            act()
+            injectFault()
             planFault()
         }
     }
 
-    private func act() {
+    private func injectFault() {
         let node = world.pick(nodes)
         let host = node.host
         switch world.below(20) {
@@ -25,32 +25,32 @@ extension ClusterSimulation {
         case 6: cut(host.place, world.pick(nodes).host.place, isBothWays: false)
         case 7: isolate(node)
         case 8, 9, 10:
-            note("all cuts are healed")
+            noteInStory("all cuts are healed")
             world.cuts = []
-        case 11, 12: reset()
+        case 11, 12: resetConnection()
         case 13: pause(node)
         case 14:
             host.diskDelay = host.diskDelay == 0 ? 2000 + world.below(200_000) : 0
-            note("\(host.name) has a disk delay of \(host.diskDelay) us")
+            noteInStory("\(host.name) has a disk delay of \(host.diskDelay) us")
         case 15:
             host.wallOffset = Int64(world.below(120_000_000)) - 60_000_000
-            note("the wall clock of \(host.name) is \(host.wallOffset) us off")
+            noteInStory("the wall clock of \(host.name) is \(host.wallOffset) us off")
         case 16:
             world.isRough.toggle()
             world.delays = world.isRough ? 100...5000 : 100...400
-            note("the network is \(world.isRough ? "rough" : "smooth")")
+            noteInStory("the network is \(world.isRough ? "rough" : "smooth")")
         case 17:
             host.failuresInThousand = host.failuresInThousand == 0 ? 1 + world.below(20) : 0
-            note("\(host.name) fails \(host.failuresInThousand) in a thousand")
-        case 18: fill(host)
-        default: damage(node)
+            noteInStory("\(host.name) fails \(host.failuresInThousand) in a thousand")
+        case 18: toggleFullDisk(host)
+        default: damageNodeLog(node)
         }
     }
 
     private func crash(_ node: SimulatedNode, _ how: String, _ body: (SimulatedNode) -> Void) {
         guard node.isRunning else { return }
         crashes += 1
-        note("\(node.host.name) \(how)")
+        noteInStory("\(node.host.name) \(how)")
         body(node)
         planRestart(of: node, within: world.pick([200_000, 3_000_000, 12_000_000]))
     }
@@ -65,22 +65,22 @@ extension ClusterSimulation {
 
     private func restart(_ node: SimulatedNode) {
         guard node.isRunning else { return }
-        note("\(node.host.name) is stopped cleanly")
+        noteInStory("\(node.host.name) is stopped cleanly")
         node.stop { [self] in
-            note("\(node.host.name) has stopped")
+            noteInStory("\(node.host.name) has stopped")
             planRestart(of: node, within: 500_000)
         }
     }
 
     private func cut(_ from: Int, _ to: Int, isBothWays: Bool) {
         guard from != to else { return }
-        note("\(nodes[from].host.name) is cut off from \(nodes[to].host.name)\(isBothWays ? "" : ", one way")")
+        noteInStory("\(nodes[from].host.name) is cut off from \(nodes[to].host.name)\(isBothWays ? "" : ", one way")")
         world.cuts.insert([from, to])
         if isBothWays { world.cuts.insert([to, from]) }
     }
 
     func isolate(_ node: SimulatedNode) {
-        note("\(node.host.name) is cut off from all others")
+        noteInStory("\(node.host.name) is cut off from all others")
         let place = node.host.place
         for other in nodes.indices where other != place {
             world.cuts.insert([place, other])
@@ -89,23 +89,23 @@ extension ClusterSimulation {
     }
 
     /// Breaks one of the connections between hosts.
-    private func reset() {
+    private func resetConnection() {
         let open = nodes.flatMap { $0.process?.connections ?? [] }.filter(\.isBetweenHosts)
         guard !open.isEmpty else { return }
         let connection = world.pick(open)
-        note("the connection of \(connection.process.host.name) to \(connection.peer) breaks")
+        noteInStory("the connection of \(connection.process.host.name) to \(connection.peer) breaks")
         connection.reset()
     }
 
     private func pause(_ node: SimulatedNode) {
         guard let process = node.process, node.isRunning else { return }
         let length = world.pick([30_000, 700_000, 9_000_000]) + world.below(100_000)
-        note("\(node.host.name) stands still for \(length / 1000) ms")
+        noteInStory("\(node.host.name) stands still for \(length / 1000) ms")
         process.pause(for: length)
     }
 
     /// Corrupts a manager's log while it is down, but never entries that no other manager has.
-    private func damage(_ node: SimulatedNode) {
+    private func damageNodeLog(_ node: SimulatedNode) {
         guard isSpare(node) else { return }
         damages += 1
         crash(node, "is killed, and its log is damaged") { node in
@@ -114,15 +114,15 @@ extension ClusterSimulation {
         }
     }
 
-    private func fill(_ host: SimulatedHost) {
+    func toggleFullDisk(_ host: SimulatedHost) {
         let disk = host.files.disk
         disk.capacity = disk.capacity == .max ? .max - disk.freeBytes : .max
-        note("the disk of \(host.name) \(disk.capacity == .max ? "has space again" : "is full")")
+        noteInStory("the disk of \(host.name) \(disk.capacity == .max ? "has space again" : "is full")")
     }
 
     /// Ends all faults: every node runs, reaches every other, and has disk space.
     func heal() {
-        note("all is healed")
+        noteInStory("all is healed")
         isHealed = true
         world.cuts = []
         world.isRough = false
@@ -131,7 +131,7 @@ extension ClusterSimulation {
             node.host.diskDelay = 0
             node.host.failuresInThousand = 0
             node.host.files.disk.capacity = .max
-            node.keepDisk()
+            node.cancelDiskFault()
             node.process?.resume()
             if !node.isRunning { boot(node) }
         }

@@ -14,10 +14,10 @@ extension ClusterSimulation {
     /// Every request must be answered, no daemon may exit, the leader must stay, and every message must fit. All hosts
     /// then restart from their disks, the greedy user's objects are removed, and the other users' objects must be
     /// intact.
-    package func bearGreed(requests: Int) throws(Failure) {
+    package func runGreedScenario(requests: Int) throws(Failure) {
         thinking = 4_000_000
         for node in managers { node.logSizes.segmentBytes = 4 << 20 }
-        try begin("--greed --seed \(seed) --requests \(requests)")
+        try startCluster("--greed --seed \(seed) --requests \(requests)")
         var user = GreedyUser(Generator(seed: world.random.next()))
         var hostile = HostileWorker(Generator(seed: world.random.next()))
         let liar = workers[0]
@@ -25,8 +25,9 @@ extension ClusterSimulation {
         let terms = leaders.count
         for _ in 0..<requests {
             let opening =
-                world.below(4) == 0 ? user.opening() : (.request, user.request(node: liar.host.name).encodedForWiping())
-            guard let process = world.pick(managers).client() else { throw failure("a manager has no power") }
+                world.below(4) == 0
+                ? user.nextStreamOpening() : (.request, user.nextRequest(node: liar.host.name).encodedForWiping())
+            guard let process = world.pick(managers).clientProcess() else { throw failure("a manager has no power") }
             var answer: SimulatedClient.Answer?
             _ = SimulatedClient(process, socket: SimulatedNode.socket, opening: opening) { answer = $0 }
             while answer == nil {
@@ -36,15 +37,15 @@ extension ClusterSimulation {
             let asked = "a greedy frame of type \(opening.type.rawValue) with \(opening.body.count) bytes"
             guard answer != SimulatedClient.unknown else { throw failure("\(asked) is not answered") }
             if case .failure(let refusal)? = answer {
-                note("\(asked): \(refusal.message.prefix(80))")
+                noteInStory("\(asked): \(refusal.message.prefix(80))")
                 if refusal != refusal.bounded { throw failure("\(asked) is refused in \(refusal.encodedSize) bytes") }
             } else {
-                note("\(asked): done")
+                noteInStory("\(asked): done")
             }
-            if world.below(4) == 0 { lie(as: &hostile, at: liar) }
+            if world.below(4) == 0 { sendHostileMessage(as: &hostile, at: liar) }
             let pause = world.now + 200_000
             while world.now < pause { try advance() }
-            try checkWorkersWords()
+            try checkWorkerReportBounds()
         }
         guard leaders.count == terms else { throw failure("the leader has lost its term") }
         try restartAll()
@@ -53,7 +54,7 @@ extension ClusterSimulation {
     }
 
     /// Checks that no manager keeps a worker's descriptions or statuses beyond their bounds.
-    private func checkWorkersWords() throws(Failure) {
+    private func checkWorkerReportBounds() throws(Failure) {
         for daemon in managers.compactMap(\.daemon) {
             guard let store = daemon.store else { continue }
             let descriptions = store.allNodes.compactMap(\.description?.encodedSize)
@@ -67,36 +68,36 @@ extension ClusterSimulation {
         }
     }
 
-    private func lie(as hostile: inout HostileWorker, at node: SimulatedNode) {
+    private func sendHostileMessage(as hostile: inout HostileWorker, at node: SimulatedNode) {
         guard let driver = node.daemon?.agent else { return }
         let tasks = driver.agent.unfinishedTasks.compactMap { driver.agent.task($0)?.task }
-        let (type, body) = hostile.message(in: driver.agent.lastSession, about: tasks)
-        node.process?.turn { driver.link.send(type, stream: 0, flags: [], body) }
+        let (type, body) = hostile.sessionMessage(in: driver.agent.lastSession, about: tasks)
+        node.process?.turn { driver.link.sendFrame(type, stream: 0, flags: [], body) }
     }
 
     /// Answers the node's open streams as the hostile worker, and tells the honest agent that they have ended.
     private func answerStreams(as hostile: inout HostileWorker, at node: SimulatedNode) {
         guard let driver = node.daemon?.agent else { return }
         for (stream, opening) in driver.openStreams {
-            let (type, body) = hostile.answer(to: opening)
+            let (type, body) = hostile.streamAnswer(to: opening)
             node.process?.turn {
-                driver.link.send(type, stream: stream, flags: [.end, .response], body)
+                driver.link.sendFrame(type, stream: stream, flags: [.end, .response], body)
                 driver.received(.failure, stream: stream, flags: .end, body)
             }
         }
     }
 
     func restartAll() throws(Failure) {
-        note("all hosts lose their power, and start again")
+        noteInStory("all hosts lose their power, and start again")
         for node in nodes { node.losePower() }
         for node in nodes { boot(node) }
-        try pass(5)
+        try advanceSeconds(5)
     }
 
     private func removeGreedyObjects() throws(Failure) {
         guard let store = managers[0].daemon?.store else { throw failure("a manager has not started") }
         for service in store.allServices where service.name.hasPrefix(GreedyUser.prefix) {
-            try ask(managers[0], .deleteService(make { $0.reference = service.name }))
+            try awaitReply(managers[0], .deleteService(make { $0.reference = service.name }))
         }
         // A grace period may be a day.
         try restartAll()
@@ -104,7 +105,7 @@ extension ClusterSimulation {
             try advance(
                 for: 30, until: { managers[0].daemon?.store?.users(of: secret.id).isEmpty == true },
                 else: { "the tasks of a removed service stay" })
-            try ask(managers[0], .deleteSecret(make { $0.reference = secret.name }))
+            try awaitReply(managers[0], .deleteSecret(make { $0.reference = secret.name }))
         }
     }
 }

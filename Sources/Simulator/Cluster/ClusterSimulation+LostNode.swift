@@ -23,14 +23,14 @@ extension ClusterSimulation {
     package func loseNode() throws(Failure) {
         load = .updates
         thinking = 1_000_000
-        try begin("--lost-node --seed \(seed)")
+        try startCluster("--lost-node --seed \(seed)")
         try advance(
             for: 60, until: { users.allSatisfy { $0.services.count == 2 } }, else: { "there are no services" })
-        try pass(5 + world.below(5))
-        guard let node = workers.max(by: { living(on: $0).count < living(on: $1).count }),
+        try advanceSeconds(5 + world.below(5))
+        guard let node = workers.max(by: { runningPrograms(on: $0).count < runningPrograms(on: $1).count }),
             let lease = managers.compactMap({ $0.daemon?.lease }).first
         else { throw failure("there is no worker, or no leader") }
-        let lost = living(on: node)
+        let lost = runningPrograms(on: node)
         guard !lost.isEmpty else { throw failure("no worker runs anything") }
 
         let loss = world.pick(Loss.allCases)
@@ -44,19 +44,19 @@ extension ClusterSimulation {
             }
         }
 
-        try pass(world.below(10))
-        note("\(node.host.name) returns")
+        try advanceSeconds(world.below(10))
+        noteInStory("\(node.host.name) returns")
         world.cuts = []
         boot(node)
         try advance(
             for: 10, until: { isRid(node.host, of: lost) },
             else: { "\(node.host.name) has not ended what it ran before, or shows its secrets" })
-        try pass(5)
+        try advanceSeconds(5)
         try settle()
     }
 
     private func lose(_ node: SimulatedNode, _ loss: Loss) {
-        note("\(node.host.name) is lost: its \(loss)")
+        noteInStory("\(node.host.name) is lost: its \(loss)")
         switch loss {
         case .power: node.losePower()
         case .agent: node.kill()
@@ -64,7 +64,7 @@ extension ClusterSimulation {
         }
     }
 
-    private func living(on node: SimulatedNode) -> [SimulatedProgram] {
+    private func runningPrograms(on node: SimulatedNode) -> [SimulatedProgram] {
         node.host.programs.keys.sorted().compactMap { node.host.programs[$0] }.filter { $0.isAlive && $0.isStarted }
     }
 

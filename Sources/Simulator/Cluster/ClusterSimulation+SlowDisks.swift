@@ -10,18 +10,18 @@ extension ClusterSimulation {
     /// A new leader must commit an entry after a few writes, and stay leader even while a manager is replaced.
     package func electOnSlowDisks() throws(Failure) {
         thinking = 4_000_000
-        try begin("--slow-disks --seed \(seed)")
-        try pass(2)
+        try startCluster("--slow-disks --seed \(seed)")
+        try advanceSeconds(2)
         let seconds = 1 + world.below(3)
         for node in managers where world.below(4) > 0 { node.host.diskDelay = seconds * 1_000_000 }
-        note("the leader ends; disks take \(managers.map(\.host.diskDelay)) us")
+        noteInStory("the leader ends; disks take \(managers.map(\.host.diskDelay)) us")
         managers[0].kill()
         if world.below(2) == 0 { boot(managers[0]) }
         try advance(
             for: 5 + 20 * seconds, until: { managers.contains { $0.daemon?.consensus?.hasCommittedOwnTerm == true } },
             else: { "no leader commits an entry" })
         let terms = leaders.count
-        try pass(5 * seconds)
+        try advanceSeconds(5 * seconds)
         guard leaders.count == terms else { throw failure("the new leader has lost its term") }
         try replaceFollower(within: 60 + 100 * seconds)
         guard leaders.count == terms else { throw failure("the leader has lost its term to a change of the members") }
@@ -43,7 +43,7 @@ extension ClusterSimulation {
         follower.host.diskDelay = 0
         try advance(for: seconds, until: { one.replace(follower) }, else: { "\(follower.host.name) is not a manager" })
         try advance(for: seconds, until: { one.isIdle }, else: { "\(follower.host.name) is not replaced" })
-        try pass(20)
+        try advanceSeconds(20)
         // Managers that stall together may keep their leader by luck.
         guard others.map({ $0.process?.syncsOnLoop }) == waits else {
             throw failure("a manager's loop has waited for its disk")

@@ -83,7 +83,7 @@ package final class ClusterSimulation {
         for number in 4...6 { readers.append(SimulatedReader(self, number)) }
         // Two managers are replaced at once where that leaves a majority.
         for _ in 0..<(managerCount / 2) { operators.append(SimulatedOperator(self)) }
-        world.started = { [unowned self] host, program in check(started: program, on: host) }
+        world.started = { [unowned self] host, program in checkProgramStart(started: program, on: host) }
     }
 
     /// The number of events so far, and the simulated time that they took.
@@ -98,47 +98,47 @@ package final class ClusterSimulation {
 
     /// Builds the cluster, runs `seconds` of faults and load, heals everything and waits until it settles.
     package func run(seconds: UInt64) throws(Failure) {
-        try begin("--cluster --seed \(seed) --seconds \(seconds)")
+        try startCluster("--cluster --seed \(seed) --seconds \(seconds)")
         isHealed = false
         planFault()
-        for one in operators { one.begin() }
-        try pass(seconds)
+        for one in operators { one.planReplacement() }
+        try advanceSeconds(seconds)
         heal()
         try settle()
-        try calm()
+        try runCalmPhase()
         if seed % 4 == 0 { try changeLeader() }
     }
 
     /// Builds the cluster and starts the users.
     ///
     /// - Parameter words: the arguments of `Tools/simulate` that reproduce the run.
-    func begin(_ words: String) throws(Failure) {
+    func startCluster(_ words: String) throws(Failure) {
         repetition = "Tools/simulate \(words)"
         for node in nodes { boot(node) }
-        try found()
-        for user in users { user.begin() }
-        for reader in readers { reader.begin() }
+        try formCluster()
+        for user in users { user.planFirstRequest() }
+        for reader in readers { reader.planRead() }
     }
 
     // MARK: - Events
 
     func advance() throws(Failure) {
         let process = world.advance()
-        for line in log.take() {
-            note(line)
-            if line.contains("can't be sent") || line.contains("can't be saved") { fault(line) }
+        for line in log.drainLines() {
+            noteInStory(line)
+            if line.contains("can't be sent") || line.contains("can't be saved") { recordViolation(line) }
         }
         if let process {
             let node = nodes[process.host.place]
-            if node.process === process { check(node) }
+            if node.process === process { checkNode(node) }
         }
         if let firstFault { throw failure(firstFault) }
         if let wrong = world.wrong { throw failure(wrong) }
-        for node in nodes where node.hasVanished { gone(node) }
+        for node in nodes where node.hasVanished { handleDaemonDeath(node) }
     }
 
     /// Lets `seconds` pass.
-    func pass(_ seconds: UInt64) throws(Failure) {
+    func advanceSeconds(_ seconds: UInt64) throws(Failure) {
         let end = world.now + seconds * 1_000_000
         while world.now < end { try advance() }
     }
@@ -154,9 +154,9 @@ package final class ClusterSimulation {
     }
 
     /// Records a broken invariant; only the first is kept.
-    func fault(_ what: String) { firstFault = firstFault ?? what }
+    func recordViolation(_ what: String) { firstFault = firstFault ?? what }
 
-    func note(_ line: @autoclosure () -> String) {
+    func noteInStory(_ line: @autoclosure () -> String) {
         story.append("\(world.now / 1000) ms: \(line())")
         if isTraced, let last = story.last { print(last) }
         if story.count > 2000 { story.removeFirst(1000) }
@@ -195,14 +195,14 @@ package final class ClusterSimulation {
                 let process = node.process
                 return world.plan(after: 0) { process?.kill() }
             }
-            fault("\(name) can't go on: \(failure.message): \(failure.why)")
+            recordViolation("\(name) can't go on: \(failure.message): \(failure.why)")
         }
     }
 
     /// Handles a daemon that died in a disk operation, or crashed.
-    private func gone(_ node: SimulatedNode) {
+    private func handleDaemonDeath(_ node: SimulatedNode) {
         crashes += 1
-        note("\(node.host.name) ended by itself\(node.host.isUp ? "" : ", with its power")")
+        noteInStory("\(node.host.name) ended by itself\(node.host.isUp ? "" : ", with its power")")
         node.forget()
         planRestart(of: node, within: 5_000_000)
     }
@@ -212,7 +212,7 @@ package final class ClusterSimulation {
         node.isRestartPlanned = true
         world.plan(after: world.below(microseconds)) { [self] in
             guard node.isRestartPlanned else { return }
-            note("\(node.host.name) starts")
+            noteInStory("\(node.host.name) starts")
             boot(node)
         }
     }
@@ -220,12 +220,12 @@ package final class ClusterSimulation {
     // MARK: - Setup
 
     @discardableResult
-    func ask(_ node: SimulatedNode, _ operation: Operation) throws(Failure) -> Reply {
+    func awaitReply(_ node: SimulatedNode, _ operation: Operation) throws(Failure) -> Reply {
         var request = Request()
         request.id = RequestID(random: &world.random)
         request.operation = operation
         var answer: SimulatedClient.Answer?
-        guard let process = node.client() else { throw failure("\(node.host.name) has no power") }
+        guard let process = node.clientProcess() else { throw failure("\(node.host.name) has no power") }
         _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { answer = $0 }
         try advance(for: 30, until: { answer != nil }, else: { "no answer from \(node.host.name)" })
         switch answer {
@@ -236,22 +236,13 @@ package final class ClusterSimulation {
     }
 
     /// Creates the cluster at the first manager; the other nodes join with its tokens.
-    private func found() throws(Failure) {
+    private func formCluster() throws(Failure) {
         var spec = InitCluster()
         spec.name = managers[0].host.name
-        _ = try ask(managers[0], .initCluster(spec))
+        _ = try awaitReply(managers[0], .initCluster(spec))
         for (role, joiners) in [(Role.manager, managers.dropFirst()), (.worker, workers[...])] {
-            var get = GetJoinToken()
-            get.role = role
-            guard case .token(let shown)? = try ask(managers[0], .getJoinToken(get)).result else {
-                throw failure("there is no join token")
-            }
-            for node in joiners {
-                var join = JoinCluster()
-                join.token = shown.token
-                join.managers = [managers[0].address]
-                _ = try ask(node, .joinCluster(join))
-            }
+            let join = try joinRequest(as: role)
+            for node in joiners { try awaitReply(node, join) }
         }
         let (nodeCount, voterCount) = (nodes.count, managers.count)
         try advance(
@@ -262,7 +253,20 @@ package final class ClusterSimulation {
                 return voters.count == voterCount
                     && store.allNodes.count { $0.status?.state == .ready } == nodeCount
             }, else: { "the cluster is not complete after a minute" })
-        note("the cluster is complete")
+        noteInStory("the cluster is complete")
+    }
+
+    /// A request to join by the first manager, with its token for `role`.
+    func joinRequest(as role: Role) throws(Failure) -> Operation {
+        var get = GetJoinToken()
+        get.role = role
+        guard case .token(let shown)? = try awaitReply(managers[0], .getJoinToken(get)).result else {
+            throw failure("there is no join token")
+        }
+        var join = JoinCluster()
+        join.token = shown.token
+        join.managers = [managers[0].address]
+        return .joinCluster(join)
     }
 
     // MARK: - Settling
@@ -272,7 +276,7 @@ package final class ClusterSimulation {
         for one in operators { one.isEnding = true }
         try advance(
             for: 120, until: { users.allSatisfy(\.isIdle) }, else: { "a request is not answered in two minutes" })
-        note("all requests are answered")
+        noteInStory("all requests are answered")
         try advance(for: 120, until: { operators.allSatisfy(\.isIdle) }, else: { "a manager is not replaced" })
         var what: String? = ""
         var looked: UInt64 = 0
@@ -283,7 +287,7 @@ package final class ClusterSimulation {
                 // This check is expensive, so it runs only ten times a second.
                 guard world.now >= looked else { return false }
                 looked = world.now + 100_000
-                what = unrest(users)
+                what = unsettledReason(users)
                 return what == nil
             }, else: { "no rest: \(what ?? "")" })
         switch history.verdict() {
@@ -293,23 +297,23 @@ package final class ClusterSimulation {
     }
 
     /// Lets users send requests in quick succession, to any manager, with no faults.
-    private func calm() throws(Failure) {
-        note("all is calm")
+    private func runCalmPhase() throws(Failure) {
+        noteInStory("all is calm")
         isCalm = true
         thinking = 50_000
         for user in users {
             user.isEnding = false
-            user.begin()
+            user.planFirstRequest()
         }
-        try pass(3)
+        try advanceSeconds(3)
         try settle()
     }
 
     /// Checks that tasks older than any time limit survive under a new leader, which has no report of them yet.
     private func changeLeader() throws(Failure) {
-        note("a minute passes, then the leader ends")
+        noteInStory("a minute passes, then the leader ends")
         thinking = max(thinking, 4_000_000)
-        try pass(65)
+        try advanceSeconds(65)
         // Only now has every update ended, with all the tasks that it replaces.
         let tasks = livingTasks
         guard let leader = managers.first(where: { $0.daemon?.consensus?.isLeader == true }) else {
@@ -317,7 +321,7 @@ package final class ClusterSimulation {
         }
         leader.kill()
         boot(leader)
-        try pass(15)
+        try advanceSeconds(15)
         try settle()
         let replaced = tasks.subtracting(livingTasks).sorted()
         guard replaced.isEmpty else { throw failure("P2: healthy tasks were replaced: \(replaced)") }

@@ -40,31 +40,31 @@ final class SimulatedClient: ConnectionEvents {
         multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: process.now)
         itself = self
         // The host may lose power, and then the process receives no more events.
-        process.world.plan(after: Self.patience) { [weak self] in self?.finish(Self.unknown) }
+        process.world.plan(after: Self.patience) { [weak self] in self?.deliverAnswer(Self.unknown) }
         _ = process.connect(.unix(path: socket), timeout: .seconds(2)) { [weak self] result in self?.dialled(result) }
     }
 
     static let unknown = Answer.failure(Failure(.unavailable, "the connection was lost"))
 
     private func dialled(_ result: Result<any Connection, SystemError>) {
-        guard case .success(let connection) = result else { return finish(Self.unknown) }
+        guard case .success(let connection) = result else { return deliverAnswer(Self.unknown) }
         self.connection = connection
-        connection.start(self)
-        multiplexer.send(.welcome, stream: 0, Welcome().encoded())
-        multiplexer.send(
+        connection.startEvents(self)
+        multiplexer.queueMessage(.welcome, stream: 0, Welcome().encoded())
+        multiplexer.queueMessage(
             opening.type, stream: multiplexer.openStream(), flags: opening.type == .request ? .end : [], opening.body)
         flush()
     }
 
     private func flush() {
         while true {
-            let pieces = multiplexer.take(256 * 1024)
+            let pieces = multiplexer.takeFrames(256 * 1024)
             if pieces.isEmpty { return }
             connection?.write(pieces.map(\.bytes))
         }
     }
 
-    private func finish(_ answer: Answer) {
+    private func deliverAnswer(_ answer: Answer) {
         guard let done else { return }
         self.done = nil
         if process.isAlive { connection?.abort() }
@@ -77,25 +77,27 @@ final class SimulatedClient: ConnectionEvents {
 
     func received(_ bytes: Bytes) {
 
-        guard let messages = try? multiplexer.receive(bytes, at: process.now) else { return finish(Self.unknown) }
-        for message in messages where message.stream != 0 { take(message) }
+        guard let messages = try? multiplexer.receiveBytes(bytes, at: process.now) else {
+            return deliverAnswer(Self.unknown)
+        }
+        for message in messages where message.stream != 0 { handleMessage(message) }
         flush()
     }
 
-    private func take(_ message: Multiplexer.Incoming) {
+    private func handleMessage(_ message: Multiplexer.Incoming) {
         if message.flags.contains(.error) {
-            return finish(.failure((try? Failure.decode(message.body)) ?? Failure(.unspecified, "refused")))
+            return deliverAnswer(.failure((try? Failure.decode(message.body)) ?? Failure(.unspecified, "refused")))
         }
-        if opening.type != .request, message.isLast { return finish(.success(Reply())) }
+        if opening.type != .request, message.isLast { return deliverAnswer(.success(Reply())) }
         guard message.type == .reply, let reply = try? Reply.decode(wiping: message.body, elements: .max) else {
             return
         }
-        if let failure = reply.failure { return finish(.failure(failure)) }
+        if let failure = reply.failure { return deliverAnswer(.failure(failure)) }
         pages.append(reply)
-        if reply.nextPage == .none { finish(.success(Reply(pages: pages, of: operation))) }
+        if reply.nextPage == .none { deliverAnswer(.success(Reply(pages: pages, of: operation))) }
     }
 
-    func receivedEnd() { finish(Self.unknown) }
+    func receivedEnd() { deliverAnswer(Self.unknown) }
     func drained() { flush() }
-    func closed(_ reason: CloseReason) { finish(Self.unknown) }
+    func closed(_ reason: CloseReason) { deliverAnswer(Self.unknown) }
 }

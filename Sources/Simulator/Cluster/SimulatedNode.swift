@@ -49,7 +49,7 @@ final class SimulatedNode: SimulatedLife {
     /// - Parameter fatal: called when the daemon can't continue or could not start.
     func boot(_ logger: Logger, fatal: @escaping (Failure) -> Void) {
         guard !isRunning else { return }
-        let process = begin()
+        let process = startProcess()
         let settings = DaemonSettings(
             listen: .tcp(host: host.address, port: 7377), advertise: "", socket: Self.socket, socketGroup: nil,
             stateDirectory: Self.state, name: host.name)
@@ -66,8 +66,8 @@ final class SimulatedNode: SimulatedLife {
         self.daemon = daemon
         process.turn {
             do throws(Failure) {
-                try daemon.lock()
-                try daemon.start()
+                try daemon.lockState()
+                try daemon.startDaemon()
             } catch {
                 fatal(error)
             }
@@ -81,7 +81,7 @@ final class SimulatedNode: SimulatedLife {
     }
 
     /// Stops the daemon cleanly.
-    func stop(_ done: @escaping () -> Void) { stop(by: { [daemon] in daemon?.stop($0) }, done) }
+    func stop(_ done: @escaping () -> Void) { stop(by: { [daemon] in daemon?.stopDaemon($0) }, done) }
 
     /// Drops all references to the daemon.
     override func forget() {
@@ -96,7 +96,7 @@ final class SimulatedNode: SimulatedLife {
     }
 
     /// A process for a client on this host; `nil` if the host has no power.
-    func client() -> SimulatedProcess? {
+    func clientProcess() -> SimulatedProcess? {
         guard host.isUp else { return nil }
         if let clients, clients.isAlive { return clients }
         clients = host.makeProcess()

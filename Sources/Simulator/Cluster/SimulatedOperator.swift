@@ -33,104 +33,104 @@ final class SimulatedOperator {
     var isIdle: Bool { replacement == nil }
     func isReplacing(_ node: SimulatedNode) -> Bool { replacement?.node === node }
 
-    func begin() { world.plan(after: 1_000_000 + world.below(10_000_000)) { [self] in choose() } }
+    func planReplacement() { world.plan(after: 1_000_000 + world.below(10_000_000)) { [self] in chooseManager() } }
 
-    private func choose() {
+    private func chooseManager() {
         guard !isEnding else { return }
         let node = world.pick(cluster.managers)
         guard cluster.isComplete, !cluster.isReplacing(node), let old = node.daemon?.inspectedNode else {
-            return begin()
+            return planReplacement()
         }
         var next = Replacement(node: node, old: old)
         let isMoving = world.below(2) == 0
         if world.below(3) == 0 {
-            guard cluster.isSpare(node) else { return begin() }
+            guard cluster.isSpare(node) else { return planReplacement() }
             cluster.loseDisk(of: node)
             if isMoving { node.host.move() }
             next.isLeftToCluster = !isMoving && world.below(2) == 0
         } else {
-            cluster.note("\(node.host.name) is to leave")
+            cluster.noteInStory("\(node.host.name) is to leave")
             next.isMoving = isMoving
         }
         replacement = next
-        look()
+        advanceReplacement()
     }
 
     /// Replaces a manager with one at another address; returns `false` if the node is not in the cluster.
     func replace(_ node: SimulatedNode) -> Bool {
         guard let old = node.daemon?.inspectedNode else { return false }
         replacement = Replacement(node: node, old: old, isMoving: true)
-        look()
+        advanceReplacement()
         return true
     }
 
     /// Takes the replacement's next step; runs a few times a second.
-    private func look() {
-        guard let replacement else { return begin() }
-        world.plan(after: 50_000 + world.below(400_000)) { [self] in look() }
+    private func advanceReplacement() {
+        guard let replacement else { return planReplacement() }
+        world.plan(after: 50_000 + world.below(400_000)) { [self] in advanceReplacement() }
         guard !isAsking, replacement.node.isRunning else { return }
         let others = cluster.managers.filter { $0 !== replacement.node && $0.daemon?.member != nil }
         guard !others.isEmpty else { return }
         let other = world.pick(others)
         switch replacement.node.daemon?.inspectedNode {
-        case replacement.old: leave(replacement)
+        case replacement.old: requestLeave(replacement)
         case nil where replacement.isMoving:
             self.replacement?.isMoving = false
             cluster.move(replacement.node)
-        case nil where replacement.isForgotten || world.below(2) == 0: join(replacement.node, by: other)
+        case nil where replacement.isForgotten || world.below(2) == 0: requestJoin(replacement.node, by: other)
         case _ where !replacement.isForgotten && replacement.isLeftToCluster:
             self.replacement?.isForgotten = other.daemon?.store?.node(replacement.old) == nil
-        case _ where !replacement.isForgotten: forget(replacement.old, at: other)
+        case _ where !replacement.isForgotten: removeOldNode(replacement.old, at: other)
         default:
-            cluster.note("\(replacement.node.host.name) was replaced")
+            cluster.noteInStory("\(replacement.node.host.name) was replaced")
             replaced += 1
             self.replacement = nil
         }
     }
 
-    private func leave(_ replacement: Replacement) {
+    private func requestLeave(_ replacement: Replacement) {
         var leave = LeaveCluster()
         leave.force = replacement.isForced
-        ask(replacement.node, .leaveCluster(leave)) { [self] answer in
+        sendRequest(replacement.node, .leaveCluster(leave)) { [self] answer in
             guard case .failure(let failure) = answer, failure.code == .conflict else { return }
             self.replacement?.isForced = world.below(3) == 0
         }
     }
 
-    private func forget(_ old: NodeID, at other: SimulatedNode) {
+    private func removeOldNode(_ old: NodeID, at other: SimulatedNode) {
         var delete = DeleteNode()
         delete.reference = "\(old)"
         delete.force = true
-        ask(other, .deleteNode(delete)) { [self] answer in
+        sendRequest(other, .deleteNode(delete)) { [self] answer in
             if case .failure(let failure) = answer, failure.code != .notFound { return }
             replacement?.isForgotten = true
         }
     }
 
-    private func join(_ node: SimulatedNode, by other: SimulatedNode) {
+    private func requestJoin(_ node: SimulatedNode, by other: SimulatedNode) {
         var get = GetJoinToken()
         get.role = .manager
-        ask(other, .getJoinToken(get)) { [self] answer in
+        sendRequest(other, .getJoinToken(get)) { [self] answer in
             guard case .success(let reply) = answer, case .token(let shown)? = reply.result else { return }
             var join = JoinCluster()
             join.token = shown.token
             join.managers = [other.address]
-            ask(node, .joinCluster(join)) { _ in }
+            sendRequest(node, .joinCluster(join)) { _ in }
         }
     }
 
     /// Sends a request; after a refusal, the next step retries it or tries something else.
-    private func ask(
+    private func sendRequest(
         _ node: SimulatedNode, _ operation: Operation, done: @escaping (SimulatedClient.Answer) -> Void
     ) {
-        guard let process = node.client() else { return }
+        guard let process = node.clientProcess() else { return }
         var request = Request()
         request.id = RequestID(random: &world.random)
         request.operation = operation
         isAsking = true
         _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { [self] answer in
             isAsking = false
-            if case .failure(let failure) = answer { cluster.note("operator: \(failure.message)") }
+            if case .failure(let failure) = answer { cluster.noteInStory("operator: \(failure.message)") }
             done(answer)
         }
     }
@@ -159,13 +159,13 @@ extension ClusterSimulation {
     func move(_ node: SimulatedNode) {
         node.losePower()
         node.host.move()
-        note("\(node.host.name) is at \(node.host.address) from now on")
+        noteInStory("\(node.host.name) is at \(node.host.address) from now on")
         planRestart(of: node, within: 3_000_000)
     }
 
     func loseDisk(of node: SimulatedNode) {
         crashes += 1
-        note("\(node.host.name) loses its disk")
+        noteInStory("\(node.host.name) loses its disk")
         node.loseDisk()
         planRestart(of: node, within: 3_000_000)
     }

@@ -15,12 +15,12 @@ final class SimulatedReader {
 
     private var world: SimulatedWorld { cluster.world }
 
-    func begin() { world.plan(after: 10_000 + world.below(cluster.thinking)) { [self] in look() } }
+    func planRead() { world.plan(after: 10_000 + world.below(cluster.thinking)) { [self] in readSecret() } }
 
-    private func look() {
+    private func readSecret() {
         // Mostly a secret that is still changing, occasionally a removed one.
         let names = cluster.users.flatMap { $0.named.suffix(6) }
-        guard !names.isEmpty, let process = world.pick(cluster.managers).client() else { return begin() }
+        guard !names.isEmpty, let process = world.pick(cluster.managers).clientProcess() else { return planRead() }
         let name = world.pick(names)
         var request = Request()
         request.id = RequestID(random: &world.random)
@@ -28,14 +28,14 @@ final class SimulatedReader {
         var list = ListObjects()
         list.references = [name]
         request.operation = .listSecrets(list)
-        let ticket = cluster.history.begin(name, client: number, .read)
+        let ticket = cluster.history.recordRequest(name, client: number, .read)
         _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { [self] answer in
-            cluster.history.end(ticket, Self.told(answer))
-            begin()
+            cluster.history.recordAnswer(ticket, Self.historyAnswer(answer))
+            planRead()
         }
     }
 
-    private static func told(_ answer: SimulatedClient.Answer) -> History.Answer {
+    private static func historyAnswer(_ answer: SimulatedClient.Answer) -> History.Answer {
         switch answer {
         case .success(let reply):
             guard case .secrets(let list)? = reply.result, let shown = list.secrets.first else { return .unknown }

@@ -53,22 +53,22 @@ final class SimulatedUser {
 
     private var world: SimulatedWorld { cluster.world }
 
-    func begin() { world.plan(after: world.below(500_000)) { [self] in act() } }
+    func planFirstRequest() { world.plan(after: world.below(500_000)) { [self] in sendNextRequest() } }
 
-    private func act() {
+    private func sendNextRequest() {
         guard !isEnding, isIdle else { return }
         isIdle = false
-        var asked = choose()
-        cluster.note("user \(number) asks: \(asked.what)")
+        var asked = chooseRequest()
+        cluster.noteInStory("user \(number) asks: \(asked.what)")
         if let (secret, request) = asked.change {
-            asked.ticket = cluster.history.begin(secret, client: number, request)
+            asked.ticket = cluster.history.recordRequest(secret, client: number, request)
         }
-        ask(asked)
+        sendRequest(asked)
     }
 
     // MARK: - Requests
 
-    private func choose() -> Asked {
+    private func chooseRequest() -> Asked {
         cluster.load == .all ? chooseAny() : chooseUpdate()
     }
 
@@ -123,7 +123,9 @@ final class SimulatedUser {
             request: request(.putSecret(put)), what: "create secret \(name)",
             done: { [self] reply in
                 secrets.append((name, 1, bytes))
-                if reply.version > 1 { cluster.fault("secret \(name) is new and has version \(reply.version)") }
+                if reply.version > 1 {
+                    cluster.recordViolation("secret \(name) is new and has version \(reply.version)")
+                }
             }, refusals: [], change: (name, .create))
     }
 
@@ -138,7 +140,8 @@ final class SimulatedUser {
             done: { [self] reply in
                 secrets[place] = (name, version + 1, bytes)
                 guard reply.version == version + 1 else {
-                    return cluster.fault("version \(version) of \(name) was followed by \(reply.version) (S5)")
+                    return cluster.recordViolation(
+                        "version \(version) of \(name) was followed by \(reply.version) (S5)")
                 }
             }, refusals: [], change: (name, .update(expected: 0)))
     }
@@ -152,7 +155,7 @@ final class SimulatedUser {
             done: { [self] _ in
                 secrets.remove(at: place)
                 if let user = services.first(where: { $0.believed.secrets.contains(name) }) {
-                    cluster.fault("S3: secret \(name) was removed while \(user.name) used it")
+                    cluster.recordViolation("S3: secret \(name) was removed while \(user.name) used it")
                 }
             }, refusals: [.conflict], change: (name, .remove))
     }
@@ -247,31 +250,31 @@ final class SimulatedUser {
 
     // MARK: - Asking
 
-    private func ask(_ asked: Asked) {
-        guard let process = world.pick(cluster.managers).client() else { return again(asked) }
+    private func sendRequest(_ asked: Asked) {
+        guard let process = world.pick(cluster.managers).clientProcess() else { return retryRequest(asked) }
         let began = world.now
         _ = SimulatedClient(process, socket: SimulatedNode.socket, asked.request) { [self] answer in
             if cluster.isCalm { checkCalm(answer, asked, after: world.now - began) }
             switch answer {
             case .success(let reply):
                 cluster.acknowledged += 1
-                if let ticket = asked.ticket { cluster.history.end(ticket, Self.told(reply, asked)) }
+                if let ticket = asked.ticket { cluster.history.recordAnswer(ticket, Self.historyAnswer(reply, asked)) }
                 asked.done(reply)
-                settled(asked, "done")
-            case .failure(let failure) where Self.isOpen(failure.code): again(asked)
+                finishRequest(asked, "done")
+            case .failure(let failure) where Self.isOutcomeUnknown(failure.code): retryRequest(asked)
             case .failure(let failure):
                 if let ticket = asked.ticket {
-                    cluster.history.end(ticket, failure.code == .conflict ? .conflict : .absent)
+                    cluster.history.recordAnswer(ticket, failure.code == .conflict ? .conflict : .absent)
                 }
-                settled(asked, failure.message)
+                finishRequest(asked, failure.message)
                 guard asked.refusals.contains(failure.code) else {
-                    return cluster.fault("\"\(asked.what)\" was refused: \(failure.message) \(failure.why)")
+                    return cluster.recordViolation("\"\(asked.what)\" was refused: \(failure.message) \(failure.why)")
                 }
             }
         }
     }
 
-    private static func told(_ reply: Reply, _ asked: Asked) -> History.Answer {
+    private static func historyAnswer(_ reply: Reply, _ asked: Asked) -> History.Answer {
         asked.change?.request == .remove
             ? .removed(revision: reply.index.rawValue)
             : .present(version: reply.version, revision: reply.index.rawValue)
@@ -280,24 +283,24 @@ final class SimulatedUser {
     /// Checks that, without faults, a request is answered promptly at the first attempt.
     private func checkCalm(_ answer: SimulatedClient.Answer, _ asked: Asked, after microseconds: UInt64) {
         var isAnswered = true
-        if case .failure(let failure) = answer { isAnswered = !Self.isOpen(failure.code) }
+        if case .failure(let failure) = answer { isAnswered = !Self.isOutcomeUnknown(failure.code) }
         guard !isAnswered || microseconds > 1_000_000 else { return }
-        cluster.fault("\"\(asked.what)\" is not answered within a second, and nothing is wrong")
+        cluster.recordViolation("\"\(asked.what)\" is not answered within a second, and nothing is wrong")
     }
 
     /// Whether the request may or may not have been executed.
-    private static func isOpen(_ code: FailureCode) -> Bool {
+    private static func isOutcomeUnknown(_ code: FailureCode) -> Bool {
         // A node that has just left answers `denied`, since it is not a manager.
         [.unavailable, .timedOut, .notLeader, .denied, .unknownOutcome].contains(code)
     }
 
-    private func again(_ asked: Asked) {
-        world.plan(after: 20_000 + world.below(200_000)) { [self] in ask(asked) }
+    private func retryRequest(_ asked: Asked) {
+        world.plan(after: 20_000 + world.below(200_000)) { [self] in sendRequest(asked) }
     }
 
-    private func settled(_ asked: Asked, _ how: String) {
-        cluster.note("user \(number): \(asked.what): \(how)")
+    private func finishRequest(_ asked: Asked, _ how: String) {
+        cluster.noteInStory("user \(number): \(asked.what): \(how)")
         isIdle = true
-        world.plan(after: 10_000 + world.below(cluster.thinking)) { [self] in act() }
+        world.plan(after: 10_000 + world.below(cluster.thinking)) { [self] in sendNextRequest() }
     }
 }

@@ -2,7 +2,7 @@ import Model
 import Raft
 
 extension ConsensusSimulation {
-    mutating func elected(_ member: MemberID, _ term: Term) throws(Failure) {
+    mutating func checkElection(_ member: MemberID, _ term: Term) throws(Failure) {
         counts.elections += 1
         if let other = leaders[term], other != member { throw fail("R1: \(other) and \(member) lead \(term)") }
         leaders[term] = member
@@ -133,7 +133,7 @@ extension ConsensusSimulation {
     }
 
     /// Records a granted pre-vote, and checks that its sender is not hearing from a leader.
-    mutating func noteChance(_ message: RaftMessage) throws(Failure) {
+    mutating func notePreVote(_ message: RaftMessage) throws(Failure) {
         guard message.kind == .preVoteResponse, !message.refused else { return }
         let host = hosts[place(message.from)]
         // Ten ticks, by the fastest clock.
@@ -145,7 +145,7 @@ extension ConsensusSimulation {
 
     mutating func noteVote(_ message: RaftMessage) throws(Failure) {
         guard let choice = Votes.choice(in: message) else { return }
-        if let what = votes.note(message) { throw fail(what) }
+        if let what = votes.recordVote(message) { throw fail(what) }
         let stored = hosts[place(message.from)].disk.hardState
         guard stored.term > message.term || (stored.term == message.term && stored.vote == choice) else {
             throw fail("R2: \(message.from) votes for \(choice) in \(message.term), but the vote is not on its disk")

@@ -3,7 +3,7 @@ import Model
 import Raft
 
 // Disk faults: disks fill up and lose stored data. A majority may lose data at once, but never an entry's last copy:
-// `isFound` is checked before every loss.
+// `hasSurvivingCopy` is checked before every loss.
 extension ConsensusSimulation {
     mutating func synchronise(_ member: MemberID) throws(Failure) {
         let at = place(member)
@@ -11,15 +11,15 @@ extension ConsensusSimulation {
         switch hosts[at].disk.synchronise() {
         case .done(let batch):
             // The file beside the log, written with each batch.
-            for known in hosts[at].core!.known { hosts[at].disk.note(known.member, at: known.position) }
+            for known in hosts[at].core!.known { hosts[at].disk.recordPosition(known.member, at: known.position) }
             guard hosts[at].disk.holds(kept, term: settled[Int(kept.rawValue)]) else {
                 throw fail("R6: \(member) acknowledged \(kept), which is committed, but its disk has lost it")
             }
-            for message in batch.messages { try send(message) }
+            for message in batch.messages { try sendMessage(message) }
             try step(member, .persisted(batch.id))
         case .promised(let term, let messages):
             hosts[at].owed += 1
-            for message in messages { try send(message) }
+            for message in messages { try sendMessage(message) }
             try step(member, .promised(term))
         case .nothing: hosts[at].owed += 1
         }
@@ -50,7 +50,7 @@ extension ConsensusSimulation {
     }
 
     /// Injects the final fault: one member restarts without a part of its log, under a stable leader.
-    mutating func loseLast() throws(Failure) {
+    mutating func injectFinalLoss() throws(Failure) {
         guard let leader = hosts.compactMap(\.core).first(where: \.hasCommittedOwnTerm),
             let member = leader.configuration.members.last(where: { $0 != leader.id }), isUp(member)
         else { return }
@@ -70,7 +70,7 @@ extension ConsensusSimulation {
     mutating func damageDisk(of member: MemberID) {
         let disk = hosts[place(member)].disk
         let first = disk.entries.first { $0.index > disk.mark.index }?.index
-        guard disk.position > LogPosition(), isFound(disk.position, without: member) else { return }
+        guard disk.position > LogPosition(), hasSurvivingCopy(disk.position, without: member) else { return }
         counts.damages += 1
         hosts[place(member)].lose()
         if let first, random.next() % 8 != 0 {
@@ -89,7 +89,7 @@ extension ConsensusSimulation {
     mutating func restoreBackup(of member: MemberID) -> Bool {
         let disk = hosts[place(member)].disk
         guard let backup = hosts[place(member)].backup, backup.position < disk.position, disk.hardState.doubt == nil,
-            isFound(disk.position, without: member)
+            hasSurvivingCopy(disk.position, without: member)
         else { return false }
         let witness = hosts.indices.first { other in
             guard let core = hosts[other].core, core.id != member, !isCut(core.id, member),
@@ -109,7 +109,7 @@ extension ConsensusSimulation {
 
     /// Whether some undamaged voter has all committed entries, and a log at least as long as any that was lost,
     /// including `lost`. Members in doubt can then elect that voter.
-    private func isFound(_ lost: LogPosition, without member: MemberID) -> Bool {
+    private func hasSurvivingCopy(_ lost: LogPosition, without member: MemberID) -> Bool {
         let newest = Index(UInt64(settled.count - 1))
         var farthest = lost
         var configuration = (position: LogPosition(), value: Configuration())

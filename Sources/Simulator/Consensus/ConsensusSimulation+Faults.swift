@@ -15,9 +15,9 @@ extension ConsensusSimulation {
 
     // MARK: - Network
 
-    mutating func send(_ message: RaftMessage) throws(Failure) {
+    mutating func sendMessage(_ message: RaftMessage) throws(Failure) {
         try noteVote(message)
-        try noteChance(message)
+        try notePreVote(message)
         let from = place(message.from)
         // A term that was sent after a write must survive a restart.
         if message.kind == .vote || message.kind == .voteResponse || message.kind == .appendResponse {
@@ -33,7 +33,7 @@ extension ConsensusSimulation {
         guard place(message.to) < hosts.count else { return }
         if message.kind == .reminder {
             // The first message on a new channel: nothing overtakes it.
-            if isUp(message.to), !isCut(message.from, message.to) { try hear(message) }
+            if isUp(message.to), !isCut(message.from, message.to) { try deliverMessage(message) }
             return
         }
         if random.next() % 100 < loss { return }
@@ -47,10 +47,10 @@ extension ConsensusSimulation {
     }
 
     /// Heals all cuts, and opens the channels that they blocked.
-    private mutating func mend() throws(Failure) {
+    private mutating func healCuts() throws(Failure) {
         let old = cuts
         cuts.removeAll()
-        for cut in old { try reach(from: cut.from, to: cut.to) }
+        for cut in old { try openChannel(from: cut.from, to: cut.to) }
         for message in held { schedule.plan(at: schedule.now + 1 + random.next() % 300, .deliver(message)) }
         held.removeAll()
     }
@@ -62,7 +62,7 @@ extension ConsensusSimulation {
         return true
     }
 
-    private mutating func reach(from: MemberID, to: MemberID) throws(Failure) {
+    private mutating func openChannel(from: MemberID, to: MemberID) throws(Failure) {
         guard from != to, isUp(from), isUp(to), !isCut(from, to) else { return }
         // The previous channel was lost, which may have gone unnoticed.
         if random.next() % 2 == 0 { try step(from, .unreachable(to)) }
@@ -74,13 +74,13 @@ extension ConsensusSimulation {
     mutating func boot(_ member: MemberID, mark: SnapshotMark) {
         precondition(place(member) == hosts.count, "members are numbered from 1")
         hosts.append(Host(core: nil, disk: SimulatedLog(mark: mark)))
-        start(member)
+        startCore(member)
     }
 
-    private mutating func start(_ member: MemberID) {
+    private mutating func startCore(_ member: MemberID) {
         let at = place(member)
         hosts[at].life += 1
-        hosts[at].disk.start()
+        hosts[at].disk.countStart()
         let disk = hosts[at].disk
         hosts[at].applied = disk.mark.index
         hosts[at].hash = disk.state
@@ -105,11 +105,11 @@ extension ConsensusSimulation {
             default: break
             }
         }
-        start(member)
+        startCore(member)
         if hosts[place(member)].disk.isFull { try step(member, .room(false)) }
         for other in hosts.indices.map({ MemberID(UInt64($0 + 1)) }) {
-            try reach(from: other, to: member)
-            try reach(from: member, to: other)
+            try openChannel(from: other, to: member)
+            try openChannel(from: member, to: other)
         }
         // Only the others know the lost position, so their reminder is stored before the next fault may strike.
         if isOldCopy {
@@ -136,13 +136,13 @@ extension ConsensusSimulation {
     /// Resumes a member and sends it requests: a leader that was deposed meanwhile must not answer them wrongly.
     mutating func resume(_ member: MemberID) throws(Failure) {
         hosts[place(member)].expects = schedule.now
-        if isUp(member) { try ask(member) }
+        if isUp(member) { try sendClientRequests(member) }
     }
 
     /// Sends the member a read and perhaps a proposal, as clients do that know no better leader.
-    mutating func ask(_ member: MemberID) throws(Failure) {
+    mutating func sendClientRequests(_ member: MemberID) throws(Failure) {
         noteDeposed(member)
-        try read(at: member)
+        try requestRead(at: member)
         if random.next() % 2 == 0 { try propose(at: member) }
     }
 
@@ -162,7 +162,7 @@ extension ConsensusSimulation {
             try makeRoom(at: member)
             if hosts[host].core == nil { try restart(member) }
         }
-        try mend()
+        try healCuts()
         guard random.next() % 2 == 0 else { return }
         let candidate = anyMember()
         guard canMiss(candidate) else { return }
@@ -180,7 +180,7 @@ extension ConsensusSimulation {
         hosts.compactMap(\.core).allSatisfy { core in
             var index = core.first - 1
             while index <= core.last {
-                guard core.configuration(at: index).result(of: { $0 != member }) == .won else { return false }
+                guard core.configuration(at: index).voteResult(of: { $0 != member }) == .won else { return false }
                 index = index.next
             }
             return core.doubt == nil
@@ -195,7 +195,7 @@ extension ConsensusSimulation {
         return leaders.isEmpty ? nil : MemberID(UInt64(leaders[Int(random.next() % UInt64(leaders.count))] + 1))
     }
 
-    mutating func act() throws(Failure) {
+    mutating func takeRandomAction() throws(Failure) {
         let leader = anyLeader()
         if isHealed {
             if let leader { try propose(at: leader) }
@@ -219,12 +219,12 @@ extension ConsensusSimulation {
             cuts.append((member, other))
             if random.next() % 2 == 0 { cuts.append((other, member)) }
         case 2: cut(member)
-        case 3, 4, 5: try mend()
+        case 3, 4, 5: try healCuts()
         case 6: hosts[place(member)].isSlow.toggle()
         case 7, 8: if isUp { try compact(member) }
         case 9, 10, 16, 17: if let leader { try changeMembers(at: leader) }
         case 11: if let leader { try step(leader, .transfer(to: nil, context: 0)) }
-        case 12, 13, 14: if isUp { try read(at: member) }
+        case 12, 13, 14: if isUp { try requestRead(at: member) }
         case 15: if let leader { try step(leader, .unreachable(member)) }
         case 18, 19, 20: if let leader { try leaveBehind(member, leader) }
         default:
@@ -265,7 +265,7 @@ extension ConsensusSimulation {
         try step(member, .propose(Offer(context: nextOffer, body: body)))
     }
 
-    mutating func read(at member: MemberID) throws(Failure) {
+    mutating func requestRead(at member: MemberID) throws(Failure) {
         nextOffer += 1
         reads[nextOffer] = Index(UInt64(settled.count - 1))
         try step(member, .read(context: nextOffer))
@@ -375,7 +375,7 @@ extension ConsensusSimulation {
     }
 
     /// Ends a transfer, successfully or not, and tells the sender the outcome.
-    mutating func receive(_ transfer: Transfer) throws(Failure) {
+    mutating func finishTransfer(_ transfer: Transfer) throws(Failure) {
         let (mark, to) = (transfer.mark, transfer.to)
         let isLost =
             isCut(transfer.from, to) || !isAlive(to, transfer.receiverLife) || (!isHealed && random.next() % 4 == 0)

@@ -178,36 +178,36 @@ package struct ConsensusSimulation {
         while steps < limit { try advance() }
         try heal()
         if missing == .none, random.next() % 2 == 0 {
-            try pass(random.next() % 3000)
-            try loseLast()
+            try advanceMilliseconds(random.next() % 3000)
+            try injectFinalLoss()
         }
         let goal = UInt64(committed.count)
         let end = schedule.now + 60_000
         while schedule.now < end {
             try advance()
-            if steps % 64 == 0, agrees(beyond: goal) { return try rest() }
+            if steps % 64 == 0, agrees(beyond: goal) { return try checkStability() }
         }
         throw fail("no agreement 60 s after everything was healed: \(picture)")
     }
 
     /// Checks that without faults the leader stays, even if removed members do not know of their removal, and that all
     /// reads are answered.
-    private mutating func rest() throws(Failure) {
+    private mutating func checkStability() throws(Failure) {
         // A handover that was requested earlier may still complete.
-        try pass(2000)
+        try advanceMilliseconds(2000)
         let (term, answered) = (newestTerm, counts.reads)
         // A removed member may still believe in a leader, which no longer answers it.
         let members = hosts.compactMap(\.core).first { $0.hasCommittedOwnTerm }?.configuration.members ?? []
         let readers = members.filter { $0 != missing }
-        for reader in readers { try read(at: reader) }
-        try pass(3000)
+        for reader in readers { try requestRead(at: reader) }
+        try advanceMilliseconds(3000)
         guard newestTerm == term else { throw fail("nothing went wrong, and \(newestTerm) came after \(term)") }
         guard counts.reads >= answered + readers.count else {
             throw fail("\(counts.reads - answered) of \(readers.count) reads were answered")
         }
     }
 
-    private mutating func pass(_ milliseconds: UInt64) throws(Failure) {
+    private mutating func advanceMilliseconds(_ milliseconds: UInt64) throws(Failure) {
         let end = schedule.now + milliseconds
         while schedule.now < end { try advance() }
     }
@@ -215,7 +215,7 @@ package struct ConsensusSimulation {
     // MARK: - One event
 
     private mutating func advance() throws(Failure) {
-        guard let event = schedule.next() else { throw fail("nothing is planned") }
+        guard let event = schedule.popNextEvent() else { throw fail("nothing is planned") }
         steps += 1
         switch event {
         case .tick(let member, let life):
@@ -226,7 +226,7 @@ package struct ConsensusSimulation {
             try checkQuorum(of: member)
         case .deliver(let message):
             guard isUp(message.to), !isHeld(message), !postpones(event, at: message.to) else { return }
-            try hear(message)
+            try deliverMessage(message)
         case .synchronised(let member, let life):
             guard isAlive(member, life), !postpones(event, at: member) else { return }
             try synchronise(member)
@@ -236,7 +236,7 @@ package struct ConsensusSimulation {
             guard index > hosts[place(member)].core!.applied else { return }
             let hash = committed[Int(index.rawValue)].hash
             try step(member, .applied(index, stateHash: hash))
-        case .snapshot(let transfer): try receive(transfer)
+        case .snapshot(let transfer): try finishTransfer(transfer)
         case .outcome(let transfer, let isThere):
             guard isAlive(transfer.from, transfer.life), !postpones(event, at: transfer.from) else { return }
             hosts[place(transfer.from)].offered[transfer.to] = nil
@@ -250,10 +250,10 @@ package struct ConsensusSimulation {
             guard isUp(leader), !postpones(event, at: leader) else { return }
             try compact(leader)
             try step(leader, .unreachable(member))
-        case .ask(let member): if isUp(member), !postpones(event, at: member) { try ask(member) }
+        case .ask(let member): if isUp(member), !postpones(event, at: member) { try sendClientRequests(member) }
         case .act:
             schedule.plan(at: schedule.now + 20 + random.next() % 200, .act)
-            try act()
+            try takeRandomAction()
         }
         if steps % 256 == 0 { try checkLogs() }
     }
@@ -266,7 +266,7 @@ package struct ConsensusSimulation {
         return true
     }
 
-    mutating func hear(_ message: RaftMessage) throws(Failure) {
+    mutating func deliverMessage(_ message: RaftMessage) throws(Failure) {
         if message.kind == .appendResponse, !message.refused { hosts[place(message.to)].offered[message.from] = nil }
         hosts[place(message.to)].heard[message.from] = schedule.now
         if message.kind == .append || message.kind == .heartbeat, message.term >= hosts[place(message.to)].core!.term {
@@ -307,12 +307,12 @@ package struct ConsensusSimulation {
     private mutating func carryOut(_ effect: Consensus.Effect, of member: MemberID) throws(Failure) {
         let at = place(member)
         switch effect {
-        case .send(let message): try send(message)
+        case .send(let message): try sendMessage(message)
         case .persist(let batch):
             if let mark = batch.snapshot {
                 // At startup, the batch names the snapshot that the disk already has.
                 let isKnown = mark.index == hosts[at].disk.mark.index
-                hosts[at].disk.receive(state: isKnown ? hosts[at].disk.state : hosts[at].received)
+                hosts[at].disk.stageSnapshot(state: isKnown ? hosts[at].disk.state : hosts[at].received)
             }
             hosts[at].disk.write(batch)
             let delay = hosts[at].isSlow ? 20 + random.next() % 400 : 1 + random.next() % 5
@@ -348,7 +348,7 @@ package struct ConsensusSimulation {
                 throw fail("R8: \(member) changes the members at \(index) and has not heard a majority of them")
             }
             counts.changes += 1
-        case .changed(.leader, let term, _): try elected(member, term)
+        case .changed(.leader, let term, _): try checkElection(member, term)
         case .compare(let index, let hash):
             guard committed[Int(index.rawValue)].hash == hash else { throw fail("state differs at \(index)") }
         case .readable(let context, let index):

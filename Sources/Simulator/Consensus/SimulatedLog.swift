@@ -50,22 +50,22 @@ package struct SimulatedLog {
 
     // MARK: - Writing
 
-    package mutating func start() { life += 1 }
+    package mutating func countStart() { life += 1 }
 
     package mutating func write(_ batch: Consensus.Batch) { queue.append(batch) }
 
-    package mutating func note(_ member: MemberID, at position: LogPosition) { known[member] = position }
+    package mutating func recordPosition(_ member: MemberID, at position: LogPosition) { known[member] = position }
 
     /// The oldest write becomes durable, if there is room for it.
     package mutating func synchronise() -> Outcome {
         guard let oldest = queue.first else { return .nothing }
-        if isFull, !oldest.entries.isEmpty { return promise() }
+        if isFull, !oldest.entries.isEmpty { return storeHardStates() }
         queue.removeFirst()
-        keep(oldest, entries: oldest.entries.count)
+        storeBatch(oldest, entries: oldest.entries.count)
         return .done(oldest)
     }
 
-    private mutating func promise() -> Outcome {
+    private mutating func storeHardStates() -> Outcome {
         var newest: HardState?
         var messages: [RaftMessage] = []
         for place in queue.indices {
@@ -75,7 +75,7 @@ package struct SimulatedLog {
             queue[place].messages.removeAll { !$0.waitsForEntries }
         }
         guard let newest else { return .nothing }
-        keep(newest)
+        storeHardState(newest)
         return .promised(newest.term, messages)
     }
 
@@ -87,10 +87,10 @@ package struct SimulatedLog {
     }
 
     /// Sets the state of the snapshot that a batch brings; called before the batch completes.
-    package mutating func receive(state newState: UInt64) { arriving = newState }
+    package mutating func stageSnapshot(state newState: UInt64) { arriving = newState }
     private var arriving: UInt64 = 0
 
-    private mutating func keep(_ state: HardState) {
+    private mutating func storeHardState(_ state: HardState) {
         precondition(state.term >= hardState.term, "R2: disk has term \(hardState.term), then \(state.term)")
         precondition(
             state.term > hardState.term || hardState.vote == .none || hardState.vote == state.vote,
@@ -98,8 +98,8 @@ package struct SimulatedLog {
         hardState = state
     }
 
-    private mutating func keep(_ batch: Consensus.Batch, entries count: Int) {
-        if let state = batch.hardState { keep(state) }
+    private mutating func storeBatch(_ batch: Consensus.Batch, entries count: Int) {
+        if let state = batch.hardState { storeHardState(state) }
         if let snapshot = batch.snapshot {
             mark = snapshot
             state = arriving
@@ -129,12 +129,12 @@ package struct SimulatedLog {
     package mutating func crash(_ random: inout SplitMix) -> Bool {
         let fitting = isFull ? queue.firstIndex { !$0.entries.isEmpty } ?? queue.count : queue.count
         let kept = Int(random.next() % UInt64(fitting + 1))
-        for batch in queue.prefix(kept) { keep(batch, entries: batch.entries.count) }
+        for batch in queue.prefix(kept) { storeBatch(batch, entries: batch.entries.count) }
         defer { queue.removeAll() }
         guard kept < fitting, random.next() % 2 == 0 else { return false }
         let batch = queue[kept]
         let count = Int(random.next() % UInt64(batch.entries.count + 1))
-        keep(batch, entries: count)
+        storeBatch(batch, entries: count)
         return count < batch.entries.count
     }
 

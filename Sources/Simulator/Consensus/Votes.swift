@@ -23,7 +23,7 @@ struct Votes {
     }
 
     /// Records the vote in `message`, if any, and returns the violation that it causes, if any.
-    mutating func note(_ message: RaftMessage) -> String? {
+    mutating func recordVote(_ message: RaftMessage) -> String? {
         guard let choice = Self.choice(in: message) else { return nil }
         let earlier = choices.updateValue(choice, forKey: Ballot(voter: message.from, term: message.term))
         guard let earlier, earlier != choice else { return nil }

@@ -8,7 +8,7 @@ import Store
 // MARK: - After every event
 
 extension MemberSimulation {
-    func check(_ node: SimulatedMember) {
+    func checkMember(_ node: SimulatedMember) {
         guard let member = node.member, node.steps != member.steps else { return }
         node.steps = member.steps
         let consensus = member.consensus
@@ -19,15 +19,17 @@ extension MemberSimulation {
         if consensus.isLeader, let other = leaders.updateValue(node.host.place, forKey: consensus.term),
             other != node.host.place
         {
-            fault("R1: \(members[other].host.name) and \(node.host.name) lead term \(consensus.term)")
+            recordViolation("R1: \(members[other].host.name) and \(node.host.name) lead term \(consensus.term)")
         }
         let store = member.store
         guard store.index != node.index else { return }
         node.index = store.index
         if let known = states.updateValue(store.stateHash, forKey: store.index), known != store.stateHash {
-            fault("S1: \(node.host.name) has another state at \(store.index)")
+            recordViolation("S1: \(node.host.name) has another state at \(store.index)")
         }
-        if store.index.rawValue.isMultiple(of: 16), let rule = store.fault() { fault("\(node.host.name): \(rule)") }
+        if store.index.rawValue.isMultiple(of: 16), let rule = store.brokenInvariant() {
+            recordViolation("\(node.host.name): \(rule)")
+        }
     }
 
     /// Checks that nothing is written after a torn end found at startup, for as long as that segment exists (L3).
@@ -39,7 +41,7 @@ extension MemberSimulation {
             switch item {
             case .record(let record):
                 guard let old, record.file == old.file, record.offset >= old.offset else { return }
-                fault("L3: \(node.host.name) wrote behind the torn end of \(old.file)")
+                recordViolation("L3: \(node.host.name) wrote behind the torn end of \(old.file)")
             case .torn(let file, let offset):
                 node.tornEnd = (file, offset)
                 if file != old?.file { torn += 1 }
@@ -53,11 +55,11 @@ extension MemberSimulation {
     func checkStart(_ node: SimulatedMember, _ consensus: Consensus) {
         let position = consensus.position
         if !node.isDamaged, position < node.durable {
-            fault("L1: \(node.host.name) had \(node.durable) on its disk, and has \(position)")
+            recordViolation("L1: \(node.host.name) had \(node.durable) on its disk, and has \(position)")
         }
         let reached = max(node.durable, node.lost ?? node.durable)
         if max(position, consensus.doubt ?? position) < reached {
-            fault("L6: \(node.host.name) had \(reached), has \(position) and reports no loss")
+            recordViolation("L6: \(node.host.name) had \(reached), has \(position) and reports no loss")
         }
         node.durable = consensus.durablePosition
         node.lost = position < reached ? reached : nil
@@ -65,6 +67,6 @@ extension MemberSimulation {
     }
 
     func noteVote(_ message: RaftMessage) {
-        if let what = votes.note(message) { fault(what) }
+        if let what = votes.recordVote(message) { recordViolation(what) }
     }
 }

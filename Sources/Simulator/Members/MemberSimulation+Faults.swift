@@ -10,12 +10,12 @@ extension MemberSimulation {
     func planFault() {
         world.plan(after: 20_000 + world.below(longestPeace)) { [self] in
             guard !isHealed else { return }
-            act()
+            injectFault()
             planFault()
         }
     }
 
-    private func act() {
+    private func injectFault() {
         let node = world.pick(members)
         let host = node.host
         switch world.pick(faults) {
@@ -28,23 +28,23 @@ extension MemberSimulation {
         case 6: for member in members { restart(member) }
         case 7, 8: isolate(node)
         case 9, 10, 11, 12:
-            note("all cuts are healed")
+            noteInStory("all cuts are healed")
             world.cuts = []
         case 13, 14:
             host.diskDelay = host.diskDelay == 0 ? 500 + world.below(60_000) : 0
-            note("\(host.name) has a disk delay of \(host.diskDelay) us")
-        case 15, 16: fill(node)
+            noteInStory("\(host.name) has a disk delay of \(host.diskDelay) us")
+        case 15, 16: toggleFullDisk(node)
         case 17: world.isRough.toggle()
         case 18, 19: pause(node)
         case 20, 21: leaveBehind(node)
         default:
             let spare = members.filter(mayLose)
-            if !spare.isEmpty { damage(world.pick(spare)) }
+            if !spare.isEmpty { damageMemberLog(world.pick(spare)) }
         }
     }
 
     func isolate(_ node: SimulatedMember) {
-        note("\(node.host.name) is cut off")
+        noteInStory("\(node.host.name) is cut off")
         for other in members.indices where other != node.host.place {
             world.cuts.insert([node.host.place, other])
             if world.below(4) != 0 { world.cuts.insert([other, node.host.place]) }
@@ -55,7 +55,7 @@ extension MemberSimulation {
     private func leaveBehind(_ node: SimulatedMember) {
         guard node.process != nil else { return }
         crashes += 1
-        note("\(node.host.name) is killed, and stays away")
+        noteInStory("\(node.host.name) is killed, and stays away")
         node.kill()
         node.isRestartPlanned = true
         world.plan(after: 1_000_000 + world.below(1_000_000)) { [self] in
@@ -68,43 +68,43 @@ extension MemberSimulation {
     private func pause(_ node: SimulatedMember) {
         guard let process = node.process else { return }
         let length = 100_000 + world.below(world.pick([500_000, 3_000_000]))
-        note("\(node.host.name) stands still for \(length / 1000) ms")
+        noteInStory("\(node.host.name) stands still for \(length / 1000) ms")
         process.pause(for: length)
     }
 
     private func crash(_ node: SimulatedMember, _ how: String, _ body: (SimulatedMember) -> Void) {
         guard node.process != nil else { return }
         crashes += 1
-        note("\(node.host.name) \(how)")
+        noteInStory("\(node.host.name) \(how)")
         body(node)
         planRestart(of: node)
     }
 
     private func restart(_ node: SimulatedMember) {
         guard node.process != nil else { return }
-        note("\(node.host.name) is stopped cleanly")
+        noteInStory("\(node.host.name) is stopped cleanly")
         node.stop { [self] in planRestart(of: node) }
     }
 
     /// Handles a member that died in a disk operation.
-    func gone(_ node: SimulatedMember) {
+    func handleMemberDeath(_ node: SimulatedMember) {
         crashes += 1
-        note("\(node.host.name) died in a disk operation\(node.host.isUp ? "" : ", with its power")")
+        noteInStory("\(node.host.name) died in a disk operation\(node.host.isUp ? "" : ", with its power")")
         node.forget()
         planRestart(of: node)
     }
 
     /// Handles a member whose process gave up, perhaps after a power loss during startup.
-    func ended(_ node: SimulatedMember) {
+    func handleFatalExit(_ node: SimulatedMember) {
         if node.host.diskFault == .error, world.below(2) == 0 {
             // The disk responds again, and its cache treats data as stored that never was.
-            node.host.keepDisk()
+            node.host.cancelDiskFault()
         }
         if node.host.files.disk.hasFailed {
             node.losePower()
-            return gone(node)
+            return handleMemberDeath(node)
         }
-        note("\(node.host.name) has ended")
+        noteInStory("\(node.host.name) has ended")
         node.kill()
         planRestart(of: node)
     }
@@ -118,7 +118,7 @@ extension MemberSimulation {
     private func planBoot(of node: SimulatedMember, after microseconds: UInt64) {
         world.plan(after: microseconds) { [self] in
             guard node.isRestartPlanned else { return }
-            note("\(node.host.name) starts")
+            noteInStory("\(node.host.name) starts")
             // The fault may persist; but damage is detected before anything else is lost.
             if !isHealed, world.below(3) == 0 {
                 node.host.failDisk(within: 30, node.isDamaged ? .kill : world.pick([.power, .kill, .error]))
@@ -135,19 +135,19 @@ extension MemberSimulation {
 
     /// Fills the disk, or frees it again. Sometimes space remains for one more segment, or for less; or for everything
     /// but segments, so that snapshots are taken while entries wait.
-    private func fill(_ node: SimulatedMember) {
+    private func toggleFullDisk(_ node: SimulatedMember) {
         let disk = node.host.files.disk
         if disk.capacity != .max || disk.refused != nil {
             (disk.capacity, disk.refused) = (.max, nil)
-            return note("the disk of \(node.host.name) has space again")
+            return noteInStory("the disk of \(node.host.name) has space again")
         }
         if world.below(2) == 0 {
             disk.refused = "/spare-"
-            note("the disk of \(node.host.name) has no space for segments")
+            noteInStory("the disk of \(node.host.name) has no space for segments")
             if world.below(3) == 0 { isolate(node) }
         } else {
             disk.capacity = .max - disk.freeBytes + Int(world.below(world.pick([65_536, 200_000])))
-            note("the disk of \(node.host.name) is full")
+            noteInStory("the disk of \(node.host.name) is full")
         }
     }
 
@@ -171,18 +171,18 @@ extension MemberSimulation {
     }
 
     /// Kills a member and corrupts its log while it is down.
-    func damage(_ node: SimulatedMember) {
+    func damageMemberLog(_ node: SimulatedMember) {
         damages += 1
         crashes += 1
-        note("\(node.host.name) is killed, and its log is damaged")
+        noteInStory("\(node.host.name) is killed, and its log is damaged")
         node.kill()
-        node.keepDisk()
-        if world.below(4) == 0 { node.damageHeaderAfterPowerCut() } else { node.damage() }
+        node.cancelDiskFault()
+        if world.below(4) == 0 { node.damageHeaderAfterPowerCut() } else { node.damageCutOrLog() }
         planRestart(of: node)
     }
 
     func heal() {
-        note("all is healed")
+        noteInStory("all is healed")
         isHealed = true
         world.cuts = []
         world.isRough = false
@@ -191,7 +191,7 @@ extension MemberSimulation {
             node.process?.resume()
             node.host.files.disk.capacity = .max
             node.host.files.disk.refused = nil
-            node.keepDisk()
+            node.cancelDiskFault()
             node.boot()
         }
     }

@@ -11,7 +11,7 @@ extension MemberSimulation {
     /// Plays sequences of faults that chance alone seldom produces. Each begins and ends with members that agree.
     func playScenes() throws(ClusterSimulation.Failure) {
         try overruleLeader()
-        try goOnWithout(world.pick(members))
+        try checkProgressWithout(world.pick(members))
         try chaseSnapshots(by: world.pick(members))
         try loseEnd(of: world.pick(members))
         if seed.isMultiple(of: 8) { try loseAllSnapshots() }
@@ -22,23 +22,23 @@ extension MemberSimulation {
     private func overruleLeader() throws(ClusterSimulation.Failure) {
         guard let old = leader, mayLose(old) else { return }
         isolate(old)
-        change(at: old)
+        proposeChange(at: old)
         try pass(milliseconds: 3000)
         heal()
         try settle()
-        if let leader { for _ in 0...world.below(60) { change(at: leader) } }
+        if let leader { for _ in 0...world.below(60) { proposeChange(at: leader) } }
         try settle()
         guard mayLose(old) else { return }
-        damage(old)
+        damageMemberLog(old)
         old.bootThroughKills()
         try settle()
     }
 
     /// Checks that clients are answered again; a majority must not need a member that is down or has a full disk.
-    private func goOnWithout(_ node: SimulatedMember) throws(ClusterSimulation.Failure) {
-        if leader?.member?.consensus.configuration.result(of: { $0 != node.id }) == .won {
+    private func checkProgressWithout(_ node: SimulatedMember) throws(ClusterSimulation.Failure) {
+        if leader?.member?.consensus.configuration.voteResult(of: { $0 != node.id }) == .won {
             let disk = node.host.files.disk
-            note("the others go on without \(node.host.name)")
+            noteInStory("the others go on without \(node.host.name)")
             if world.below(2) == 0 { node.kill() } else { disk.capacity = .max - disk.freeBytes }
         }
         let (goal, last) = (acknowledged + 300, world.now + 60_000_000)
@@ -46,7 +46,7 @@ extension MemberSimulation {
         while acknowledged < goal {
             guard world.now < last else { throw failure("clients get no answers without \(node.host.name)") }
             if world.now >= next, let leader {
-                change(at: leader)
+                proposeChange(at: leader)
                 next = world.now + 20_000
             }
             try advance()
@@ -62,7 +62,7 @@ extension MemberSimulation {
         for step in 0..<60 {
             if step % 20 == 0 { isolate(node) }
             if step % 20 == 8 { world.cuts = [] }
-            if let leader { for _ in 0..<15 { change(at: leader) } }
+            if let leader { for _ in 0..<15 { proposeChange(at: leader) } }
             try pass(milliseconds: 100)
         }
         heal()
@@ -74,7 +74,7 @@ extension MemberSimulation {
         try pass(milliseconds: 1000)
         guard mayLose(node) else { return }
         damages += 1
-        note("\(node.host.name) loses its power, and the end of its log")
+        noteInStory("\(node.host.name) loses its power, and the end of its log")
         node.damageEndAfterPowerCut()
         heal()
         try settle()
@@ -83,7 +83,7 @@ extension MemberSimulation {
     /// Damages every snapshot of an idle cluster, and restarts all members some minutes later.
     private func loseAllSnapshots() throws(ClusterSimulation.Failure) {
         try pass(milliseconds: 1000)
-        note("all snapshots are damaged")
+        noteInStory("all snapshots are damaged")
         let damaged = members.compactMap { $0.member?.persistence.named }
         for node in members { node.damageSnapshots() }
         // Waits for a scrub, allowing for the longest backoff that a full disk may have caused.

@@ -107,7 +107,7 @@ package final class MemberSimulation {
 
     func settle() throws(ClusterSimulation.Failure) {
         let last = world.now + 60_000_000
-        while let what = unrest() {
+        while let what = unsettledReason() {
             guard world.now < last else { throw failure("no agreement a minute after all was healed: \(what)") }
             try advance()
         }
@@ -115,15 +115,15 @@ package final class MemberSimulation {
 
     func advance() throws(ClusterSimulation.Failure) {
         let process = world.advance()
-        for line in log.take() { note(line) }
-        if let process { check(members[process.host.place]) }
+        for line in log.drainLines() { noteInStory(line) }
+        if let process { checkMember(members[process.host.place]) }
         if let firstFault { throw failure(firstFault) }
-        for member in members where member.hasVanished { gone(member) }
+        for member in members where member.hasVanished { handleMemberDeath(member) }
     }
 
-    func fault(_ what: String) { firstFault = firstFault ?? what }
+    func recordViolation(_ what: String) { firstFault = firstFault ?? what }
 
-    func note(_ line: @autoclosure () -> String) {
+    func noteInStory(_ line: @autoclosure () -> String) {
         story.append("\(world.now / 1000) ms: \(line())")
         if isTraced, let last = story.last { print(last) }
         if story.count > 400 { story.removeFirst(200) }
@@ -147,7 +147,7 @@ package final class MemberSimulation {
 
     private func planLoad() {
         world.plan(after: 2000 + world.below(200_000)) { [self] in
-            if !isHealed { load() }
+            if !isHealed { generateLoad() }
             for member in members where member.tornEnd != nil { checkSegments(of: member) }
             planLoad()
         }
@@ -155,11 +155,11 @@ package final class MemberSimulation {
 
     var leader: SimulatedMember? { members.first { $0.member?.consensus.hasCommittedOwnTerm == true } }
 
-    private func load() {
-        if world.below(4) == 0 { read(at: world.pick(members)) }
+    private func generateLoad() {
+        if world.below(4) == 0 { requestRead(at: world.pick(members)) }
         guard let leader else { return }
         if world.below(10) == 0 { changeMembers(at: leader) }
-        for _ in 0..<(world.below(8) == 0 ? 60 : 1 + world.below(6)) { change(at: leader) }
+        for _ in 0..<(world.below(8) == 0 ? 60 : 1 + world.below(6)) { proposeChange(at: leader) }
     }
 
     /// Voters become learners, and learners voters, often several at once.
@@ -171,18 +171,20 @@ package final class MemberSimulation {
             wishes.append(.addLearner(voter))
             count -= 1
         }
-        if !wishes.isEmpty { leader.change(wishes) }
+        if !wishes.isEmpty { leader.changeMembers(wishes) }
     }
 
     /// Checks that a member's read reflects every change acknowledged before, if the member answers at all.
-    private func read(at member: SimulatedMember) {
+    private func requestRead(at member: SimulatedMember) {
         let known = told
-        member.read { [self] index in
-            if index < known { fault("\(member.host.name) answers a read at \(index), older than write \(known)") }
+        member.requestRead { [self] index in
+            if index < known {
+                recordViolation("\(member.host.name) answers a read at \(index), older than write \(known)")
+            }
         }
     }
 
-    func change(at leader: SimulatedMember) {
+    func proposeChange(at leader: SimulatedMember) {
         guard let store = leader.member?.store else { return }
         nextRequest += 1
         var proposal = Proposal()
@@ -209,21 +211,21 @@ package final class MemberSimulation {
             proposal.command = .updateSecret(command)
         }
         openRequests += 1
-        ask(KnownRequest(proposal, sealed, id), at: leader)
+        sendUntilAnswered(KnownRequest(proposal, sealed, id), at: leader)
     }
 
     /// Sends a request to the leader, and again after a while, until its outcome is known; it may be answered twice.
-    private func ask(_ request: KnownRequest, at leader: SimulatedMember?) {
-        leader?.propose(request.proposal, request.sealed) { [self] applied in answered(request, applied) }
+    private func sendUntilAnswered(_ request: KnownRequest, at leader: SimulatedMember?) {
+        leader?.propose(request.proposal, request.sealed) { [self] applied in recordOutcome(request, applied) }
         world.plan(after: 200_000 + world.below(2_000_000)) { [self] in
-            if request.outcome == nil { ask(request, at: self.leader) }
+            if request.outcome == nil { sendUntilAnswered(request, at: self.leader) }
         }
     }
 
-    private func answered(_ request: KnownRequest, _ applied: Applied) {
+    private func recordOutcome(_ request: KnownRequest, _ applied: Applied) {
         let outcome = applied.outcome
         if let earlier = request.outcome {
-            if earlier != outcome { fault("S5: \(request.proposal.request) was answered in two ways") }
+            if earlier != outcome { recordViolation("S5: \(request.proposal.request) was answered in two ways") }
             return
         }
         request.outcome = outcome
@@ -233,7 +235,7 @@ package final class MemberSimulation {
         acknowledged += 1
         versions[request.secret, default: 0] += 1
         if outcome.id != (unsafe request.secret.withUnsafeBytes { unsafe Bytes($0) }) {
-            fault("a change of \(request.secret) is answered with the outcome of another")
+            recordViolation("a change of \(request.secret) is answered with the outcome of another")
         }
     }
 
@@ -257,7 +259,7 @@ package final class MemberSimulation {
     // MARK: - At rest
 
     /// Why the members do not agree, or which data is missing; `nil` if all is well.
-    private func unrest() -> String? {
+    private func unsettledReason() -> String? {
         guard let leader = leader?.member else { return "there is no leader" }
         for member in members {
             guard let own = member.member else { return "\(member.host.name) does not run" }
@@ -271,7 +273,7 @@ package final class MemberSimulation {
         for id in versions.keys.sorted() {
             let held = leader.store.secrets[id]?.current?.number ?? 0
             if held != versions[id] {
-                fault("S5: clients made \(versions[id] ?? 0) versions of \(id), and there are \(held)")
+                recordViolation("S5: clients made \(versions[id] ?? 0) versions of \(id), and there are \(held)")
             }
         }
         return nil
@@ -282,7 +284,7 @@ package final class MemberSimulation {
 final class LogLines: @unchecked Sendable {
     private var lines: [String] = []
     func add(_ line: String) { lines.append(line) }
-    func take() -> [String] {
+    func drainLines() -> [String] {
         guard !lines.isEmpty else { return [] }
         defer { lines = [] }
         return lines

@@ -58,7 +58,7 @@ final class SimulatedMember: SimulatedLife {
 
     func boot() {
         guard process == nil else { return }
-        let process = begin()
+        let process = startProcess()
         let identity = LogIdentity(
             cluster: Self.cluster, member: id, incarnation: Incarnation(high: 3, low: id.rawValue))
         simulation.checkSegments(of: self)
@@ -71,16 +71,16 @@ final class SimulatedMember: SimulatedLife {
                 self.member = member
                 simulation.checkStart(self, member.consensus)
                 if let file = member.damage?.file, file.hasPrefix("seg-"), !maySeeDamage {
-                    simulation.fault(
+                    simulation.recordViolation(
                         "L7: \(host.name) finds \(file) damaged, although the log already continues past every damage")
                 }
                 member.events = self
-                member.start()
+                member.startTicking()
             } catch {
-                fatal(error)
+                haltProcess(error)
             }
         }
-        for other in simulation.members where other !== self { meet(other) }
+        for other in simulation.members where other !== self { reconnect(other) }
     }
 
     /// Boots repeatedly, killed at the first sync, then at the second, and so on, until a new segment continues after
@@ -93,7 +93,7 @@ final class SimulatedMember: SimulatedLife {
             if hasVanished { forget() }
             syncs += 1
         }
-        host.keepDisk()
+        host.cancelDiskFault()
         boot()
     }
 
@@ -102,12 +102,12 @@ final class SimulatedMember: SimulatedLife {
     }
 
     /// Replaces a lost channel between two members; each then sends the other a reminder.
-    private func meet(_ other: SimulatedMember) {
+    private func reconnect(_ other: SimulatedMember) {
         for (one, two) in [(self, other), (other, self)] {
             guard let process = one.process else { continue }
             world.plan(after: 1000 + world.below(200_000), in: process) {
-                one.member?.unreachable(two.id)
-                one.member?.reached(two.id)
+                one.member?.memberUnreachable(two.id)
+                one.member?.memberReached(two.id)
             }
         }
     }
@@ -115,21 +115,21 @@ final class SimulatedMember: SimulatedLife {
     func propose(_ proposal: Proposal, _ sealed: Bytes, done: @escaping (Applied) -> Void) {
         guard let process, process.isAlive else { return }
         world.plan(after: 10, in: process) { [self] in
-            member?.propose(proposal, sealed: sealed) { result in
+            member?.proposeEntry(proposal, sealed: sealed) { result in
                 if case .success(let applied) = result { done(applied) }
             }
         }
     }
 
-    func change(_ wishes: [MemberChange]) {
+    func changeMembers(_ wishes: [MemberChange]) {
         guard let process, process.isAlive else { return }
-        world.plan(after: 10, in: process) { [self] in member?.change(wishes) { _ in } }
+        world.plan(after: 10, in: process) { [self] in member?.changeMembers(wishes) { _ in } }
     }
 
-    func read(done: @escaping (Index) -> Void) {
+    func requestRead(done: @escaping (Index) -> Void) {
         guard let process, process.isAlive else { return }
         world.plan(after: 10, in: process) { [self] in
-            member?.read { result in
+            member?.readIndex { result in
                 if case .success(let index) = result { done(index) }
             }
         }
@@ -138,11 +138,11 @@ final class SimulatedMember: SimulatedLife {
     // MARK: - Stops and damage
 
     /// Stops the member cleanly.
-    func stop(_ done: @escaping () -> Void) { stop(by: { [member] in member?.stop($0) }, done) }
+    func stop(_ done: @escaping () -> Void) { stop(by: { [member] in member?.stopMember($0) }, done) }
 
     /// Corrupts the log while the member is down: often at a truncation record, since the records before and after it
     /// contradict each other.
-    func damage() {
+    func damageCutOrLog() {
         // Recorded afterwards, since the damage may remove the newest segment.
         defer { noteDamage() }
         let cuts = records.filter { $0.content?.truncateAfter != nil }
@@ -202,15 +202,15 @@ final class SimulatedMember: SimulatedLife {
 // MARK: - The member's events
 
 extension SimulatedMember: MemberEvents {
-    func send(_ message: RaftMessage) {
+    func sendRaftMessage(_ message: RaftMessage) {
         simulation.noteVote(message)
         let target = simulation.members[Int(message.to.rawValue) - 1]
         guard let process = target.process, process.isAlive, !world.isCut(host, target.host) else { return }
         if !simulation.isHealed, world.below(100) == 0 { return }
-        world.plan(after: world.delay(message.encodedSize), in: process) { target.member?.received(message) }
+        world.plan(after: world.delay(message.encodedSize), in: process) { target.member?.receiveRaftMessage(message) }
     }
 
-    func bulk(to id: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
+    func openSnapshotChannel(to id: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
         let target = simulation.members[Int(id.rawValue) - 1]
         guard let process else { return done(nil) }
         // Occasionally dialling takes as long as many entries do.
@@ -228,18 +228,18 @@ extension SimulatedMember: MemberEvents {
         return near
     }
 
-    func applied(_ applied: Applied) {}
-    func restored() { simulation.installs += 1 }
-    func changed(_ role: Consensus.Role, _ term: Term, leader: MemberID) {}
+    func entryApplied(_ applied: Applied) {}
+    func storeRestored() { simulation.installs += 1 }
+    func roleChanged(_ role: Consensus.Role, _ term: Term, leader: MemberID) {}
 
-    func fatal(_ failure: Model.Failure) {
+    func haltProcess(_ failure: Model.Failure) {
         // A failing or full disk is an expected fault: the service manager tries again.
         if host.diskFault == nil, failure.code != .unavailable {
-            simulation.fault("\(host.name) can't go on: \(failure.message): \(failure.why)")
+            simulation.recordViolation("\(host.name) can't go on: \(failure.message): \(failure.why)")
         }
         let process = process
         world.plan(after: 0) { [self] in
-            if self.process === process { simulation.ended(self) }
+            if self.process === process { simulation.handleFatalExit(self) }
         }
     }
 }
@@ -283,7 +283,7 @@ final class SimulatedChannel: SnapshotChannel {
     func heldBytes(of stream: UInt32) -> Int { max(0, (lent[stream] ?? 0) - 1 << 20) }
     func closeStream(_ stream: UInt32) { lent[stream] = nil }
 
-    func send(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
+    func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
         guard isOpen, let other, let process = other.owner.process, process.isAlive else { return }
         if type == .snapshotChunk { lent[stream, default: 0] += body.count }
         let world = process.world
@@ -293,22 +293,22 @@ final class SimulatedChannel: SnapshotChannel {
             guard let self, let other, other.isOpen, let transfers = other.owner.member?.transfers else { return }
             // A cut breaks the connection, as it eventually does on Linux.
             if world.isCut(owner.host, other.owner.host) { return close() }
-            other.take(type, stream, body, transfers) { [weak self] in self?.lent[stream]? -= body.count }
+            other.handleFrame(type, stream, body, transfers) { [weak self] in self?.lent[stream]? -= body.count }
         }
     }
 
-    private func take(
+    private func handleFrame(
         _ type: FrameType, _ stream: UInt32, _ body: Bytes, _ transfers: SnapshotTransfers,
         consumed: @escaping () -> Void
     ) {
         if let offer = try? SnapshotOffer.decode(body), type == .snapshotOffer {
-            transfers.offered(offer, from: other?.owner.id ?? .none, self, stream)
+            transfers.receiveOffer(offer, from: other?.owner.id ?? .none, self, stream)
         } else if let chunk = try? SnapshotChunk.decode(body), type == .snapshotChunk {
-            transfers.received(chunk, self, stream, consumed: consumed)
+            transfers.receiveChunk(chunk, self, stream, consumed: consumed)
         } else if let answer = try? SnapshotAnswer.decode(body), type == .snapshotAnswer {
-            transfers.answered(answer, self, stream)
+            transfers.receiveAnswer(answer, self, stream)
         } else {
-            transfers.closed(self, stream: stream)
+            transfers.streamsClosed(self, stream: stream)
         }
     }
 
@@ -317,7 +317,7 @@ final class SimulatedChannel: SnapshotChannel {
         guard isOpen else { return }
         isOpen = false
         if let process = owner.process, process.isAlive {
-            process.world.plan(after: 100, in: process) { [self] in owner.member?.transfers.closed(self) }
+            process.world.plan(after: 100, in: process) { [self] in owner.member?.transfers.streamsClosed(self) }
         }
         other?.close()
     }

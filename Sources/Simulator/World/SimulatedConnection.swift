@@ -68,7 +68,7 @@ final class SimulatedConnection: Connection {
 
     // MARK: - The owner's calls
 
-    func start(_ events: any ConnectionEvents) {
+    func startEvents(_ events: any ConnectionEvents) {
         precondition(!isStarted, "started twice")
         self.events = events
         isStarted = true
@@ -99,7 +99,7 @@ final class SimulatedConnection: Connection {
         deliverSoon()
     }
 
-    func end() {
+    func endWriting() {
         guard !isEnded, !isClosed else { return }
         isEnded = true
         flushSoon()
@@ -110,7 +110,7 @@ final class SimulatedConnection: Connection {
         flush(isLast: true)
         if !isEnded { transmit(.end) }
         isEnded = true
-        finish(.closed)
+        finishClosing(.closed)
     }
 
     func abort() {
@@ -118,7 +118,7 @@ final class SimulatedConnection: Connection {
         unsent = []
         pendingBytes = 0
         transmit(.reset)
-        finish(.closed)
+        finishClosing(.closed)
     }
 
     // MARK: - Closing
@@ -140,7 +140,7 @@ final class SimulatedConnection: Connection {
         isClosed = true
     }
 
-    func forget() {
+    func discardState() {
         isClosed = true
         events = nil
         inbox = []
@@ -150,10 +150,10 @@ final class SimulatedConnection: Connection {
     private func fail(_ code: Int32) {
         guard !isClosed else { return }
         wire = []
-        finish(.failed(SystemError("use", "\(peer)", code: code, detail: "error \(code)")))
+        finishClosing(.failed(SystemError("use", "\(peer)", code: code, detail: "error \(code)")))
     }
 
-    private func finish(_ reason: CloseReason) {
+    private func finishClosing(_ reason: CloseReason) {
         isClosed = true
         inbox = []
         process.connections.removeAll { $0 === self }
@@ -201,40 +201,40 @@ final class SimulatedConnection: Connection {
 
     private func transmit(_ segment: Segment) {
         wire.append(segment)
-        carry()
+        carryNextSegment()
     }
 
     /// Carries the first segment to the other end; the next one follows it, so none overtakes another.
-    private func carry() {
+    private func carryNextSegment() {
         guard !isWireBusy, let first = wire.first else { return }
         isWireBusy = true
         var bytes = 0
         if case .data(let data) = first { bytes = data.count }
-        world.plan(after: isBetweenHosts ? world.delay(bytes) : 10) { [self] in arrive() }
+        world.plan(after: isBetweenHosts ? world.delay(bytes) : 10) { [self] in segmentArrived() }
     }
 
-    private func arrive() {
+    private func segmentArrived() {
         isWireBusy = false
         guard let target = otherProcess?.host, process.host.isUp, !wire.isEmpty else { return }
         // A segment that does not get through is retransmitted indefinitely.
         let isLost = !target.isUp || world.isCut(process.host, target)
         guard !isLost else {
             isWireBusy = true
-            return world.plan(after: 200_000) { [self] in arrive() }
+            return world.plan(after: 200_000) { [self] in segmentArrived() }
         }
         let segment = wire.removeFirst()
-        carry()
+        carryNextSegment()
         guard let other, !other.isClosed else {
             // The other end is closed: its kernel answers with a reset.
             if case .data = segment { world.plan(after: world.delay(0)) { [self] in fail(ECONNRESET) } }
             return
         }
-        other.receive(segment)
+        other.receiveSegment(segment)
     }
 
     // MARK: - Receiving
 
-    private func receive(_ segment: Segment) {
+    private func receiveSegment(_ segment: Segment) {
         if case .reset = segment { return fail(ECONNRESET) }
         if case .data(let bytes) = segment, world.isRough, bytes.count > 1, world.below(4) == 0 {
             let cut = 1 + Int(world.below(UInt64(bytes.count - 1)))
@@ -250,11 +250,11 @@ final class SimulatedConnection: Connection {
         isDelivering = true
         world.plan(after: 0, in: process) { [self] in
             isDelivering = false
-            deliver()
+            deliverNextSegment()
         }
     }
 
-    private func deliver() {
+    private func deliverNextSegment() {
         guard !isPaused, !isClosed, !inbox.isEmpty else { return }
         switch inbox.removeFirst() {
         case .data(let bytes):

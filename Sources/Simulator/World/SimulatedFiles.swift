@@ -45,7 +45,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
         temporary += 1
         let name = "\(path).new-\(temporary)"
         try at("replace", path) { () throws(FileError) in
-            let file = try disk.make(name)
+            let file = try disk.createEmptyFile(name)
             unsafe try Self.borrow(content) { (bytes) throws(FileError) in
                 unsafe try disk.write(file, at: 0, bytes)
             }
@@ -60,7 +60,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
     ) throws(SystemError) {
         try at("create", path) { () throws(FileError) in
             guard (try? disk.file(path)) == nil else { throw .failed(code: EEXIST) }
-            let file = try disk.make(path)
+            let file = try disk.createEmptyFile(path)
             unsafe try content.borrow { (bytes) throws(FileError) in unsafe try disk.write(file, at: 0, bytes) }
         }
     }
@@ -104,7 +104,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
     package func remove(_ path: String) throws(SystemError) -> Bool {
         if directories.contains(path) {
             guard try list(path).isEmpty else { throw Self.error("remove", path, ENOTEMPTY) }
-            forget(path)
+            dropDirectory(path)
             return true
         }
         guard (try? disk.file(path)) != nil else { return false }
@@ -118,11 +118,11 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
             let inner = "\(path)/\(name)"
             if directories.contains(inner) { try removeTree(inner) } else { _ = try remove(inner) }
         }
-        forget(path)
+        dropDirectory(path)
     }
 
     /// Drops a removed directory: its files never come back, not even in a new directory of that name.
-    private func forget(_ directory: String) {
+    private func dropDirectory(_ directory: String) {
         directories.remove(directory)
         disk.storeNames(in: directory)
     }
@@ -139,7 +139,7 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
 
     package func open(_ path: String, create: Bool) throws(SystemError) -> any OpenFile {
         let file = try at("open", path) { () throws(FileError) in
-            if create, (try? disk.file(path)) == nil { return try disk.make(path) }
+            if create, (try? disk.file(path)) == nil { return try disk.createEmptyFile(path) }
             return try disk.file(path)
         }
         return SimulatedOpenFile(disk, file, path)

@@ -77,7 +77,7 @@ package final class SimulatedHost {
         return process
     }
 
-    func ended(_ process: SimulatedProcess) {
+    func removeProcess(_ process: SimulatedProcess) {
         processes.removeAll { $0 === process }
         files.releaseLocks()
     }
@@ -102,7 +102,7 @@ package final class SimulatedHost {
         switch diskFault {
         case .power: losePower()
         case .kill:
-            keepDisk()
+            cancelDiskFault()
             process.kill()
         case .error: return false
         }
@@ -110,9 +110,9 @@ package final class SimulatedHost {
     }
 
     /// Cancels any planned fault, so that the disk works again.
-    func keepDisk() {
+    func cancelDiskFault() {
         diskFault = nil
-        files.disk.mend()
+        files.disk.clearFailures()
     }
 
     package func powerOn() { isUp = true }

@@ -16,7 +16,7 @@ class SimulatedLife {
     var hasVanished: Bool { process != nil && !isRunning }
 
     /// Starts a new process, and powers the host on if necessary.
-    func begin() -> SimulatedProcess {
+    func startProcess() -> SimulatedProcess {
         isRestartPlanned = false
         if !host.isUp { host.powerOn() }
         let process = host.makeProcess()
@@ -35,9 +35,9 @@ class SimulatedLife {
     }
 
     /// Cancels any planned disk fault; a disk that has already failed gets a power cycle first.
-    func keepDisk() {
+    func cancelDiskFault() {
         if host.files.disk.hasFailed { losePower() }
-        host.keepDisk()
+        host.cancelDiskFault()
     }
 
     /// Stops the process cleanly.
@@ -79,7 +79,7 @@ extension SimulatedLife {
 
     /// Whether a majority is left without `id`, in the configuration that `other` knows.
     static func canDoWithout(_ id: MemberID, _ other: Member) -> Bool {
-        other.consensus.configuration.result(of: { $0 != id }) == .won
+        other.consensus.configuration.voteResult(of: { $0 != id }) == .won
     }
 
     /// Damages a file of the log or a snapshot while nothing runs: one bit flips, its end becomes zeros, a page can't be
@@ -101,7 +101,7 @@ extension SimulatedLife {
             var changed = content
             changed.replaceSubrange(place..., with: repeatElement(0, count: changed.count - place))
             disk.replace(segment, with: changed)
-        case 1: disk.spoil(segment, place / 4096 * 4096..<place / 4096 * 4096 + 4096)
+        case 1: disk.makeUnreadable(segment, place / 4096 * 4096..<place / 4096 * 4096 + 4096)
         case 2: disk.replace(segment, with: nil)
         default: disk.flip(segment, at: place, mask: 1 << UInt8(host.world.below(8)))
         }

@@ -21,7 +21,7 @@ extension SimulatedProcess: Network {
         _ address: SocketAddress, timeout: Duration, done: @escaping (Result<any Connection, SystemError>) -> Void
     ) -> any Dialing {
         let dialing = SimulatedDialing(self, address, done)
-        dialing.begin(timeout)
+        dialing.startDial(timeout)
         return dialing
     }
 
@@ -63,7 +63,7 @@ private final class SimulatedDialing: Dialing {
         self.done = done
     }
 
-    func begin(_ timeout: Duration) {
+    func startDial(_ timeout: Duration) {
         let world = process.world
         world.plan(after: timeout.milliseconds * 1000, in: process) { self.fail(ETIMEDOUT) }
         let target: SimulatedHost? =
@@ -73,12 +73,12 @@ private final class SimulatedDialing: Dialing {
             }
         guard let target else { return fail(EHOSTUNREACH, after: 100) }
         let way = target === process.host ? 20 : world.delay(0)
-        world.plan(after: way) { [self] in arrive(at: target, after: way) }
+        world.plan(after: way) { [self] in dialArrived(at: target, after: way) }
     }
 
     func cancel() { fail(ECANCELED, after: 0) }
 
-    private func arrive(at target: SimulatedHost, after way: UInt64) {
+    private func dialArrived(at target: SimulatedHost, after way: UInt64) {
         let world = process.world
         guard process.isAlive, done != nil, target.isUp, !world.isCut(process.host, target) else { return }
         guard let listener = target.listeners[address], listener.process.isAlive else {

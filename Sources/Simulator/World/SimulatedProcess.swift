@@ -71,7 +71,7 @@ package final class SimulatedProcess: Environment {
     }
 
     /// Postpones a turn if the process is stalled; returns whether it did.
-    func holds(_ run: @escaping () -> Void) -> Bool {
+    func postponesTurn(_ run: @escaping () -> Void) -> Bool {
         guard pausedUntil > 0 else { return false }
         waiting.append(run)
         return true
@@ -82,19 +82,19 @@ package final class SimulatedProcess: Environment {
         guard isAlive else { return }
         isAlive = false
         for connection in connections { connection.processEnded() }
-        release()
-        host.ended(self)
+        releaseResources()
+        host.removeProcess(self)
     }
 
     /// Ends the process with its host; its peers are not notified.
     func vanish() {
         isAlive = false
-        release()
+        releaseResources()
     }
 
-    private func release() {
+    private func releaseResources() {
         for listener in listeners { listener.close() }
-        for connection in connections { connection.forget() }
+        for connection in connections { connection.discardState() }
         connections = []
         listeners = []
         endOfTurn = []
@@ -204,21 +204,21 @@ private final class SimulatedWorker: SerialWorker {
                 }
             }
         }
-        next()
+        startNextPiece()
     }
 
-    func finish(_ done: @escaping () -> Void) {
+    func finishThread(_ done: @escaping () -> Void) {
         queue.append { [self] _ in process.world.plan(after: 5, in: process) { done() } }
-        next()
+        startNextPiece()
     }
 
-    private func next() {
+    private func startNextPiece() {
         guard !isWorking, !queue.isEmpty else { return }
         isWorking = true
         let piece = queue.removeFirst()
         piece { [self] in
             isWorking = false
-            next()
+            startNextPiece()
         }
     }
 }

@@ -32,9 +32,9 @@ package final class SimulatedRunner: Runner {
     package init(_ process: SimulatedProcess) { self.process = process }
 
     /// Does nothing: the host keeps track of its programs.
-    package func begin(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
+    package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
 
-    package func prepare(
+    package func prepareTask(
         _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
     ) {
         world.plan(after: 100 + world.below(1000), in: process) { [self] in
@@ -45,25 +45,25 @@ package final class SimulatedRunner: Runner {
         }
     }
 
-    package func start(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+    package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         let program = SimulatedProgram(launch)
         program.events = events
         program.process = process
         host.programs[launch.task] = program
-        world.plan(after: 1000 + world.below(4000)) { [self] in run(program) }
+        world.plan(after: 1000 + world.below(4000)) { [self] in runProgram(program) }
     }
 
-    private func run(_ program: SimulatedProgram) {
+    private func runProgram(_ program: SimulatedProgram) {
         guard isHere(program), program.isAlive else { return }
         program.isStarted = true
         program.startedAt = world.now
         world.started?(host, program)
-        tell(program, .started(pid: 100))
+        notifyAgent(program, .started(pid: 100))
         guard world.below(1000) < host.failuresInThousand * 20 else { return }
-        end(program, after: world.below(20_000_000), code: 1, reason: "it failed")
+        endProgram(program, after: world.below(20_000_000), code: 1, reason: "it failed")
     }
 
-    package func adopt(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+    package func adoptTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
         let program = host.programs[launch.task]
         program?.events = events
         program?.process = process
@@ -74,17 +74,17 @@ package final class SimulatedRunner: Runner {
         }
     }
 
-    package func stop(_ task: TaskID, grace: Duration) {
+    package func stopTask(_ task: TaskID, grace: Duration) {
         guard let program = host.programs[task], program.isAlive else { return }
         if world.below(5) == 0 {
-            end(program, after: grace.milliseconds * 1000, code: 137, reason: "")
+            endProgram(program, after: grace.milliseconds * 1000, code: 137, reason: "")
         } else {
-            end(program, after: 500 + world.below(50_000), code: 143, reason: "")
+            endProgram(program, after: 500 + world.below(50_000), code: 143, reason: "")
         }
     }
 
-    package func kill(_ task: TaskID) {
-        if let program = host.programs[task], program.isAlive { end(program, after: 200, code: 137, reason: "") }
+    package func killTask(_ task: TaskID) {
+        if let program = host.programs[task], program.isAlive { endProgram(program, after: 200, code: 137, reason: "") }
     }
 
     package func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution {
@@ -104,7 +104,7 @@ package final class SimulatedRunner: Runner {
     }
 
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
-        kill(task)
+        killTask(task)
         world.plan(after: 1000 + world.below(2000), in: process) { [self] in
             host.programs[task] = nil
             done(.success(()))
@@ -113,23 +113,23 @@ package final class SimulatedRunner: Runner {
 
     private func isHere(_ program: SimulatedProgram) -> Bool { host.programs[program.launch.task] === program }
 
-    private func end(_ program: SimulatedProgram, after microseconds: UInt64, code: Int32, reason: String) {
+    private func endProgram(_ program: SimulatedProgram, after microseconds: UInt64, code: Int32, reason: String) {
         world.plan(after: microseconds) { [self] in
             guard isHere(program), program.isAlive else { return }
             program.ended = (code, reason)
-            tell(program, .ended(code: code, reason: reason))
+            notifyAgent(program, .ended(code: code, reason: reason))
         }
     }
 
     /// Sends an event to the current agent, if there is one.
-    private func tell(_ program: SimulatedProgram, _ event: TaskEvent) {
+    private func notifyAgent(_ program: SimulatedProgram, _ event: TaskEvent) {
         guard let process = program.process, process.isAlive else { return }
         world.plan(after: 50, in: process) { program.events?(event) }
     }
 }
 
 private final class NoExecution: Execution {
-    func input(_ bytes: Bytes) {}
+    func writeInput(_ bytes: Bytes) {}
     func endInput() {}
     func resize(_ size: WindowSize) {}
     func signal(_ number: Int32) {}
@@ -141,5 +141,5 @@ private final class NoExecution: Execution {
 private final class NoReading: LogReading {
     func pause() {}
     func resume() {}
-    func stop() {}
+    func stopReading() {}
 }

@@ -10,20 +10,22 @@ package final class SimulatedTaskFiles: TaskFiles {
 
     package init(_ host: SimulatedHost) { self.host = host }
 
-    package func prepare(
+    package func prepareFiles(
         _ task: TaskID, _ files: [TaskFile], required: Bool
     ) throws(SystemError) -> TaskFolders {
         host.shown[task] = [:]
-        try publish(task, files)
+        try publishFiles(task, files)
         return folders(task)
     }
 
     package func protection(of task: TaskID) -> Protection { host.shown[task] == nil ? .unspecified : protection }
 
-    package func adopt(_ task: TaskID) -> TaskFolders? { host.shown[task] == nil ? nil : folders(task) }
+    package func adoptFiles(_ task: TaskID) -> TaskFolders? { host.shown[task] == nil ? nil : folders(task) }
 
-    package func publish(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
-        guard host.shown[task] != nil else { return note("files of \(task) are published and it has no file system") }
+    package func publishFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
+        guard host.shown[task] != nil else {
+            return recordViolation("files of \(task) are published and it has no file system")
+        }
         if host.world.below(1000) < host.failuresInThousand {
             throw SystemError("publish", "\(task)", code: ENOSPC, detail: "no room beside the older ones")
         }
@@ -34,18 +36,18 @@ package final class SimulatedTaskFiles: TaskFiles {
         }
     }
 
-    package func wipe(_ task: TaskID) {
+    package func wipeFiles(_ task: TaskID) {
         if let program = host.programs[task], program.isAlive {
-            note("W2: the files of \(task) are wiped and it runs on \(host.name)")
+            recordViolation("W2: the files of \(task) are wiped and it runs on \(host.name)")
         }
         host.shown[task] = nil
     }
 
-    package func sweep(keeping tasks: [TaskID]) {
-        for task in host.shown.keys.sorted() where !tasks.contains(task) { wipe(task) }
+    package func wipeOrphanedFiles(keeping tasks: [TaskID]) {
+        for task in host.shown.keys.sorted() where !tasks.contains(task) { wipeFiles(task) }
     }
 
-    private func note(_ what: String) { host.world.wrong = host.world.wrong ?? what }
+    private func recordViolation(_ what: String) { host.world.wrong = host.world.wrong ?? what }
 
     private func folders(_ task: TaskID) -> TaskFolders {
         TaskFolders(secrets: "/m/\(task)/secrets", configs: "/m/\(task)/configs")

@@ -62,14 +62,14 @@ package final class SimulatedWorld {
 
     /// Runs the next event, and returns the process that it belongs to, if any.
     package func advance() -> SimulatedProcess? {
-        while let next = schedule.next() {
+        while let next = schedule.popNextEvent() {
             guard let process = next.process else {
                 events += 1
                 next.run()
                 return nil
             }
             guard process.isAlive else { continue }
-            if next.isTurn, process.holds(next.run) { continue }
+            if next.isTurn, process.postponesTurn(next.run) { continue }
             events += 1
             if next.isTurn { process.turn(next.run) } else { next.run() }
             return process

@@ -12,17 +12,18 @@ extension Backup {
     /// Opens every value that the store keeps, and forgets it at once; returns how many there are.
     ///
     /// - Throws: `Failure` that names the first secret whose value does not open.
-    package func openAll() throws(Failure) -> Int {
+    package func openAllValues() throws(Failure) -> Int {
         var count = 0
         for (id, secret) in store.secrets {
             for version in secret.versions {
-                _ = try open(version.sealed, id, "version \(version.number) of secret \(secret.spec?.name ?? "")")
+                _ = try openEnvelope(
+                    version.sealed, id, "version \(version.number) of secret \(secret.spec?.name ?? "")")
                 count += 1
             }
         }
         for token in store.cluster?.tokens ?? [] {
             // A token's envelope is sealed as if it were a secret whose ID is the token's handle.
-            _ = try open(token.sealed, SecretID(high: token.handle.high, low: token.handle.low), "a join token")
+            _ = try openEnvelope(token.sealed, SecretID(high: token.handle.high, low: token.handle.low), "a join token")
         }
         return count
     }
@@ -41,10 +42,10 @@ extension Backup {
             throw Failure(
                 .notFound, "the backup has no version \(version) of secret \(reference)", why: "it has \(numbers)")
         }
-        return try open(found.sealed, secret.id, "secret \(reference)")
+        return try openEnvelope(found.sealed, secret.id, "secret \(reference)")
     }
 
-    private func open(_ envelope: Bytes, _ secret: SecretID, _ name: String) throws(Failure) -> SecretBytes {
+    private func openEnvelope(_ envelope: Bytes, _ secret: SecretID, _ name: String) throws(Failure) -> SecretBytes {
         do {
             return try ValueEnvelope.decode(envelope).open(secretID: secret, clusterID: head.clusterID, keys: keys)
         } catch {
@@ -56,7 +57,7 @@ extension Backup {
     /// checked against the invariants.
     ///
     /// - Throws: the `Failure` that a real restore would have met.
-    package consuming func rehearse(random generator: inout SecureGenerator) throws(Failure) {
+    package consuming func rehearseRestore(random generator: inout SecureGenerator) throws(Failure) {
         var manager = Node()
         manager.id = NodeID(random: &generator)
         manager.role = .manager
@@ -86,7 +87,7 @@ extension Backup {
         guard store.services.count == services, store.secrets.count == secrets, store.node(manager.id) != nil else {
             throw Failure(.integrity, "a cluster restored from the backup would be incomplete")
         }
-        if let fault = store.fault() {
+        if let fault = store.brokenInvariant() {
             throw Failure(
                 .integrity, "the backup's contents are inconsistent", why: fault,
                 try: "it can be restored, but please report this")

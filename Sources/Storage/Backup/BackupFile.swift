@@ -20,7 +20,7 @@ package struct BackupHeader: Equatable, Sendable {
 
     /// - Throws: `BackupError`: `cut` for fewer bytes than a header has.
     package init(_ bytes: Bytes) throws(BackupError) {
-        let isSummed = bytes.count >= Self.byteCount && bytes.slice(Self.sumPlace).array == Self.sum(bytes)
+        let isSummed = bytes.count >= Self.byteCount && bytes.slice(Self.sumPlace).array == Self.checksum(bytes)
         guard isSummed || bytes.prefix(8).elementsEqual(Self.magic.prefix(bytes.count)) else { throw .foreign }
         guard bytes.count >= Self.byteCount else { throw .cut }
         version = bytes.word(at: 8)
@@ -50,12 +50,12 @@ package struct BackupHeader: Equatable, Sendable {
         bytes += recipient.salt.isEmpty ? Bytes([UInt8](repeating: 0, count: 16)) : recipient.salt
         bytes += recipient.key
         bytes += ephemeral.bytes
-        if version > 1 { bytes.replaceSubrange(Self.sumPlace, with: Self.sum(Bytes(bytes))) }
+        if version > 1 { bytes.replaceSubrange(Self.sumPlace, with: Self.checksum(Bytes(bytes))) }
         return Bytes(bytes)
     }
 
     /// The checksum of the bytes between magic and commitment, excluding the checksum itself.
-    private static func sum(_ header: Bytes) -> [UInt8] {
+    private static func checksum(_ header: Bytes) -> [UInt8] {
         let covered =
             header.slice(magic.count..<sumPlace.lowerBound).array + header.slice(sumPlace.upperBound..<boundBytes).array
         var sum: [UInt8] = []
@@ -64,7 +64,7 @@ package struct BackupHeader: Equatable, Sendable {
     }
 
     /// The key of this one file, from either end's private key and the other's public one.
-    func key(_ own: AgreementKey, _ other: PublicKey) throws(PrimitivesError) -> CommittedKey {
+    func deriveFileKey(_ own: AgreementKey, _ other: PublicKey) throws(PrimitivesError) -> CommittedKey {
         let context = Bytes(Array("conclave/backup/v1\0".utf8) + bound.array)
         return CommittedKey(from: try own.agree(with: other), input: context, personal: "cncl-backup")
     }

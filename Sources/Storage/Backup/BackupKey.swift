@@ -9,13 +9,13 @@ package enum BackupKey {
 
     package static func text(of key: PublicKey) -> String {
         unsafe key.withUnsafeBytes { key in
-            unsafe spell(key, "CNCLB-1-p-").borrow { unsafe String(decoding: $0, as: UTF8.self) }
+            unsafe encodeKeyText(key, "CNCLB-1-p-").borrow { unsafe String(decoding: $0, as: UTF8.self) }
         }
     }
 
     /// The private half's text, which is as secret as the key.
     package static func text(of key: AgreementKey) -> SecretBytes {
-        unsafe key.secret.borrow { unsafe spell($0, "CNCLB-1-s-") }
+        unsafe key.secret.borrow { unsafe encodeKeyText($0, "CNCLB-1-s-") }
     }
 
     /// The public key that `text` spells.
@@ -27,7 +27,7 @@ package enum BackupKey {
         }
         let bytes = Array(text.utf8)
         let key = try unsafe bytes.span.withUnsafeBytes { (text) throws(BackupError) in
-            try unsafe read(text, "CNCLB-1-P-", "a public key begins with CNCLB-1-p-")
+            try unsafe decodeKeyText(text, "CNCLB-1-P-", "a public key begins with CNCLB-1-p-")
         }
         return unsafe key.borrow { unsafe PublicKey(bytes: $0) }
     }
@@ -40,15 +40,15 @@ package enum BackupKey {
     /// - Throws: `BackupError.key`.
     package static func readSecret(_ text: borrowing SecretBytes) throws(BackupError) -> AgreementKey {
         let key = try unsafe text.borrow { (text: UnsafeRawBufferPointer) throws(BackupError) in
-            try unsafe read(text, "CNCLB-1-S-", "a private key file begins with CNCLB-1-s-")
+            try unsafe decodeKeyText(text, "CNCLB-1-S-", "a private key file begins with CNCLB-1-s-")
         }
         return AgreementKey(secret: key)
     }
 
-    private static func spell(_ key: UnsafeRawBufferPointer, _ head: String) -> SecretBytes {
+    private static func encodeKeyText(_ key: UnsafeRawBufferPointer, _ head: String) -> SecretBytes {
         let content = unsafe SecretBytes(count: 36) { content in
             unsafe content.copyMemory(from: key)
-            unsafe check(key).withUnsafeBytes { check in
+            unsafe checksum(key).withUnsafeBytes { check in
                 unsafe UnsafeMutableRawBufferPointer(rebasing: content[32...]).copyMemory(from: check)
             }
         }
@@ -60,7 +60,7 @@ package enum BackupKey {
         }
     }
 
-    private static func read(
+    private static func decodeKeyText(
         _ text: UnsafeRawBufferPointer, _ head: String, _ otherwise: String
     ) throws(BackupError) -> SecretBytes {
         var range = 0..<text.count
@@ -84,7 +84,7 @@ package enum BackupKey {
         }
         let key: SecretBytes? = unsafe content.borrow { content in
             let key = unsafe UnsafeRawBufferPointer(rebasing: content[..<32])
-            let isRight = unsafe check(key).withUnsafeBytes {
+            let isRight = unsafe checksum(key).withUnsafeBytes {
                 unsafe ConstantTime.equal($0, UnsafeRawBufferPointer(rebasing: content[32...]))
             }
             return isRight ? unsafe SecretBytes(copying: key) : nil
@@ -93,7 +93,7 @@ package enum BackupKey {
         return key
     }
 
-    private static func check(_ key: UnsafeRawBufferPointer) -> Bytes {
+    private static func checksum(_ key: UnsafeRawBufferPointer) -> Bytes {
         unsafe BLAKE2b.digest(key, personal: "cnclb-check").bytes.slice(0..<4)
     }
 }
@@ -110,7 +110,7 @@ extension BackupRecipient {
     /// By default each attempt takes a third of a second and 256 MiB, so never call this on an event loop.
     ///
     /// - Throws: `BackupError.memory`.
-    package static func make(
+    package static func makeWithKey(
         from passphrase: borrowing SecretBytes, passes: UInt32 = 3, memoryKiB: UInt32 = 256 << 10,
         random generator: inout some RandomNumberGenerator
     ) throws(BackupError) -> (BackupRecipient, AgreementKey) {
@@ -118,7 +118,7 @@ extension BackupRecipient {
         recipient.salt = Random.bytes(Passphrase.saltBytes, from: &generator)
         recipient.passes = passes
         recipient.memoryKiB = memoryKiB
-        let key = try recipient.derive(from: passphrase)
+        let key = try recipient.derivePrivateKey(from: passphrase)
         recipient.key = key.publicKey.bytes
         return (recipient, key)
     }
@@ -126,15 +126,15 @@ extension BackupRecipient {
     /// The private key that `passphrase` gives; `needsPassphrase` must hold.
     ///
     /// - Throws: `BackupError.otherKey` for another passphrase, `memory`.
-    package func open(with passphrase: borrowing SecretBytes) throws(BackupError) -> AgreementKey {
-        let derived = try derive(from: passphrase)
+    package func unlockKey(with passphrase: borrowing SecretBytes) throws(BackupError) -> AgreementKey {
+        let derived = try derivePrivateKey(from: passphrase)
         guard derived.publicKey.bytes == key else { throw .otherKey }
         return derived
     }
 
     package var needsPassphrase: Bool { !salt.isEmpty }
 
-    private func derive(from passphrase: borrowing SecretBytes) throws(BackupError) -> AgreementKey {
+    private func derivePrivateKey(from passphrase: borrowing SecretBytes) throws(BackupError) -> AgreementKey {
         guard
             let key = Passphrase.key(from: passphrase, salt: salt, passes: Int(passes), memoryKiB: Int(memoryKiB))
         else { throw .memory(kib: memoryKiB) }

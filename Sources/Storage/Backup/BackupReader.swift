@@ -32,13 +32,13 @@ package final class BackupReader: @unchecked Sendable {
     /// Takes the next bytes.
     ///
     /// - Throws: `BackupError`; the reader is unusable afterwards.
-    package func take(_ portion: Bytes) throws(BackupError) {
+    package func addPortion(_ portion: Bytes) throws(BackupError) {
         guard !isEnded || portion.isEmpty else { throw .damaged }
         pending.append(contentsOf: portion)
         var start = 0
         if seal == nil {
             guard pending.count >= BackupHeader.byteCount else { return }
-            try begin(Bytes(Array(pending.prefix(BackupHeader.byteCount))))
+            try openHeader(Bytes(Array(pending.prefix(BackupHeader.byteCount))))
             start = BackupHeader.byteCount
         }
         while pending.count - start >= BackupSeal.Frame.byteCount {
@@ -46,7 +46,7 @@ package final class BackupReader: @unchecked Sendable {
                 let frame = BackupSeal.Frame(Bytes(Array(pending[start..<start + BackupSeal.Frame.byteCount])))
             else { throw .damaged }
             guard pending.count - start >= frame.byteCount else { break }
-            try open(frame, Bytes(Array(pending[start..<start + frame.byteCount])))
+            try readChunk(frame, Bytes(Array(pending[start..<start + frame.byteCount])))
             start += frame.byteCount
         }
         pending.removeSubrange(..<start)
@@ -63,7 +63,7 @@ package final class BackupReader: @unchecked Sendable {
         }
         guard isEnded, let head, let keys else { throw .cut }
         let store: ReplicatedStore
-        do throws(StoreError) { store = try loader.finish() } catch { throw .content(error) }
+        do throws(StoreError) { store = try loader.finishLoading() } catch { throw .content(error) }
         loader = StoreLoader()
         guard let cluster = store.cluster, cluster.id == head.clusterID, store.index == head.index,
             cluster.keyringCommitment == keys.commitment.bytes, store.canBeginAnew
@@ -71,49 +71,52 @@ package final class BackupReader: @unchecked Sendable {
         return Backup(head: head, keys: keys, store: store)
     }
 
-    private func begin(_ bytes: Bytes) throws(BackupError) {
+    private func openHeader(_ bytes: Bytes) throws(BackupError) {
         let header = try BackupHeader(bytes)
         guard header.recipient.key == key.publicKey.bytes else { throw .otherKey }
         do throws(PrimitivesError) {
-            let fileKey = try header.key(key, header.ephemeral)
-            try fileKey.check(bytes.slice(104..<136))
+            let fileKey = try header.deriveFileKey(key, header.ephemeral)
+            try fileKey.checkCommitment(bytes.slice(104..<136))
             seal = BackupSeal(unsafe fileKey.key.borrow { unsafe SecretBytes(copying: $0) })
         } catch {
             throw .damaged
         }
     }
 
-    private func open(_ frame: BackupSeal.Frame, _ chunk: Bytes) throws(BackupError) {
+    private func readChunk(_ frame: BackupSeal.Frame, _ chunk: Bytes) throws(BackupError) {
         switch frame.kind {
         case .head:
-            guard head == nil, let text = text(frame, chunk), let head = try? BackupHead.decode(text) else {
+            guard head == nil, let text = openPlaintext(frame, chunk), let head = try? BackupHead.decode(text) else {
                 throw .damaged
             }
             self.head = head
         case .keys:
-            guard head != nil, keys == nil, let keys = secret(frame, chunk) else { throw .damaged }
+            guard head != nil, keys == nil, let keys = openKeyring(frame, chunk) else { throw .damaged }
             self.keys = keys
         case .deflated:
-            guard keys != nil, let text = text(frame, chunk),
+            guard keys != nil, let text = openPlaintext(frame, chunk),
                 let raw = try? inflater.inflate(text, length: frame.covers, limit: LogLimits.chunkBytes)
             else { throw .damaged }
-            try load(raw)
+            try loadStoreBytes(raw)
         case .plain:
-            guard keys != nil, frame.covers == frame.length, frame.length > 0, let text = text(frame, chunk) else {
+            guard keys != nil, frame.covers == frame.length, frame.length > 0, let text = openPlaintext(frame, chunk)
+            else {
                 throw .damaged
             }
-            try load(text)
+            try loadStoreBytes(text)
         case .end:
-            guard keys != nil, frame.length == 0, frame.covers == 0, text(frame, chunk) != nil else { throw .damaged }
+            guard keys != nil, frame.length == 0, frame.covers == 0, openPlaintext(frame, chunk) != nil else {
+                throw .damaged
+            }
             isEnded = true
         }
     }
 
-    private func load(_ text: Bytes) throws(BackupError) {
-        do throws(StoreError) { try loader.take(text) } catch { throw .content(error) }
+    private func loadStoreBytes(_ text: Bytes) throws(BackupError) {
+        do throws(StoreError) { try loader.loadPortion(text) } catch { throw .content(error) }
     }
 
-    private func text(_ frame: BackupSeal.Frame, _ chunk: Bytes) -> Bytes? {
+    private func openPlaintext(_ frame: BackupSeal.Frame, _ chunk: Bytes) -> Bytes? {
         var text = [UInt8](repeating: 0, count: frame.length)
         var isOpen = false
         unsafe text.withUnsafeMutableBytes { output in
@@ -123,7 +126,7 @@ package final class BackupReader: @unchecked Sendable {
     }
 
     /// Opens the keyring's chunk; the keys are never in ordinary memory.
-    private func secret(_ frame: BackupSeal.Frame, _ chunk: Bytes) -> ClusterKeyring? {
+    private func openKeyring(_ frame: BackupSeal.Frame, _ chunk: Bytes) -> ClusterKeyring? {
         guard frame.length > 0 else { return nil }
         let text = try? unsafe SecretBytes(count: frame.length) {
             (output: UnsafeMutableRawBufferPointer) throws(PrimitivesError) in

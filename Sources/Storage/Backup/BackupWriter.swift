@@ -30,7 +30,8 @@ package final class BackupWriter: @unchecked Sendable {
     ) throws(BackupError) {
         let ephemeral = AgreementKey(random: &generator)
         let header = BackupHeader(recipient, ephemeral: ephemeral.publicKey)
-        guard recipient.isValid, let key = PublicKey(recipient.key), let fileKey = try? header.key(ephemeral, key)
+        guard recipient.isValid, let key = PublicKey(recipient.key),
+            let fileKey = try? header.deriveFileKey(ephemeral, key)
         else {
             throw .key("it is not a safe public key")
         }
@@ -43,13 +44,13 @@ package final class BackupWriter: @unchecked Sendable {
 
     /// The next bytes of the file, at most 64 KiB; `nil`: the file is complete.
     ///
-    /// - Throws: as `SavedStore.next`; the backup must then be abandoned.
-    package func next() throws(Failure) -> Bytes? {
-        while output.count < LogLimits.chunkBytes / 2, let piece = try saved?.next() {
-            take(piece)
+    /// - Throws: as `SavedStore.nextPiece`; the backup must then be abandoned.
+    package func nextPortion() throws(Failure) -> Bytes? {
+        while output.count < LogLimits.chunkBytes / 2, let piece = try saved?.nextPiece() {
+            addPiece(piece)
         }
         if output.count < LogLimits.chunkBytes / 2, saved != nil {
-            flush()
+            flushChunk()
             unsafe seal.seal(.end, UnsafeRawBufferPointer(start: nil, count: 0), covers: 0, to: &output)
             saved = nil
         }
@@ -61,11 +62,11 @@ package final class BackupWriter: @unchecked Sendable {
     }
 
     /// Releases the store's old state, for a backup that is no longer wanted.
-    package func giveUp() { saved = nil }
+    package func abandonBackup() { saved = nil }
 
-    private func take(_ piece: SavedPiece) {
+    private func addPiece(_ piece: SavedPiece) {
         let isDeflated = !piece.isRaw && piece.bytes.count >= Self.leastDeflated
-        if isDeflated { flush() }
+        if isDeflated { flushChunk() }
         var rest = piece.bytes
         while !rest.isEmpty {
             let room = isDeflated ? LogLimits.chunkBytes : LogLimits.chunkBytes - gathered.count
@@ -75,24 +76,24 @@ package final class BackupWriter: @unchecked Sendable {
                 deflate(part)
             } else {
                 gathered.append(contentsOf: part)
-                if gathered.count == LogLimits.chunkBytes { flush() }
+                if gathered.count == LogLimits.chunkBytes { flushChunk() }
             }
         }
     }
 
     private func deflate(_ text: Bytes) {
         let deflated = deflater.deflate(text)
-        guard deflated.count < text.count else { return put(.plain, text, covers: text.count) }
-        put(.deflated, deflated, covers: text.count)
+        guard deflated.count < text.count else { return sealChunk(.plain, text, covers: text.count) }
+        sealChunk(.deflated, deflated, covers: text.count)
     }
 
-    private func flush() {
+    private func flushChunk() {
         guard !gathered.isEmpty else { return }
-        put(.plain, Bytes(gathered), covers: gathered.count)
+        sealChunk(.plain, Bytes(gathered), covers: gathered.count)
         gathered.removeAll(keepingCapacity: true)
     }
 
-    private func put(_ kind: BackupSeal.Kind, _ text: Bytes, covers: Int) {
+    private func sealChunk(_ kind: BackupSeal.Kind, _ text: Bytes, covers: Int) {
         unsafe text.withUnsafeBytes { unsafe seal.seal(kind, $0, covers: covers, to: &output) }
     }
 }

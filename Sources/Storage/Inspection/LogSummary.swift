@@ -58,10 +58,10 @@ package struct LogSummary: Sendable {
     package init(log: any SegmentFiles, snapshots: (any SegmentFiles)?, keys: LogKeys?) throws(LogError) {
         isOpen = keys != nil
         let box = Box(self)
-        try LogSurvey.walk(log, keys: keys) { box.summary.take($0) }
+        try LogSurvey.walk(log, keys: keys) { box.summary.summarise($0) }
         self = box.summary
-        try measure(log)
-        if let snapshots { try read(snapshots, keys) }
+        try measureSparesAndVoids(log)
+        if let snapshots { try summariseSnapshots(snapshots, keys) }
     }
 
     private final class Box {
@@ -69,7 +69,7 @@ package struct LogSummary: Sendable {
         init(_ summary: LogSummary) { self.summary = summary }
     }
 
-    private mutating func take(_ item: LogSurvey.Item) {
+    private mutating func summarise(_ item: LogSurvey.Item) {
         switch item {
         case .segment(let segment):
             if segments == 0 { covered = segment.firstIndex - 1 }
@@ -81,11 +81,11 @@ package struct LogSummary: Sendable {
         case .record(let record):
             records += 1
             recordBytes += record.bytes
-            if let content = record.content { take(content) }
+            if let content = record.content { summarise(content) }
         }
     }
 
-    private mutating func take(_ record: LogRecord) {
+    private mutating func summarise(_ record: LogRecord) {
         if let state = record.hardState { hardState = state }
         if let mark = record.snapshot {
             covered = max(covered, mark.index)
@@ -109,7 +109,7 @@ package struct LogSummary: Sendable {
             ?? "kind \(kind.rawValue)"
     }
 
-    private mutating func measure(_ log: any SegmentFiles) throws(LogError) {
+    private mutating func measureSparesAndVoids(_ log: any SegmentFiles) throws(LogError) {
         do throws(FileError) {
             for name in try log.list() {
                 if name.hasPrefix("spare-") { spareBytes += try log.size(name) }
@@ -120,12 +120,12 @@ package struct LogSummary: Sendable {
         }
     }
 
-    private mutating func read(_ files: any SegmentFiles, _ keys: LogKeys?) throws(LogError) {
+    private mutating func summariseSnapshots(_ files: any SegmentFiles, _ keys: LogKeys?) throws(LogError) {
         let names: [String]
         do throws(FileError) { names = try files.list() } catch { throw LogError(error, "snapshots") }
         for name in names where name.hasSuffix(".csnap") {
             do throws(LogError) {
-                let (file, bytes) = try SnapshotFile.read(name, files, keys)
+                let (file, bytes) = try SnapshotFile.verifyFile(name, files, keys)
                 snapshots.append(Snapshot(name: name, index: file.index, term: file.term, bytes: bytes))
             } catch {
                 guard case .corrupt(_, let offset) = error else { throw error }

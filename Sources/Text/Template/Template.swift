@@ -68,7 +68,7 @@ package struct Template: Sendable {
     package func fill(_ value: JSON) throws(TextError) -> String {
         var output = ""
         var evaluation = Evaluation(root: value, left: .max, isPrinted: true)
-        try evaluation.run(nodes, value, &output)
+        try evaluation.renderNodes(nodes, value, &output)
         return output
     }
 
@@ -81,7 +81,7 @@ package struct Template: Sendable {
         var output = ""
         var evaluation = Evaluation(root: value, left: left)
         defer { left = evaluation.left }
-        try evaluation.run(nodes, value, &output)
+        try evaluation.renderNodes(nodes, value, &output)
         return output
     }
 
@@ -114,33 +114,33 @@ private struct Evaluation {
     /// Whether fields are escaped on their way to the output.
     var isPrinted = false
 
-    mutating func run(_ nodes: [Template.Node], _ value: JSON, _ output: inout String) throws(TextError) {
+    mutating func renderNodes(_ nodes: [Template.Node], _ value: JSON, _ output: inout String) throws(TextError) {
         for node in nodes {
             switch node {
-            case .text(let text): try put(text, &output)
+            case .text(let text): try appendOutput(text, &output)
             case .output(let pipeline):
-                try put(TemplateFunctions.show(try evaluate(pipeline, value, escaping: isPrinted)), &output)
+                try appendOutput(TemplateFunctions.goText(try evaluate(pipeline, value, escaping: isPrinted)), &output)
             case .choice(let condition, let then, let otherwise):
                 let holds = TemplateFunctions.isTrue(try evaluate(condition, value, lenient: true))
-                try run(holds ? then : otherwise, value, &output)
+                try renderNodes(holds ? then : otherwise, value, &output)
             case .with(let condition, let then, let otherwise):
                 let inner = try evaluate(condition, value, lenient: true)
                 let holds = TemplateFunctions.isTrue(inner)
-                try run(holds ? then : otherwise, holds ? inner : value, &output)
+                try renderNodes(holds ? then : otherwise, holds ? inner : value, &output)
             case .range(let pipeline, let each, let otherwise):
                 let elements = try elements(try evaluate(pipeline, value, lenient: true))
-                for element in elements { try run(each, element, &output) }
-                if elements.isEmpty { try run(otherwise, value, &output) }
+                for element in elements { try renderNodes(each, element, &output) }
+                if elements.isEmpty { try renderNodes(otherwise, value, &output) }
             }
         }
     }
 
-    private mutating func put(_ text: String, _ output: inout String) throws(TextError) {
-        try spend(text.utf8.count)
+    private mutating func appendOutput(_ text: String, _ output: inout String) throws(TextError) {
+        try spendBudget(text.utf8.count)
         output += text
     }
 
-    private mutating func spend(_ bytes: Int) throws(TextError) {
+    private mutating func spendBudget(_ bytes: Int) throws(TextError) {
         guard bytes <= left else { throw .template("the output is too long") }
         left -= bytes
     }
@@ -151,7 +151,7 @@ private struct Evaluation {
         case .object(let object): return object.values
         case .null: return []
         case .bool, .integer, .number, .string:
-            throw .template("range needs a list, not \(TemplateFunctions.show(value))")
+            throw .template("range needs a list, not \(TemplateFunctions.goText(value))")
         }
     }
 
@@ -169,8 +169,8 @@ private struct Evaluation {
             if let result { arguments.append(result) }
             if let function = call.function {
                 // Charged before the call: a few dozen chained calls could exhaust any memory.
-                try spend(TemplateFunctions.mostBytes(function, arguments))
-                result = try TemplateFunctions.call(function, arguments)
+                try spendBudget(TemplateFunctions.mostBytes(function, arguments))
+                result = try TemplateFunctions.callFunction(function, arguments)
             } else {
                 result = arguments[0]
             }
@@ -184,25 +184,26 @@ private struct Evaluation {
         switch operand {
         case .literal(let literal): return literal
         case .field(let isRoot, let path):
-            let field = try follow(path, from: isRoot ? root : value, lenient)
+            let field = try followPath(path, from: isRoot ? root : value, lenient)
             return escaping ? field.printable : field
         case .pipeline(let pipeline, let path):
-            return try follow(path, from: try evaluate(pipeline, value, lenient: lenient, escaping: escaping), lenient)
+            return try followPath(
+                path, from: try evaluate(pipeline, value, lenient: lenient, escaping: escaping), lenient)
         }
     }
 
-    private mutating func follow(_ path: [String], from start: JSON, _ lenient: Bool) throws(TextError) -> JSON {
+    private mutating func followPath(_ path: [String], from start: JSON, _ lenient: Bool) throws(TextError) -> JSON {
         var value = start
         for name in path {
             // The lookup scans the object's keys.
-            if case .object(let object) = value { try spend(object.count) }
+            if case .object(let object) = value { try spendBudget(object.count) }
             if let next = value[name] {
                 value = next
                 continue
             }
             if lenient { return .null }
             guard case .object(let object) = value else {
-                throw .template("there is no field .\(name) in \(TemplateFunctions.show(value).truncated(to: 40))")
+                throw .template("there is no field .\(name) in \(TemplateFunctions.goText(value).truncated(to: 40))")
             }
             let known = object.isEmpty ? "none" : object.keys.map { "." + $0 }.joined(separator: " ")
             throw .template("there is no field .\(name); there are: \(known)")

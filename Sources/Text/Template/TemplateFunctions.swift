@@ -13,7 +13,7 @@ enum TemplateFunctions {
         throw .template("function \"\(name)\" not defined; there are: \(names)")
     }
 
-    static func call(_ name: String, _ arguments: [JSON]) throws(TextError) -> JSON {
+    static func callFunction(_ name: String, _ arguments: [JSON]) throws(TextError) -> JSON {
         switch name {
         case "and": return arguments.first { !isTrue($0) } ?? arguments[arguments.count - 1]
         case "or": return arguments.first(where: isTrue) ?? arguments[arguments.count - 1]
@@ -27,7 +27,7 @@ enum TemplateFunctions {
         case "json": return .string(arguments[0].text)
         case "upper": return .string(try string(name, arguments[0]).uppercased())
         case "lower": return .string(try string(name, arguments[0]).lowercased())
-        case "print": return .string(arguments.map(show).joined())
+        case "print": return .string(arguments.map(goText).joined())
         case "len": return JSON(try length(arguments[0]))
         case "index": return try index(arguments)
         case "join": return .string(try join(arguments))
@@ -44,7 +44,7 @@ enum TemplateFunctions {
     static func mostBytes(_ name: String, _ arguments: [JSON]) -> Int {
         // `index` scans only keys.
         if name == "index" { return arguments.reduce(0) { $0 + ($1.object?.count ?? 1) } }
-        let bytes = arguments.reduce(0) { $0 + self.bytes($1) }
+        let bytes = arguments.reduce(0) { $0 + self.estimatedBytes($1) }
         switch name {
         // `json` can turn one byte into six; a change of case can turn one letter into three.
         case "json": return 6 * bytes
@@ -52,19 +52,19 @@ enum TemplateFunctions {
         case "join":
             let list = arguments[0].array
             let separator = list == nil ? arguments[0] : arguments[1]
-            return bytes + self.bytes(separator) * (list ?? arguments).count
+            return bytes + self.estimatedBytes(separator) * (list ?? arguments).count
         default: return bytes
         }
     }
 
     /// The size of the strings in a value, with their punctuation.
-    private static func bytes(_ value: JSON) -> Int {
+    private static func estimatedBytes(_ value: JSON) -> Int {
         switch value {
         case .null, .bool, .integer, .number: 24
         case .string(let text): text.utf8.count + 2
-        case .array(let values): values.reduce(2) { $0 + bytes($1) + 1 }
+        case .array(let values): values.reduce(2) { $0 + estimatedBytes($1) + 1 }
         case .object(let object):
-            zip(object.keys, object.values).reduce(2) { $0 + $1.0.utf8.count + bytes($1.1) + 4 }
+            zip(object.keys, object.values).reduce(2) { $0 + $1.0.utf8.count + estimatedBytes($1.1) + 4 }
         }
     }
 
@@ -82,25 +82,25 @@ enum TemplateFunctions {
     }
 
     /// As Go's `print` shows it: lists as `[a b]`, objects as `map[a:1 b:2]`.
-    static func show(_ value: JSON) -> String {
+    static func goText(_ value: JSON) -> String {
         switch value {
         case .null: "<no value>"
         case .bool(let value): value ? "true" : "false"
         case .integer(let value): "\(value)"
         case .number(let value): JSON.literal(value)
         case .string(let value): value
-        case .array(let values): "[" + values.map(show).joined(separator: " ") + "]"
+        case .array(let values): "[" + values.map(goText).joined(separator: " ") + "]"
         case .object(let object):
             "map["
                 + zip(object.keys, object.values).sorted { $0.0.utf8.lexicographicallyPrecedes($1.0.utf8) }
-                .map { "\($0):\(show($1))" }.joined(separator: " ") + "]"
+                .map { "\($0):\(goText($1))" }.joined(separator: " ") + "]"
         }
     }
 
     // MARK: - Parts
 
     private static func string(_ function: String, _ value: JSON) throws(TextError) -> String {
-        guard let text = value.string else { throw .template("\(function) needs a string, not \(show(value))") }
+        guard let text = value.string else { throw .template("\(function) needs a string, not \(goText(value))") }
         return text
     }
 
@@ -108,10 +108,10 @@ enum TemplateFunctions {
     private static func join(_ arguments: [JSON]) throws(TextError) -> String {
         if let list = arguments[0].array {
             guard arguments.count == 2 else { throw .template("join was given \(arguments.count) arguments") }
-            return list.map(show).joined(separator: try string("join", arguments[1]))
+            return list.map(goText).joined(separator: try string("join", arguments[1]))
         }
         guard let separator = arguments[0].string else { throw .template("join needs a list, or strings") }
-        return arguments.dropFirst().map(show).joined(separator: separator)
+        return arguments.dropFirst().map(goText).joined(separator: separator)
     }
 
     private static func length(_ value: JSON) throws(TextError) -> Int {
@@ -120,7 +120,7 @@ enum TemplateFunctions {
         case .array(let values): return values.count
         case .object(let object): return object.count
         case .null: return 0
-        case .bool, .integer, .number: throw .template("len needs a string or a list, not \(show(value))")
+        case .bool, .integer, .number: throw .template("len needs a string or a list, not \(goText(value))")
         }
     }
 
@@ -135,7 +135,7 @@ enum TemplateFunctions {
                 value = values[place]
             // A missing label is the empty string, as in Go.
             case (.object(let object), .string(let name)): value = object[name] ?? ""
-            default: throw .template("index can't take \(show(key)) of \(show(value).truncated(to: 40))")
+            default: throw .template("index can't take \(goText(key)) of \(goText(value).truncated(to: 40))")
             }
         }
         return value
@@ -160,7 +160,7 @@ enum TemplateFunctions {
         case (.integer(let left), .number(let right)): return Double(left) < right
         case (.number(let left), .integer(let right)): return left < Double(right)
         case (.string(let left), .string(let right)): return left.utf8.lexicographicallyPrecedes(right.utf8)
-        default: throw .template("\(show(left)) and \(show(right)) can't be compared")
+        default: throw .template("\(goText(left)) and \(goText(right)) can't be compared")
         }
     }
 }

@@ -22,11 +22,11 @@ struct TemplateReader {
     private var place = 0
 
     init(_ text: String) throws(TextError) {
-        pieces = try Self.split(text)
+        pieces = try Self.splitIntoPieces(text)
     }
 
     mutating func document() throws(TextError) -> [Template.Node] {
-        let (nodes, end) = try list(depth: 0)
+        let (nodes, end) = try readNodes(depth: 0)
         switch end {
         case .text: return nodes
         case .end: throw .template("{{end}} without a block to end")
@@ -36,7 +36,7 @@ struct TemplateReader {
 
     // MARK: - Texts and actions
 
-    private static func split(_ text: String) throws(TextError) -> [Piece] {
+    private static func splitIntoPieces(_ text: String) throws(TextError) -> [Piece] {
         var pieces: [Piece] = []
         var rest = text[...]
         var trimsNext = false
@@ -54,7 +54,7 @@ struct TemplateReader {
                 while plain.last?.isWhitespace == true { plain.removeLast() }
             }
             if !plain.isEmpty { pieces.append(.text(plain)) }
-            guard let end = end(of: rest) else { throw .template("an action is not closed: \"}}\" is missing") }
+            guard let end = actionEnd(of: rest) else { throw .template("an action is not closed: \"}}\" is missing") }
             var action = rest[..<end]
             rest = rest[rest.index(end, offsetBy: 2)...]
             trimsNext = action.hasSuffix(" -")
@@ -64,7 +64,7 @@ struct TemplateReader {
     }
 
     /// The position of the action's `}}`, outside quotes.
-    private static func end(of text: Substring) -> String.Index? {
+    private static func actionEnd(of text: Substring) -> String.Index? {
         var quote: Character?
         var place = text.startIndex
         while place < text.endIndex {
@@ -85,7 +85,7 @@ struct TemplateReader {
 
     // MARK: - Blocks
 
-    private mutating func list(depth: Int) throws(TextError) -> ([Template.Node], End) {
+    private mutating func readNodes(depth: Int) throws(TextError) -> ([Template.Node], End) {
         guard depth <= Template.Limits.depth else { throw .template("blocks are nested too deeply") }
         var nodes: [Template.Node] = []
         while place < pieces.count {
@@ -102,7 +102,7 @@ struct TemplateReader {
                 case "else": return (nodes, .otherwise(rest))
                 case "if", "with", "range":
                     place += 1
-                    nodes.append(try block(String(keyword), rest, depth: depth + 1))
+                    nodes.append(try readBlock(String(keyword), rest, depth: depth + 1))
                     place -= 1
                 case "define", "template", "block", "break", "continue":
                     throw .template("{{\(keyword)}} is not supported")
@@ -114,20 +114,20 @@ struct TemplateReader {
     }
 
     /// The rest of a block whose first action was just passed; leaves `place` after its `{{end}}`.
-    private mutating func block(
+    private mutating func readBlock(
         _ keyword: String, _ condition: String, depth: Int
     ) throws(TextError) -> Template.Node {
         let condition = try Self.pipeline(condition)
-        let (first, end) = try list(depth: depth)
+        let (first, end) = try readNodes(depth: depth)
         var otherwise: [Template.Node] = []
         switch end {
         case .end: break
         case .text: throw .template("{{\(keyword)}} is not closed: {{end}} is missing")
         case .otherwise(let rest) where rest.hasPrefix("if ") && keyword == "if":
-            otherwise = [try block("if", String(rest.dropFirst(3)), depth: depth + 1)]
+            otherwise = [try readBlock("if", String(rest.dropFirst(3)), depth: depth + 1)]
         case .otherwise(let rest):
             guard rest.isEmpty else { throw .template("{{else \(rest)}} is not understood") }
-            let (second, end) = try list(depth: depth)
+            let (second, end) = try readNodes(depth: depth)
             guard case .end = end else { throw .template("{{\(keyword)}} is not closed: {{end}} is missing") }
             otherwise = second
         }

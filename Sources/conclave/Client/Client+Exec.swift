@@ -15,8 +15,8 @@ extension Client {
     func exec(_ start: ExecStart) throws(Failure) -> Int32 {
         let stream = multiplexer.openStream()
         var mode = try Self.rawMode(for: start)
-        send(.execStart, stream: stream, start.encoded())
-        let resizing = start.terminal ? watchSize(stream) : nil
+        sendFrame(.execStart, stream: stream, start.encoded())
+        let resizing = start.terminal ? forwardResizes(stream) : nil
         let input = start.input ? readInput(stream) : nil
         defer {
             mode.take()?.restore()
@@ -26,11 +26,11 @@ extension Client {
             for message in messages where message.type.isSecret { message.body.wipe() }
         }
         while true {
-            let message = try next(stream, until: nil)
+            let message = try nextMessage(stream, until: nil)
             switch message.type {
             case .execOutput:
                 // The exit code of a program that writes to a closed pipe.
-                if try !pass(message) { return 128 + SIGPIPE }
+                if try !writeExecOutput(message) { return 128 + SIGPIPE }
             case .execExit:
                 if let failure = input?.failure {
                     throw Failure(
@@ -59,7 +59,7 @@ extension Client {
     /// Writes the program's output; `false`: the reader is gone.
     ///
     /// - Throws: `Failure` when the write fails, as on a full disk: truncated output must not look complete.
-    private func pass(_ message: Multiplexer.Incoming) throws(Failure) -> Bool {
+    private func writeExecOutput(_ message: Multiplexer.Incoming) throws(Failure) -> Bool {
         // A program may print a secret, so its output is wiped as soon as it has been passed on.
         defer { message.body.wipe() }
         guard let output = try? ExecOutput.decode(message.body) else { return true }
@@ -69,39 +69,39 @@ extension Client {
             if error.code == EPIPE { return false }
             throw Failure(.unspecified, "the output can't be written", why: "\(error)")
         }
-        multiplexer.consumed(message.body.count, of: message.stream)
-        flush()
+        multiplexer.returnCredit(message.body.count, of: message.stream)
+        flushFrames()
         return true
     }
 
-    private func watchSize(_ stream: UInt32) -> (any Seams.Timer)? {
+    private func forwardResizes(_ stream: UInt32) -> (any Seams.Timer)? {
         try? loop.onSignal(SIGWINCH) { [self] in
             guard let size = TerminalMode.windowSize(STDOUT_FILENO) else { return }
             var resize = ExecResize()
             resize.rows = UInt32(size.rows)
             resize.columns = UInt32(size.columns)
-            send(.execResize, stream: stream, resize.encoded())
+            sendFrame(.execResize, stream: stream, resize.encoded())
         }
     }
 
     private func readInput(_ stream: UInt32) -> InputPump? {
-        guard let connection = try? loop.standard(STDIN_FILENO, writes: false) else { return nil }
+        guard let connection = try? loop.standardStream(STDIN_FILENO, writes: false) else { return nil }
         let pump = InputPump(
             kill: { [self] in
                 var signal = ExecSignal()
                 signal.number = UInt32(SIGKILL)
-                send(.execSignal, stream: stream, signal.encoded())
+                sendFrame(.execSignal, stream: stream, signal.encoded())
             }
         ) { [self] data, isEnd in
             var input = ExecInput()
             input.data = data
             input.end = isEnd
-            send(.execInput, stream: stream, input.encoded())
+            sendFrame(.execInput, stream: stream, input.encoded())
             return multiplexer.heldBytes(of: stream) > Multiplexer.initialCredit
         }
         pump.connection = connection
-        connection.start(pump)
-        pump.watch(loop) { [self] in multiplexer.heldBytes(of: stream) > 0 }
+        connection.startEvents(pump)
+        pump.resumeWhenDrained(loop) { [self] in multiplexer.heldBytes(of: stream) > 0 }
         return pump
     }
 }
@@ -135,14 +135,14 @@ private final class InputPump: ConnectionEvents {
     }
 
     /// Resumes reading once the held bytes have been sent.
-    func watch(_ loop: Loop, isHeld: @escaping () -> Bool) {
+    func resumeWhenDrained(_ loop: Loop, isHeld: @escaping () -> Bool) {
         loop.after(.milliseconds(10)) { [weak self] in
             guard let self else { return }
             if isPaused, !isHeld() {
                 isPaused = false
                 connection?.resume()
             }
-            watch(loop, isHeld: isHeld)
+            resumeWhenDrained(loop, isHeld: isHeld)
         }
     }
 

@@ -35,8 +35,8 @@ final class Client: ConnectionEvents {
         switch outcome {
         case .success(let connection)?:
             self.connection = connection
-            connection.start(self)
-            send(.welcome, stream: 0, Welcome().encoded())
+            connection.startEvents(self)
+            sendFrame(.welcome, stream: 0, Welcome().encoded())
         case .failure(let error)? where error.code == EACCES || error.code == EPERM:
             throw Failure(
                 .denied, "permission denied while trying to connect to the Conclave daemon at \(host)",
@@ -54,18 +54,18 @@ final class Client: ConnectionEvents {
     func received(_ bytes: Bytes) {
         silence = .zero
         do throws(LinkError) {
-            messages += try multiplexer.receive(bytes, at: loop.now)
-            flush()
+            messages += try multiplexer.receiveBytes(bytes, at: loop.now)
+            flushFrames()
         } catch {
             isGone = true
         }
     }
 
     func receivedEnd() { isGone = true }
-    func drained() { flush() }
+    func drained() { flushFrames() }
     func closed(_ reason: CloseReason) { isGone = true }
 
-    func send(_ type: FrameType, stream: UInt32, flags: FrameFlags = [], _ body: Bytes) {
+    func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags = [], _ body: Bytes) {
         guard body.count <= Limits.messageBytes else {
             // The request is too large to send, so it is refused here as the daemon would refuse it.
             let failure = Failure(
@@ -75,14 +75,14 @@ final class Client: ConnectionEvents {
             return messages.append(
                 .init(type: .failure, stream: stream, flags: [.end, .error, .response], body: failure.encoded()))
         }
-        multiplexer.send(type, stream: stream, flags: flags, body)
-        flush()
+        multiplexer.queueMessage(type, stream: stream, flags: flags, body)
+        flushFrames()
     }
 
-    func flush() {
+    func flushFrames() {
         guard let connection else { return }
         while connection.pendingBytes < 1 << 20 {
-            let pieces = multiplexer.take(256 * 1024)
+            let pieces = multiplexer.takeFrames(256 * 1024)
             if pieces.isEmpty { return }
             for piece in pieces {
                 if piece.isSecret { connection.write(wiping: [piece.bytes]) } else { connection.write([piece.bytes]) }
@@ -91,7 +91,7 @@ final class Client: ConnectionEvents {
     }
 
     /// Waits for the next message of a stream; without a deadline, for as long as the daemon answers pings.
-    func next(_ stream: UInt32, until deadline: Moment?) throws(Failure) -> Multiplexer.Incoming {
+    func nextMessage(_ stream: UInt32, until deadline: Moment?) throws(Failure) -> Multiplexer.Incoming {
         while true {
             if let place = messages.firstIndex(where: { $0.stream == stream }) { return messages.remove(at: place) }
             if let bye = messages.first(where: { $0.type == .goodbye }) {
@@ -121,7 +121,7 @@ final class Client: ConnectionEvents {
                 .timedOut, "the daemon has stopped answering", why: "its process is stopped, or waits for its disk",
                 try: "a longer --timeout")
         }
-        send(.ping, stream: 0, Ping().encoded())
+        sendFrame(.ping, stream: 0, Ping().encoded())
     }
 }
 
@@ -131,7 +131,7 @@ extension Client {
     /// Sends a request and waits for the reply; the pages of a list are joined.
     ///
     /// - Throws: the failure in the reply, or the connection's.
-    func ask(_ operation: Operation, stale: Bool = false) throws(Failure) -> Reply {
+    func sendRequest(_ operation: Operation, stale: Bool = false) throws(Failure) -> Reply {
         var pages: [Reply] = []
         try replies(to: operation, stale: stale, until: answerIsDue) { reply throws(Failure) in pages.append(reply) }
         return Reply(pages: pages, of: operation)
@@ -160,9 +160,9 @@ extension Client {
         _ body: (Reply) throws(Failure) -> Void
     ) throws(Failure) {
         let stream = multiplexer.openStream()
-        send(.request, stream: stream, flags: .end, makeRequest(operation, stale: stale).encodedForWiping())
+        sendFrame(.request, stream: stream, flags: .end, makeRequest(operation, stale: stale).encodedForWiping())
         while true {
-            let message = try next(stream, until: deadline())
+            let message = try nextMessage(stream, until: deadline())
             if message.flags.contains(.error) {
                 throw (try? Failure.decode(message.body)) ?? Failure(.unspecified, "the daemon refused the request")
             }
@@ -194,13 +194,13 @@ extension Client {
     /// When following, requests the rest again if the leader is lost or can't buffer the unread output.
     ///
     /// - Throws: `Failure` when no output could be read, or from `body`.
-    func logs(_ start: LogsStart, _ body: (LogMessage) throws(Failure) -> Void) throws(Failure) {
+    func readLogs(_ start: LogsStart, _ body: (LogMessage) throws(Failure) -> Void) throws(Failure) {
         var start = start
         var places: [TaskID: LogsPosition] = [:]
         while true {
             var isBegun = false
             do throws(Failure) {
-                return try read(start) { message throws(Failure) in
+                return try readLogStream(start) { message throws(Failure) in
                     isBegun = true
                     if case .chunk(let chunk) = message { places[chunk.taskID] = chunk.position(after: places) }
                     try body(message)
@@ -214,17 +214,17 @@ extension Client {
         }
     }
 
-    private func read(_ start: LogsStart, _ body: (LogMessage) throws(Failure) -> Void) throws(Failure) {
+    private func readLogStream(_ start: LogsStart, _ body: (LogMessage) throws(Failure) -> Void) throws(Failure) {
         let stream = multiplexer.openStream()
-        send(.logsStart, stream: stream, start.encoded())
+        sendFrame(.logsStart, stream: stream, start.encoded())
         while true {
-            let message = try next(stream, until: nil)
+            let message = try nextMessage(stream, until: nil)
             switch message.type {
             case .logsSource: if let source = try? LogsSource.decode(message.body) { try body(.source(source)) }
             case .logsChunk:
                 if let chunk = try? LogsChunk.decode(message.body) { try body(.chunk(chunk)) }
-                multiplexer.consumed(message.body.count, of: stream)
-                flush()
+                multiplexer.returnCredit(message.body.count, of: stream)
+                flushFrames()
             case .logsEnd:
                 guard let end = try? LogsEnd.decode(message.body) else { throw .unexpected }
                 if !message.isLast { try body(.end(end)) } else if let failure = end.failure { throw failure }
@@ -259,25 +259,25 @@ extension Client {
     func usage(of tasks: [TaskID]) throws(Failure) -> [TaskUsage] {
         var usages: [TaskUsage] = []
         while usages.count < tasks.count {
-            let streams = tasks[usages.count...].prefix(Self.mostUsages).map(askUsage)
+            let streams = tasks[usages.count...].prefix(Self.mostUsages).map(requestUsage)
             let deadline = loop.now + timeout
-            for stream in streams { usages.append(try usage(stream, until: deadline)) }
+            for stream in streams { usages.append(try awaitUsage(stream, until: deadline)) }
         }
         return usages
     }
 
-    private func askUsage(of task: TaskID) -> UInt32 {
+    private func requestUsage(of task: TaskID) -> UInt32 {
         var start = GetUsage()
         start.task = task.description
         let stream = multiplexer.openStream()
-        send(.getUsage, stream: stream, start.encoded())
+        sendFrame(.getUsage, stream: stream, start.encoded())
         return stream
     }
 
-    private func usage(_ stream: UInt32, until deadline: Moment) throws(Failure) -> TaskUsage {
+    private func awaitUsage(_ stream: UInt32, until deadline: Moment) throws(Failure) -> TaskUsage {
         var usage = TaskUsage()
         do throws(Failure) {
-            let message = try next(stream, until: deadline)
+            let message = try nextMessage(stream, until: deadline)
             if message.type == .taskUsage, let told = try? TaskUsage.decode(message.body) { return told }
             usage.failure = (try? Failure.decode(message.body)) ?? .unexpected
         } catch  where error.code == .timedOut {

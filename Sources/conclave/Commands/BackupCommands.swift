@@ -54,13 +54,13 @@ enum BackupCommands {
         let output = try BackupOutput(session.parsed.arguments[0], replaces: session.parsed.has("force"))
         let recipient = try recipient(session)
         let client = try session.client()
-        let reply = try client.backup(for: recipient, stale: session.parsed.has("stale")) {
-            portion throws(Failure) in try output.write(portion)
+        let reply = try client.createBackup(for: recipient, stale: session.parsed.has("stale")) {
+            portion throws(Failure) in try output.writeChunk(portion)
         }
-        try output.finish()
-        if !reply.warning.isEmpty { session.note(reply.warning) }
-        session.note("backed up as of entry \(reply.index), \(Quantities.bytes(Int64(output.count)))")
-        if output.isFile { note(NoteBackup(.stored, index: reply.index), session) }
+        try output.finishBackup()
+        if !reply.warning.isEmpty { session.printNote(reply.warning) }
+        session.printNote("backed up as of entry \(reply.index), \(Quantities.bytes(Int64(output.count)))")
+        if output.isFile { recordBackup(NoteBackup(.stored, index: reply.index), session) }
         return 0
     }
 
@@ -93,13 +93,17 @@ enum BackupCommands {
             """,
         flags: [keyFile, passphraseFile, Flags.inspectFormat], arguments: [Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in
-        let backup = try read(session.parsed.arguments[0], session)
-        let values = try backup.openAll()
+        let backup = try readBackup(session.parsed.arguments[0], session)
+        let values = try backup.openAllValues()
         if let format = session.parsed.text("format") {
             let object = json(backup, values)
-            if format == "json" { session.print(object.indentedText) } else { try session.show([object], format) }
+            if format == "json" {
+                session.print(object.indentedText)
+            } else {
+                try session.showObjects([object], format)
+            }
         } else {
-            session.put(text(backup, values, session))
+            session.printText(text(backup, values, session))
         }
         return 0
     }
@@ -116,25 +120,25 @@ enum BackupCommands {
         flags: [keyFile, passphraseFile], arguments: [Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
         let path = session.parsed.arguments.first
-        let backup = if let path { try read(path, session) } else { try fresh(session) }
-        let (head, values) = (backup.head, try backup.openAll())
+        let backup = if let path { try readBackup(path, session) } else { try takeFreshBackup(session) }
+        let (head, values) = (backup.head, try backup.openAllValues())
         var generator = SecureGenerator()
-        try backup.rehearse(random: &generator)
+        try backup.rehearseRestore(random: &generator)
         session.print("restorable as of \(moment(head.taken)), entry \(head.index): \(values) values open")
-        note(NoteBackup(.rehearsed, index: head.index, taken: head.taken), session, of: head.clusterID)
+        recordBackup(NoteBackup(.rehearsed, index: head.index, taken: head.taken), session, of: head.clusterID)
         return 0
     }
 
     /// A new backup of the running cluster, sealed in transit to a key that exists only in this process.
-    private static func fresh(_ session: Session) throws(Failure) -> Backup {
+    private static func takeFreshBackup(_ session: Session) throws(Failure) -> Backup {
         var generator = SecureGenerator()
         let key = AgreementKey(random: &generator)
         let reader = BackupReader(opening: key)
-        _ = try session.client().backup(for: BackupRecipient(key.publicKey), stale: session.parsed.has("stale")) {
+        _ = try session.client().createBackup(for: BackupRecipient(key.publicKey), stale: session.parsed.has("stale")) {
             portion throws(Failure) in
-            try reading("the backup") { () throws(BackupError) in try reader.take(portion) }
+            try reportingBackupErrors("the backup") { () throws(BackupError) in try reader.addPortion(portion) }
         }
-        return try reading("the backup") { () throws(BackupError) in try reader.finish() }
+        return try reportingBackupErrors("the backup") { () throws(BackupError) in try reader.finish() }
     }
 
     // MARK: - Restoring
@@ -154,19 +158,19 @@ enum BackupCommands {
         flags: [keyFile, passphraseFile] + SwarmCommands.placeFlags, arguments: [Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in
         let input = try BackupInput(session.parsed.arguments[0])
-        let first = try input.next() ?? Bytes()
-        let key = try key(for: first, input.name, session)
+        let first = try input.nextChunk() ?? Bytes()
+        let key = try privateKey(for: first, input.name, session)
         var wish = RestoreCluster()
         wish.key = key.secret
         wish.advertise = session.parsed.text("advertise-addr") ?? ""
         wish.availability = try NodeCommands.availability(session.parsed.text("availability"))
         wish.name = session.parsed.text("name") ?? ""
         var rest: Bytes? = first
-        let reply = try session.client().restore(wish) { () throws(Failure) in
+        let reply = try session.client().restoreCluster(wish) { () throws(Failure) in
             if let portion = rest.take() { return portion }
-            return try input.next()
+            return try input.nextChunk()
         }
-        let joined = try SwarmCommands.entered(reply, session)
+        let joined = try SwarmCommands.joinedNode(reply, session)
         session.print(
             """
             The cluster is restored: current node (\(joined.nodeID)) is its only manager.
@@ -197,8 +201,8 @@ enum BackupCommands {
         flags: [keyFile, passphraseFile, .text("as", nil, "string", "Name of a new secret that gets the value")],
         arguments: [Argument("FILE|-", offering: [.files]), Argument("SECRET[@VERSION]", offering: [.secrets])]
     ) { session throws(Failure) in
-        let (name, version) = try split(session.parsed.arguments[1])
-        let backup = try read(session.parsed.arguments[0], session)
+        let (name, version) = try parseSecretVersion(session.parsed.arguments[1])
+        let backup = try readBackup(session.parsed.arguments[0], session)
         let value = SecretBox(try backup.value(of: name, version: version))
         let found = try backup.store.findSecret(name)
         if let new = session.parsed.text("as") {
@@ -207,16 +211,16 @@ enum BackupCommands {
             spec.name = new
             put.spec = spec
             put.value = value
-            session.print(SecretID(bytes: try session.ask(.putSecret(put)).id))
+            session.print(SecretID(bytes: try session.askDaemon(.putSecret(put)).id))
             return 0
         }
         var replace = ReplaceSecret()
         replace.reference = found.spec?.name ?? name
         replace.value = value
         do throws(Failure) {
-            let reply = try session.ask(.replaceSecret(replace))
+            let reply = try session.askDaemon(.replaceSecret(replace))
             session.print(replace.reference)
-            session.note("the value from the backup is now version \(reply.version) of the secret")
+            session.printNote("the value from the backup is now version \(reply.version) of the secret")
         } catch  where error.code == .notFound {
             throw Failure(.notFound, error.message, try: "--as \(replace.reference) creates the secret again")
         }
@@ -224,7 +228,7 @@ enum BackupCommands {
     }
 
     /// Parses `NAME@3`, or `NAME` for the newest version.
-    static func split(_ reference: String) throws(Failure) -> (name: String, version: UInt64) {
+    static func parseSecretVersion(_ reference: String) throws(Failure) -> (name: String, version: UInt64) {
         guard let at = reference.lastIndex(of: "@") else { return (reference, 0) }
         guard let version = UInt64(reference[reference.index(after: at)...]), version > 0 else {
             throw Failure(
@@ -244,27 +248,30 @@ extension BackupCommands {
             guard session.parsed.text("passphrase-file") == nil else {
                 throw Failure(.invalid, "--to and --passphrase-file can't be used together", try: "one of them")
             }
-            return BackupRecipient(try reading("--to") { () throws(BackupError) in try BackupKey.readPublic(text) })
+            return BackupRecipient(
+                try reportingBackupErrors("--to") { () throws(BackupError) in try BackupKey.readPublic(text) })
         }
         let passphrase = try BackupInput.passphrase(session.parsed.text("passphrase-file"), isNew: true)
         var generator = SecureGenerator()
-        return try reading("the passphrase") { () throws(BackupError) in
+        return try reportingBackupErrors("the passphrase") { () throws(BackupError) in
             try passphrase.lend { passphrase throws(BackupError) in
-                try BackupRecipient.make(from: passphrase, random: &generator).0
+                try BackupRecipient.makeWithKey(from: passphrase, random: &generator).0
             }
         }
     }
 
     /// The private key of the backup that begins with `portion`.
-    private static func key(for portion: Bytes, _ name: String, _ session: Session) throws(Failure) -> AgreementKey {
+    private static func privateKey(for portion: Bytes, _ name: String, _ session: Session) throws(Failure)
+        -> AgreementKey
+    {
         let head = portion.slice(0..<min(portion.count, BackupHeader.byteCount))
-        let recipient = try reading(name) { () throws(BackupError) in try BackupHeader(head).recipient }
+        let recipient = try reportingBackupErrors(name) { () throws(BackupError) in try BackupHeader(head).recipient }
         if let path = session.parsed.text("key") {
             guard !recipient.needsPassphrase else {
                 throw Failure(.denied, "\(name) is sealed to a passphrase, not to a key", try: "again without --key")
             }
-            let text = try BackupInput.secret(path)
-            return try reading(path.printable) { () throws(BackupError) in
+            let text = try BackupInput.readSecretFile(path)
+            return try reportingBackupErrors(path.printable) { () throws(BackupError) in
                 try text.lend { text throws(BackupError) in try BackupKey.readSecret(text) }
             }
         }
@@ -273,43 +280,46 @@ extension BackupCommands {
                 .denied, "\(name) is sealed to a key", try: "--key with the file that conclave backup keygen made")
         }
         let passphrase = try BackupInput.passphrase(session.parsed.text("passphrase-file"), isNew: false)
-        return try reading(name) { () throws(BackupError) in
-            try passphrase.lend { passphrase throws(BackupError) in try recipient.open(with: passphrase) }
+        return try reportingBackupErrors(name) { () throws(BackupError) in
+            try passphrase.lend { passphrase throws(BackupError) in try recipient.unlockKey(with: passphrase) }
         }
     }
 
-    private static func read(_ path: String, _ session: Session) throws(Failure) -> Backup {
+    private static func readBackup(_ path: String, _ session: Session) throws(Failure) -> Backup {
         let input = try BackupInput(path)
-        guard let first = try input.next() else { throw Failure(BackupError.cut, input.name) }
-        let reader = BackupReader(opening: try key(for: first, input.name, session))
+        guard let first = try input.nextChunk() else { throw Failure(BackupError.cut, input.name) }
+        let reader = BackupReader(opening: try privateKey(for: first, input.name, session))
         var next: Bytes? = first
         while let portion = next {
-            try reading(input.name) { () throws(BackupError) in try reader.take(portion) }
-            next = try input.next()
+            try reportingBackupErrors(input.name) { () throws(BackupError) in try reader.addPortion(portion) }
+            next = try input.nextChunk()
         }
-        return try reading(input.name) { () throws(BackupError) in try reader.finish() }
+        return try reportingBackupErrors(input.name) { () throws(BackupError) in try reader.finish() }
     }
 
     /// Runs `body`, which reads `subject`, and turns its error into a message for people.
-    private static func reading<R>(_ subject: String, _ body: () throws(BackupError) -> R) throws(Failure) -> R {
+    private static func reportingBackupErrors<R>(_ subject: String, _ body: () throws(BackupError) -> R) throws(Failure)
+        -> R
+    {
         do throws(BackupError) { return try body() } catch { throw Failure(error, subject) }
     }
 
     /// Records the backup in the cluster, for `status`. The backup is still good if this fails.
-    private static func note(_ news: NoteBackup, _ session: Session, of cluster: ClusterID? = nil) {
+    private static func recordBackup(_ news: NoteBackup, _ session: Session, of cluster: ClusterID? = nil) {
         do throws(Failure) {
             if let cluster {
                 var status = GetStatus()
                 status.local = true
-                guard case .status(let own)? = try session.ask(.getStatus(status)).result, own.clusterID == cluster
+                guard case .status(let own)? = try session.askDaemon(.getStatus(status)).result,
+                    own.clusterID == cluster
                 else {
-                    return session.note(
+                    return session.printNote(
                         "the backup is of another cluster, so this cluster's status does not record the test")
                 }
             }
-            _ = try session.ask(.noteBackup(news))
+            _ = try session.askDaemon(.noteBackup(news))
         } catch {
-            session.note("the cluster's status does not record this backup: \(error.message)")
+            session.printNote("the cluster's status does not record this backup: \(error.message)")
         }
     }
 }

@@ -23,13 +23,13 @@ enum CompletionCommand {
     ) { session throws(Failure) in
         let name = session.parsed.arguments[0]
         if name == "man" {
-            session.put(Tree.program.manualPage(version: programVersion))
+            session.printText(Tree.program.manualPage(version: programVersion))
             return 0
         }
         guard let shell = Shell(rawValue: name) else {
             throw Failure(.invalid, "unknown shell \(name)", try: "bash, zsh, fish or man")
         }
-        session.put(shell.script(for: Tree.program.name))
+        session.printText(shell.script(for: Tree.program.name))
         return 0
     }
 
@@ -49,7 +49,7 @@ enum CompletionCommand {
             else { return [] }
             return (try? ObjectKind(rawValue: kind)?.names(Session(parsed))) ?? []
         }
-        Output.write(completion.text, to: STDOUT_FILENO)
+        Output.writeText(completion.text, to: STDOUT_FILENO)
     }
 }
 
@@ -62,20 +62,22 @@ enum ObjectKind: String {
         let all = ListObjects()
         switch self {
         case .service:
-            guard case .services(let list)? = try session.ask(.listServices(all)).result else { throw .unexpected }
+            guard case .services(let list)? = try session.askDaemon(.listServices(all)).result else {
+                throw .unexpected
+            }
             return list.services.compactMap(\.service?.spec?.name)
         case .task:
-            let tasks = try TaskListing.current(TaskCommands.list(ListTasks(), session)).compactMap(\.task)
+            let tasks = try TaskListing.current(TaskCommands.listTasks(ListTasks(), session)).compactMap(\.task)
             // Two tasks may have the same name.
             return Set(tasks.map(TaskListing.name)).sorted()
         case .secret:
-            guard case .secrets(let list)? = try session.ask(.listSecrets(all)).result else { throw .unexpected }
+            guard case .secrets(let list)? = try session.askDaemon(.listSecrets(all)).result else { throw .unexpected }
             return list.secrets.compactMap(\.secret?.spec?.name)
         case .config:
-            guard case .configs(let list)? = try session.ask(.listConfigs(all)).result else { throw .unexpected }
+            guard case .configs(let list)? = try session.askDaemon(.listConfigs(all)).result else { throw .unexpected }
             return list.configs.compactMap(\.config?.spec?.name)
         case .node:
-            guard case .nodes(let list)? = try session.ask(.listNodes(all)).result else { throw .unexpected }
+            guard case .nodes(let list)? = try session.askDaemon(.listNodes(all)).result else { throw .unexpected }
             return list.nodes.compactMap(\.node?.name)
         case .stack: return try StackCommands.serviceCounts(session).keys.sorted()
         }

@@ -27,7 +27,7 @@ enum ConfigCommands {
         var put = PutConfig()
         put.spec = spec
         put.data = try ValueInput.config(session.parsed.arguments[1])
-        session.print(ConfigID(bytes: try session.ask(.putConfig(put)).id))
+        session.print(ConfigID(bytes: try session.askDaemon(.putConfig(put)).id))
         return 0
     }
 
@@ -35,7 +35,8 @@ enum ConfigCommands {
         "ls", aliases: ["list"], "List configs",
         flags: [Flags.filter(["id": [], "label": [], "name": [.configs]]), Flags.listFormat, Flags.full, Flags.quiet]
     ) { session throws(Failure) in
-        guard case .configs(let answer)? = try session.ask(.listConfigs(try session.listing())).result else {
+        guard case .configs(let answer)? = try session.askDaemon(.listConfigs(try session.filteredListRequest())).result
+        else {
             throw .unexpected
         }
         var listing = Listing([
@@ -53,7 +54,7 @@ enum ConfigCommands {
                     "Services": .string(shown.services.joined(separator: ",")),
                 ], meta: config.meta, cells: session.shortened(config.id))
         }
-        try listing.show(session)
+        try listing.showListing(session)
         return 0
     }
 
@@ -66,7 +67,7 @@ enum ConfigCommands {
         return try session.inspect(
             session.parsed.arguments, pretty: { pretty($0, texts[$0["ID"]?.string ?? ""]) }
         ) { (reference) throws(Failure) in
-            let shown = try find(reference, session)
+            let shown = try findConfig(reference, session)
             let data = shown.config?.data ?? Bytes()
             texts[shown.config?.id.description ?? ""] = data.text ?? "(\(data.count) bytes that are not text)"
             return json(shown)
@@ -77,14 +78,14 @@ enum ConfigCommands {
         "rm", aliases: ["remove"], "Remove configs", arguments: [Argument("CONFIG", .several, offering: [.configs])]
     ) { session throws(Failure) in
         let limit = try session.removalLimit()
-        return session.each(session.parsed.arguments) { (reference) throws(Failure) in
-            try session.remove(.deleteConfig(.named(reference)), until: limit)
+        return session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
+            try session.removeWhenUnused(.deleteConfig(.named(reference)), until: limit)
             session.print(reference)
         }
     }
 
-    static func find(_ reference: String, _ session: Session) throws(Failure) -> ShownConfig {
-        guard case .configs(let list)? = try session.ask(.listConfigs(session.named(reference))).result,
+    static func findConfig(_ reference: String, _ session: Session) throws(Failure) -> ShownConfig {
+        guard case .configs(let list)? = try session.askDaemon(.listConfigs(session.objectRequest(reference))).result,
             let shown = list.configs.first
         else { throw .unexpected }
         return shown

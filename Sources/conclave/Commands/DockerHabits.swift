@@ -21,7 +21,7 @@ enum DockerHabits {
         var request = ListTasks()
         request.filters = try session.filters()
         let isAll = session.parsed.has("all") || !request.filters.allSatisfy { $0.key != "desired-state" }
-        try TaskListing.show(request, isAll: isAll, session)
+        try TaskListing.listAndShowTasks(request, isAll: isAll, session)
         return 0
     }
 
@@ -53,11 +53,11 @@ enum DockerHabits {
 
     private static func json(of kind: ObjectKind, _ reference: String, _ session: Session) throws(Failure) -> JSON {
         switch kind {
-        case .service: ServiceShowing.json(try ServiceCommands.find(reference, session))
-        case .task: TaskShowing.json(try TaskCommands.find(reference, session))
-        case .secret: SecretCommands.json(try SecretCommands.find(reference, session))
-        case .config: ConfigCommands.json(try ConfigCommands.find(reference, session))
-        case .node: NodeCommands.json(try NodeCommands.find(reference, session))
+        case .service: ServiceShowing.json(try ServiceCommands.findService(reference, session))
+        case .task: TaskShowing.json(try TaskCommands.findTask(reference, session))
+        case .secret: SecretCommands.json(try SecretCommands.findSecret(reference, session))
+        case .config: ConfigCommands.json(try ConfigCommands.findConfig(reference, session))
+        case .node: NodeCommands.json(try NodeCommands.findNode(reference, session))
         case .stack: preconditionFailure("a stack is a label, not an object that is inspected")
         }
     }

@@ -35,7 +35,9 @@ enum EventsCommand {
         let format = try EventFormat(session.parsed.text("format") ?? "")
         try session.client().replies(to: .watchEvents(watch)) { reply throws(Failure) in
             guard case .events(let list)? = reply.result else { throw .unexpected }
-            if list.missed { session.note("some earlier events are missing: the manager no longer remembers them") }
+            if list.missed {
+                session.printNote("some earlier events are missing: the manager no longer remembers them")
+            }
             for event in list.events where filter.accepts(event) { session.print(try format.line(event)) }
         }
         return 0

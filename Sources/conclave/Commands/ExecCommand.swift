@@ -55,7 +55,7 @@ enum ExecCommand {
             return try session.client().exec(start)
         } catch {
             // Any other code could be the program's own.
-            session.report(error)
+            session.reportFailure(error)
             return [.notExecutable, .programNotFound].contains(error.code) ? error.code.exitCode : 125
         }
     }

@@ -49,7 +49,7 @@ enum LogsCommand {
             start.tail = lines
         }
         var output = LogOutput(parsed)
-        try session.client().logs(start) { message throws(Failure) in
+        try session.client().readLogs(start) { message throws(Failure) in
             try output.show(message, session)
         }
         return output.code
@@ -83,7 +83,7 @@ struct LogOutput {
         switch message {
         case .source(let source):
             let name = name(source)
-            if lost.remove(source.taskID) != nil { session.note("\(name) can be read again") }
+            if lost.remove(source.taskID) != nil { session.printNote("\(name) can be read again") }
             names[source.taskID] = name
             width = max(width, name.count)
         case .chunk(let chunk): try show(chunk, session)
@@ -92,16 +92,16 @@ struct LogOutput {
             failure.message = "\(names[end.taskID] ?? end.taskID.short): \(failure.message)"
             code = 1
             lost.insert(end.taskID)
-            session.report(failure)
-        case .interrupted(let failure): session.note("\(failure.message.printable); reconnecting")
+            session.reportFailure(failure)
+        case .interrupted(let failure): session.printNote("\(failure.message.printable); reconnecting")
         }
     }
 
     private func show(_ chunk: LogsChunk, _ session: Session) throws(Failure) {
         if chunk.missed > 0 {
-            session.note("\(name(of: chunk)): \(chunk.missed) bytes were dropped before they could be shown")
+            session.printNote("\(name(of: chunk)): \(chunk.missed) bytes were dropped before they could be shown")
         }
-        let (out, errors) = written(chunk)
+        let (out, errors) = formattedLines(chunk)
         do throws(SystemError) {
             try StandardOutput.write(Bytes(out), to: STDOUT_FILENO)
             try StandardOutput.write(Bytes(errors), to: STDERR_FILENO)
@@ -111,7 +111,7 @@ struct LogOutput {
     }
 
     /// The lines as they are shown, split into the task's standard output and standard error.
-    func written(_ chunk: LogsChunk) -> (out: [UInt8], errors: [UInt8]) {
+    func formattedLines(_ chunk: LogsChunk) -> (out: [UInt8], errors: [UInt8]) {
         let name = name(of: chunk)
         let padded = name + String(repeating: " ", count: max(0, width - name.count))
         var out: [UInt8] = []

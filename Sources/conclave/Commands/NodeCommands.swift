@@ -24,7 +24,8 @@ enum NodeCommands {
             ]), Flags.listFormat, Flags.quiet, Flags.full,
         ]
     ) { session throws(Failure) in
-        guard case .nodes(let answer)? = try session.ask(.listNodes(try session.listing())).result else {
+        guard case .nodes(let answer)? = try session.askDaemon(.listNodes(try session.filteredListRequest())).result
+        else {
             throw .unexpected
         }
         var listing = Listing([
@@ -50,7 +51,7 @@ enum NodeCommands {
                     "CertificateEnd": Showing.time(node.certificateEnd),
                 ], meta: node.meta, cells: ["ID": id + (isAsked ? " *" : "  ")])
         }
-        try listing.show(session)
+        try listing.showListing(session)
         return 0
     }
 
@@ -60,7 +61,7 @@ enum NodeCommands {
         arguments: [Argument("NODE|self", .several, offering: [.nodes, .words(["self"])])]
     ) { session throws(Failure) in
         try session.inspect(session.parsed.arguments, pretty: pretty) { (reference) throws(Failure) in
-            json(try find(reference, session))
+            json(try findNode(reference, session))
         }
     }
 
@@ -70,9 +71,11 @@ enum NodeCommands {
         arguments: [Argument("NODE|self", .any, offering: [.nodes, .words(["self"])])]
     ) { session throws(Failure) in
         let nodes = session.parsed.arguments.isEmpty ? ["self"] : session.parsed.arguments
-        return try TaskListing.show(each: nodes, session) { (reference) throws(Failure) in
+        return try TaskListing.showTasks(each: nodes, session) { (reference) throws(Failure) in
             var request = ListTasks()
-            request.nodes = [reference == "self" ? try find(reference, session).node?.id.description ?? "" : reference]
+            request.nodes = [
+                reference == "self" ? try findNode(reference, session).node?.id.description ?? "" : reference
+            ]
             return request
         }
     }
@@ -82,11 +85,11 @@ enum NodeCommands {
         flags: [.truth("force", "f", "Remove a node even if it is not down")],
         arguments: [Argument("NODE", .several, offering: [.nodes])]
     ) { session throws(Failure) in
-        session.each(session.parsed.arguments) { (reference) throws(Failure) in
+        session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
             var delete = DeleteNode()
             delete.reference = reference
             delete.force = session.parsed.has("force")
-            _ = try session.ask(.deleteNode(delete))
+            _ = try session.askDaemon(.deleteNode(delete))
             session.print(reference)
         }
     }
@@ -109,7 +112,7 @@ enum NodeCommands {
     ) { session throws(Failure) in
         var change = ChangeNode()
         let reference = session.parsed.arguments[0]
-        change.reference = reference == "self" ? try find(reference, session).node?.id.description ?? "" : reference
+        change.reference = reference == "self" ? try findNode(reference, session).node?.id.description ?? "" : reference
         change.expected = Index(session.parsed.number("revision") ?? 0)
         change.availability = try availability(session.parsed.text("availability"))
         switch session.parsed.text("role") {
@@ -126,7 +129,7 @@ enum NodeCommands {
         {
             throw Failure(.invalid, "there is nothing to change", try: "conclave node update --help")
         }
-        _ = try session.ask(.changeNode(change))
+        _ = try session.askDaemon(.changeNode(change))
         session.print(reference)
         return 0
     }
@@ -145,10 +148,10 @@ enum NodeCommands {
         }
     }
 
-    static func find(_ reference: String, _ session: Session) throws(Failure) -> ShownNode {
+    static func findNode(_ reference: String, _ session: Session) throws(Failure) -> ShownNode {
         let isSelf = reference == "self"
-        let list = isSelf ? ListObjects() : session.named(reference)
-        guard case .nodes(let answer)? = try session.ask(.listNodes(list)).result,
+        let list = isSelf ? ListObjects() : session.objectRequest(reference)
+        guard case .nodes(let answer)? = try session.askDaemon(.listNodes(list)).result,
             let shown = isSelf ? answer.nodes.first(where: { $0.node?.id == answer.asked }) : answer.nodes.first
         else { throw .unexpected }
         return shown

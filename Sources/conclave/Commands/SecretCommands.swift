@@ -43,7 +43,7 @@ enum SecretCommands {
         put.spec = spec
         put.value = try ValueInput.secret(arguments.count > 1 ? arguments[1] : "-", isNew: true)
         do throws(Failure) {
-            session.print(SecretID(bytes: try session.ask(.putSecret(put)).id))
+            session.print(SecretID(bytes: try session.askDaemon(.putSecret(put)).id))
         } catch {
             throw error.advising("conclave secret update \(spec.name), to change its value", on: .conflict)
         }
@@ -81,16 +81,16 @@ enum SecretCommands {
             replace.value = try ValueInput.secret(arguments[1], isNew: true)
         } else if replace.labelsAdded.isEmpty, replace.labelsRemoved.isEmpty {
             // The name is checked first, so that the user does not type a value twice in vain.
-            if Output.isTerminal(STDIN_FILENO) { _ = try find(arguments[0], session) }
+            if Output.isTerminal(STDIN_FILENO) { _ = try findSecret(arguments[0], session) }
             replace.value = try ValueInput.secret("-", isNew: true)
         }
-        let reply = try session.ask(.replaceSecret(replace))
+        let reply = try session.askDaemon(.replaceSecret(replace))
         session.print(arguments[0])
         if replace.value == nil, ValueInput.isPiped {
-            session.note("only labels were changed; add \"-\" to read a new value from standard input")
+            session.printNote("only labels were changed; add \"-\" to read a new value from standard input")
         }
         if replace.value != nil {
-            session.note(
+            session.printNote(
                 """
                 version \(reply.version): running tasks get the new value in place; a program that read the file at its \
                 start still has the old value
@@ -109,7 +109,8 @@ enum SecretCommands {
             """,
         flags: [Flags.filter(["id": [], "label": [], "name": [.secrets]]), Flags.listFormat, Flags.full, Flags.quiet]
     ) { session throws(Failure) in
-        guard case .secrets(let answer)? = try session.ask(.listSecrets(try session.listing())).result else {
+        guard case .secrets(let answer)? = try session.askDaemon(.listSecrets(try session.filteredListRequest())).result
+        else {
             throw .unexpected
         }
         var listing = Listing([
@@ -132,7 +133,7 @@ enum SecretCommands {
                     "TasksTotal": JSON(shown.using),
                 ], meta: secret.meta, cells: session.shortened(secret.id))
         }
-        try listing.show(session)
+        try listing.showListing(session)
         return 0
     }
 
@@ -141,7 +142,7 @@ enum SecretCommands {
         flags: [Flags.inspectFormat, Flags.pretty], arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
         try session.inspect(session.parsed.arguments, pretty: pretty) { (reference) throws(Failure) in
-            json(try find(reference, session))
+            json(try findSecret(reference, session))
         }
     }
 
@@ -156,14 +157,14 @@ enum SecretCommands {
         arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
         let limit = try session.removalLimit()
-        return session.each(session.parsed.arguments) { (reference) throws(Failure) in
-            try session.remove(.deleteSecret(.named(reference)), until: limit)
+        return session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
+            try session.removeWhenUnused(.deleteSecret(.named(reference)), until: limit)
             session.print(reference)
         }
     }
 
-    static func find(_ reference: String, _ session: Session) throws(Failure) -> ShownSecret {
-        guard case .secrets(let list)? = try session.ask(.listSecrets(session.named(reference))).result,
+    static func findSecret(_ reference: String, _ session: Session) throws(Failure) -> ShownSecret {
+        guard case .secrets(let list)? = try session.askDaemon(.listSecrets(session.objectRequest(reference))).result,
             let shown = list.secrets.first
         else { throw .unexpected }
         return shown

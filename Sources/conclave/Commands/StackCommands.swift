@@ -49,9 +49,9 @@ enum StackCommands {
         }
         var files = try StackFiles(stack, ignoresUnsupported: session.parsed.has("ignore-unsupported"), session)
         let definition = try files.definition("stack \(stack.printable) was not deployed", session)
-        try StackDeployment(stack, definition, variables: files.reader.context.variables, session).run()
+        try StackDeployment(stack, definition, variables: files.reader.context.variables, session).deployStack()
         guard session.parsed.has("wait") else { return 0 }
-        return try Convergence.wait(for: definition.services.map(\.name), session)
+        return try Convergence.awaitConvergence(for: definition.services.map(\.name), session)
     }
 
     private static let config: Verb = Verb(
@@ -64,7 +64,7 @@ enum StackCommands {
         flags: [files, .truth("skip-interpolation", nil, "Do not substitute variables")]
     ) { session throws(Failure) in
         var files = try StackFiles("", ignoresUnsupported: true, session)
-        session.put(try files.whole(session).yaml)
+        session.printText(try files.mergedDocument(session).yaml)
         return 0
     }
 
@@ -78,7 +78,7 @@ enum StackCommands {
         for name in counts.keys.sorted(by: { $0.precedesNaturally($1) }) {
             listing.append(id: name, ["Name": .string(name), "Services": JSON(counts[name] ?? 0)], cells: [:])
         }
-        try listing.show(session)
+        try listing.showListing(session)
         return 0
     }
 
@@ -88,14 +88,14 @@ enum StackCommands {
         arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in
         let stack = session.parsed.arguments[0]
-        try check(stack)
+        try checkStackName(stack)
         var request = ListTasks()
         request.services = try stackServices(stack, session).map(\.id.description)
         guard !request.services.isEmpty else {
             throw Failure(.notFound, "nothing found in stack: \(stack.printable)", try: "conclave stack ls")
         }
         request.filters = try session.filters()
-        try TaskListing.show(request, session)
+        try TaskListing.listAndShowTasks(request, session)
         return 0
     }
 
@@ -105,14 +105,14 @@ enum StackCommands {
         arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in
         let stack = session.parsed.arguments[0]
-        try check(stack)
-        var request = try session.listing()
+        try checkStackName(stack)
+        var request = try session.filteredListRequest()
         guard try !stackServices(stack, session).isEmpty else {
-            session.note("Nothing found in stack: \(stack.printable)")
+            session.printNote("Nothing found in stack: \(stack.printable)")
             return 0
         }
-        request.filters.append(namespace(stack))
-        try ServiceCommands.show(request, session)
+        request.filters.append(namespaceFilter(stack))
+        try ServiceCommands.showServices(request, session)
         return 0
     }
 
@@ -127,9 +127,9 @@ enum StackCommands {
         arguments: [Argument("STACK", .several, offering: [.stacks])]
     ) { session throws(Failure) in
         var code: Int32 = 0
-        for stack in session.parsed.arguments { try check(stack) }
+        for stack in session.parsed.arguments { try checkStackName(stack) }
         for stack in session.parsed.arguments {
-            let ended = try remove(stack, session)
+            let ended = try removeStack(stack, session)
             if code == 0 { code = ended }
         }
         return code
@@ -138,11 +138,11 @@ enum StackCommands {
     /// Removes a stack's objects. An object that can't be removed does not stop the removal of the others.
     ///
     /// - Returns: the exit code; failures have already been reported.
-    private static func remove(_ stack: String, _ session: Session) throws(Failure) -> Int32 {
+    private static func removeStack(_ stack: String, _ session: Session) throws(Failure) -> Int32 {
         var list = ListObjects()
-        list.filters = [namespace(stack)]
-        guard case .secrets(let secrets)? = try session.ask(.listSecrets(list)).result,
-            case .configs(let configs)? = try session.ask(.listConfigs(list)).result
+        list.filters = [namespaceFilter(stack)]
+        guard case .secrets(let secrets)? = try session.askDaemon(.listSecrets(list)).result,
+            case .configs(let configs)? = try session.askDaemon(.listConfigs(list)).result
         else { throw .unexpected }
         var objects: [Removable] = []
         for service in try stackServices(stack, session) {
@@ -157,9 +157,9 @@ enum StackCommands {
             let operation = Operation.deleteConfig(.named(config.id.description))
             objects.append(Removable(kind: "config", name: config.spec?.name ?? "", operation: operation))
         }
-        if objects.isEmpty { session.note("Nothing found in stack: \(stack.printable)") }
+        if objects.isEmpty { session.printNote("Nothing found in stack: \(stack.printable)") }
         let limit = session.parsed.has("detach") ? .now : try session.removalLimit()
-        return session.each(objects) { (object) throws(Failure) in try object.remove(until: limit, session) }
+        return session.tryEach(objects) { (object) throws(Failure) in try object.remove(until: limit, session) }
     }
 
     /// An object of a stack that is being removed.
@@ -170,12 +170,12 @@ enum StackCommands {
 
         /// Removes the object, waiting until its last task has ended, or until `limit`.
         func remove(until limit: ContinuousClock.Instant, _ session: Session) throws(Failure) {
-            session.note("Removing \(kind) \(name)")
+            session.printNote("Removing \(kind) \(name)")
             do throws(Failure) {
-                try session.remove(operation, until: limit)
+                try session.removeWhenUnused(operation, until: limit)
             } catch {
                 guard error.code == .conflict, session.parsed.has("detach") else { throw error }
-                session.note("\(kind) \(name) is in use and stays: \(error.message)")
+                session.printNote("\(kind) \(name) is in use and stays: \(error.message)")
             }
         }
     }
@@ -183,13 +183,13 @@ enum StackCommands {
     // MARK: - Helpers
 
     /// Refuses an empty stack name, as from an unset variable: its filter would match all stacks.
-    private static func check(_ stack: String) throws(Failure) {
+    private static func checkStackName(_ stack: String) throws(Failure) {
         guard stack.contains(where: { !$0.isWhitespace }) else {
             throw Failure(.invalid, "invalid stack name: \"\(stack.printable)\"", try: "conclave stack ls")
         }
     }
 
-    static func namespace(_ stack: String?) -> Filter {
+    static func namespaceFilter(_ stack: String?) -> Filter {
         var filter = Filter()
         filter.key = "label"
         filter.values = [stack.map { "\(StackLabel.namespace)=\($0)" } ?? StackLabel.namespace]
@@ -206,8 +206,8 @@ enum StackCommands {
     /// The services of one stack, or of all.
     static func stackServices(_ stack: String?, _ session: Session) throws(Failure) -> [Service] {
         var list = ListObjects()
-        list.filters = [namespace(stack)]
-        guard case .services(let answer)? = try session.ask(.listServices(list)).result else { throw .unexpected }
+        list.filters = [namespaceFilter(stack)]
+        guard case .services(let answer)? = try session.askDaemon(.listServices(list)).result else { throw .unexpected }
         return answer.services.compactMap(\.service)
     }
 }

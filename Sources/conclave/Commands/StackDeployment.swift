@@ -24,11 +24,11 @@ struct StackDeployment {
         id = DeploymentID(random: &generator)
     }
 
-    consuming func run() throws(Failure) {
+    consuming func deployStack() throws(Failure) {
         try checkSources()
-        let before = try names()
-        do throws(Failure) { try stage() } catch {
-            giveUp(after: error)
+        let before = try listStackObjects()
+        do throws(Failure) { try stagePieces() } catch {
+            discardPieces(after: error)
             throw error
         }
         var deploy = DeployStack()
@@ -37,26 +37,26 @@ struct StackDeployment {
         deploy.pieces = pieces
         deploy.prune = session.parsed.has("prune")
         do throws(Failure) {
-            _ = try session.ask(.deployStack(deploy))
+            _ = try session.askDaemon(.deployStack(deploy))
         } catch {
             throw failure(error)
         }
-        guard let after = try? names() else {
-            return session.note("Stack \(stack.printable) was deployed; what changed can't be shown")
+        guard let after = try? listStackObjects() else {
+            return session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
         }
-        tell(before, after)
+        reportChanges(before, after)
     }
 
     /// Discards the staged pieces by claiming too many: the cluster forgets a deployment that lacks a piece.
-    private func giveUp(after failure: Failure) {
+    private func discardPieces(after failure: Failure) {
         guard pieces > 0, failure.code != .unavailable, failure.code != .timedOut else { return }
         var end = DeployStack()
         (end.deployment, end.stack, end.pieces) = (id, stack, .max)
-        _ = try? session.ask(.deployStack(end))
+        _ = try? session.askDaemon(.deployStack(end))
     }
 
     /// Sends all pieces, which stay invisible until they are published.
-    private mutating func stage() throws(Failure) {
+    private mutating func stagePieces() throws(Failure) {
         for item in definition.secrets where item.source != .external {
             var put = PutSecret()
             var spec = SecretSpec()
@@ -65,7 +65,7 @@ struct StackDeployment {
             put.spec = spec
             try naming(piece: "secret \(item.name)") { () throws(Failure) in
                 put.value = try value(item)
-                try self.put(.secret(put))
+                try self.stagePiece(.secret(put))
             }
         }
         for item in definition.configs where item.source != .external {
@@ -76,14 +76,14 @@ struct StackDeployment {
             put.spec = spec
             try naming(piece: "config \(item.name)") { () throws(Failure) in
                 put.data = try data(item)
-                try self.put(.config(put))
+                try self.stagePiece(.config(put))
             }
         }
         for service in try withLogins() {
             var put = PutService()
             put.spec = service
             try naming(piece: "service \(service.name)") { () throws(Failure) in
-                try self.put(.service(put))
+                try self.stagePiece(.service(put))
             }
         }
     }
@@ -102,11 +102,11 @@ struct StackDeployment {
         }
     }
 
-    private mutating func put(_ piece: PieceContent) throws(Failure) {
+    private mutating func stagePiece(_ piece: PieceContent) throws(Failure) {
         var put = PutPiece()
         put.deployment = id
         put.piece = piece
-        _ = try session.ask(.putPiece(put))
+        _ = try session.askDaemon(.putPiece(put))
         pieces += 1
     }
 
@@ -120,21 +120,21 @@ struct StackDeployment {
         if session.parsed.has("with-registry-auth") {
             let images = definition.services.compactMap { $0.task?.container?.image }
             for registry in Set(images.map { ImageName($0).registry }).sorted() {
-                logins[registry] = try login(registry)
+                logins[registry] = try stageLogin(registry)
             }
         }
         return definition.services.map { service in
             var service = service
             guard var container = service.task?.container else { return service }
             let before = held.first { $0.spec?.name == service.name }?.spec?.task?.container
-            RegistryAuth.keep(before, in: &container)
+            RegistryAuth.carryOverLogin(before, in: &container)
             if let login = logins[ImageName(container.image).registry] { container.registry = login }
             service.task?.container = container
             return service
         }
     }
 
-    private mutating func login(_ registry: String) throws(Failure) -> SecretReference? {
+    private mutating func stageLogin(_ registry: String) throws(Failure) -> SecretReference? {
         guard let login = try RegistryAuth.credentials(for: registry, session) else { return nil }
         let name = "\(stack)_\(RegistryAuth.secretName(registry))"
         var put = PutSecret()
@@ -142,7 +142,7 @@ struct StackDeployment {
         spec.labels[StackLabel.namespace] = stack
         put.spec = spec
         put.value = login
-        try naming(piece: "secret \(name)") { () throws(Failure) in try self.put(.secret(put)) }
+        try naming(piece: "secret \(name)") { () throws(Failure) in try self.stagePiece(.secret(put)) }
         return RegistryAuth.reference(name)
     }
 
@@ -152,7 +152,7 @@ struct StackDeployment {
     private func checkSources() throws(Failure) {
         for item in definition.secrets + definition.configs {
             switch item.source {
-            case .file(let path): try ValueInput.check(path)
+            case .file(let path): try ValueInput.checkReadable(path)
             case .environment(let name): _ = try variable(name, item)
             case .external, .content: break
             }
@@ -210,12 +210,12 @@ struct StackDeployment {
         var configs: [String: Index] = [:]
     }
 
-    private func names() throws(Failure) -> Names {
+    private func listStackObjects() throws(Failure) -> Names {
         var list = ListObjects()
-        list.filters = [StackCommands.namespace(stack)]
+        list.filters = [StackCommands.namespaceFilter(stack)]
         var names = Names()
-        guard case .secrets(let secrets)? = try session.ask(.listSecrets(list)).result,
-            case .configs(let configs)? = try session.ask(.listConfigs(list)).result
+        guard case .secrets(let secrets)? = try session.askDaemon(.listSecrets(list)).result,
+            case .configs(let configs)? = try session.askDaemon(.listConfigs(list)).result
         else { throw .unexpected }
         for shown in secrets.secrets { names.secrets[shown.secret?.spec?.name ?? ""] = shown.current }
         for shown in configs.configs {
@@ -230,29 +230,29 @@ struct StackDeployment {
     }
 
     /// Reports the changes in Docker's words; unchanged objects are not mentioned.
-    private func tell(_ before: Names, _ after: Names) {
-        if before == after { return session.note("Nothing has changed in stack \(stack.printable)") }
+    private func reportChanges(_ before: Names, _ after: Names) {
+        if before == after { return session.printNote("Nothing has changed in stack \(stack.printable)") }
         for name in after.secrets.keys.sorted(by: { $0.precedesNaturally($1) }) {
             guard let version = after.secrets[name], version != before.secrets[name] else { continue }
-            session.note(
+            session.printNote(
                 before.secrets[name] == nil ? "Creating secret \(name)" : "Updating secret \(name) (version \(version))"
             )
         }
         for name in after.configs.keys.sorted(by: { $0.precedesNaturally($1) })
         where after.configs[name] != before.configs[name] {
-            session.note("\(before.configs[name] == nil ? "Creating" : "Updating") config \(name)")
+            session.printNote("\(before.configs[name] == nil ? "Creating" : "Updating") config \(name)")
         }
         for service in after.services {
             guard let held = before.services.first(where: { $0.id == service.id }) else {
-                session.note("Creating service \(service.name)")
+                session.printNote("Creating service \(service.name)")
                 continue
             }
             if held.revision != service.revision {
-                session.note("Updating service \(service.name) (id: \(service.id))")
+                session.printNote("Updating service \(service.name) (id: \(service.id))")
             }
         }
         for service in before.services where !after.services.contains(where: { $0.id == service.id }) {
-            session.note("Removing service \(service.name)")
+            session.printNote("Removing service \(service.name)")
         }
     }
 }

@@ -37,8 +37,8 @@ struct StackFiles {
     /// - Throws: all problems, each with its location.
     mutating func definition(_ message: String, _ session: Session) throws(Failure) -> StackDefinition {
         do throws(StackProblems) {
-            let definition = try reader.read(files)
-            for warning in definition.warnings { session.note("\(warning.mark): \(warning.message)") }
+            let definition = try reader.readStack(files)
+            for warning in definition.warnings { session.printNote("\(warning.mark): \(warning.message)") }
             return definition
         } catch {
             throw Self.failure(error, message)
@@ -46,16 +46,16 @@ struct StackFiles {
     }
 
     /// The files merged into one.
-    mutating func whole(_ session: Session) throws(Failure) -> YAMLNode {
+    mutating func mergedDocument(_ session: Session) throws(Failure) -> YAMLNode {
         let message = "the files can't be read"
         do throws(StackProblems) {
             guard !session.parsed.has("skip-interpolation") else {
                 return try reader.merged(files, interpolates: false)
             }
             let merged = try reader.merged(files)
-            let definition = try reader.define(merged, files)
-            for warning in definition.warnings { session.note("\(warning.mark): \(warning.message)") }
-            return reader.whole(merged)
+            let definition = try reader.defineStack(merged, files)
+            for warning in definition.warnings { session.printNote("\(warning.mark): \(warning.message)") }
+            return reader.selfContained(merged)
         } catch {
             throw Self.failure(error, message)
         }
@@ -66,7 +66,7 @@ struct StackFiles {
         let path = "\(folder)/.env"
         switch Self.text(path) {
         case .success(let text):
-            session.note("Reading variables from \(path.printable)")
+            session.printNote("Reading variables from \(path.printable)")
             do throws(StackProblems) {
                 try reader.add(variablesOf: StackReader.File(name: path, text: text))
             } catch {

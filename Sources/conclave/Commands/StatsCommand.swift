@@ -25,44 +25,45 @@ enum StatsCommand {
         ],
         arguments: [Argument("TASK|SERVICE", .any, offering: [.services, .tasks])]
     ) { session throws(Failure) in
-        let tasks = try find(session)
+        let tasks = try selectedTasks(session)
         let ids = tasks.map { $0.task?.id ?? .none }
         let first = try session.client().usage(of: ids)
         usleep(1_000_000)
         let second = try session.client().usage(of: ids)
         let rows = tasks.indices.map { Row(tasks[$0], first[$0], second[$0]) }
-        try listing(rows, full: session.parsed.has("no-trunc")).show(session)
+        try listing(rows, full: session.parsed.has("no-trunc")).showListing(session)
         var code: Int32 = 0
         for (shown, usage) in zip(tasks, second) {
             guard var failure = usage.failure else { continue }
             failure.message = "\(TaskListing.name(shown.task ?? StoredTask())): \(failure.message)"
-            session.report(failure)
+            session.reportFailure(failure)
             code = 1
         }
         return code
     }
 
     /// The selected running tasks, each once; a task that is named directly is included even if it does not run.
-    private static func find(_ session: Session) throws(Failure) -> [ShownTask] {
+    private static func selectedTasks(_ session: Session) throws(Failure) -> [ShownTask] {
         let references = session.parsed.arguments
-        guard !references.isEmpty else { return try TaskCommands.list(ListTasks(), session).filter(isRunning) }
+        guard !references.isEmpty else { return try TaskCommands.listTasks(ListTasks(), session).filter(isRunning) }
         var found: [ShownTask] = []
         for reference in references {
-            for shown in try find(reference, session) where !found.contains(where: { $0.task?.id == shown.task?.id }) {
+            for shown in try findTasks(reference, session)
+            where !found.contains(where: { $0.task?.id == shown.task?.id }) {
                 found.append(shown)
             }
         }
         return found
     }
 
-    private static func find(_ reference: String, _ session: Session) throws(Failure) -> [ShownTask] {
+    private static func findTasks(_ reference: String, _ session: Session) throws(Failure) -> [ShownTask] {
         var request = ListTasks()
         request.services = [reference]
         do throws(Failure) {
-            return try TaskCommands.list(request, session).filter(isRunning)
+            return try TaskCommands.listTasks(request, session).filter(isRunning)
         } catch  where error.code == .notFound {
             do throws(Failure) {
-                return [try TaskCommands.find(reference, session)]
+                return [try TaskCommands.findTask(reference, session)]
             } catch  where error.code == .notFound {
                 throw Failure(.notFound, "no such task or service: \(reference)")
             }

@@ -18,18 +18,18 @@ enum StatusCommands {
             Flags.inspectFormat, .truth("local", nil, "Show what this daemon knows, without asking the leader"),
         ]
     ) { session throws(Failure) in
-        let (answer, note) = try ask(session)
+        let (answer, note) = try fetchStatus(session)
         if let format = session.parsed.text("format") {
             let object = json(answer)
             if format == "json" {
                 session.print(object.indentedText)
             } else {
-                try session.show([object], format)
+                try session.showObjects([object], format)
             }
         } else {
-            session.put(text(answer, session))
+            session.printText(text(answer, session))
         }
-        if let note { session.report(note) }
+        if let note { session.reportFailure(note) }
         return 0
     }
 
@@ -44,7 +44,7 @@ enum StatusCommands {
         var object: JSONObject = ["Client": ["Version": .string(programVersion)]]
         var trouble: Failure?
         do throws(Failure) {
-            object["Server"] = ["Version": .string(try local(session).version)]
+            object["Server"] = ["Version": .string(try fetchLocalStatus(session).version)]
         } catch {
             trouble = error
         }
@@ -52,7 +52,7 @@ enum StatusCommands {
             if format == "json" {
                 session.print(JSON.object(object).text)
             } else {
-                try session.show([.object(object)], format)
+                try session.showObjects([.object(object)], format)
             }
         } else {
             session.print("Client version:  \(programVersion)")
@@ -60,15 +60,15 @@ enum StatusCommands {
                 session.print("Daemon version:  \(server.printable)")
             }
         }
-        if let trouble { session.report(trouble) }
+        if let trouble { session.reportFailure(trouble) }
         return trouble?.code.exitCode ?? 0
     }
 
     // MARK: - Asking
 
     /// The cluster's status from the leader; failing that, this daemon's own status and the reason.
-    private static func ask(_ session: Session) throws(Failure) -> (ClusterStatus, Failure?) {
-        let own = try local(session)
+    private static func fetchStatus(_ session: Session) throws(Failure) -> (ClusterStatus, Failure?) {
+        let own = try fetchLocalStatus(session)
         guard own.role == .manager, !session.parsed.has("local") else { return (own, nil) }
         // Without a leader the request would only time out.
         if own.leader == .none {
@@ -81,7 +81,7 @@ enum StatusCommands {
             )
         }
         do throws(Failure) {
-            guard case .status(let status)? = try session.ask(.getStatus(GetStatus())).result else {
+            guard case .status(let status)? = try session.askDaemon(.getStatus(GetStatus())).result else {
                 throw .unexpected
             }
             return (status, nil)
@@ -90,10 +90,10 @@ enum StatusCommands {
         }
     }
 
-    private static func local(_ session: Session) throws(Failure) -> ClusterStatus {
+    private static func fetchLocalStatus(_ session: Session) throws(Failure) -> ClusterStatus {
         var request = GetStatus()
         request.local = true
-        guard case .status(let status)? = try session.ask(.getStatus(request)).result else { throw .unexpected }
+        guard case .status(let status)? = try session.askDaemon(.getStatus(request)).result else { throw .unexpected }
         return status
     }
 
@@ -176,7 +176,9 @@ enum StatusCommands {
         if !status.state.isEmpty { head.append(("State", status.state)) }
         head += status.careful.map { ("Careful", $0) }
         head.append(("Version", status.version))
-        if status.certificateEnd != .zero { head.append(("Certificate expires", end(status, session))) }
+        if status.certificateEnd != .zero {
+            head.append(("Certificate expires", certificateExpiryText(status, session)))
+        }
         head.append(("Memory of secrets", status.memoryLocked ? "locked" : "not locked: it may be swapped"))
         guard status.role == .manager else { return Showing.block(head) }
 
@@ -194,7 +196,7 @@ enum StatusCommands {
                     + "\(Quantities.bytes(Int64(clamping: status.logBytes))) on this disk"
             ),
         ]
-        head += storage(status)
+        head += diskProblems(status)
         // Only the leader has these counts: without a leader, a manager may not even have applied its own log.
         guard !status.members.isEmpty else { return Showing.block(head) }
         head += [
@@ -221,7 +223,7 @@ enum StatusCommands {
     }
 
     /// The lines that describe problems with this manager's disk.
-    private static func storage(_ status: ClusterStatus) -> [(String, String)] {
+    private static func diskProblems(_ status: ClusterStatus) -> [(String, String)] {
         var lines: [(String, String)] = []
         if status.recoveringThrough != .zero {
             lines.append(
@@ -245,7 +247,7 @@ enum StatusCommands {
             + (voters.count == 2 ? "; add a third manager to survive the loss of one" : "")
     }
 
-    private static func end(_ status: ClusterStatus, _ session: Session) -> String {
+    private static func certificateExpiryText(_ status: ClusterStatus, _ session: Session) -> String {
         let end = Int64(clamping: status.certificateEnd.rawValue)
         let time = Moments.timestamp(end)
         if end <= session.now { return "\(time), expired" }

@@ -39,11 +39,11 @@ enum SwarmCommands {
         request.advertise = session.parsed.text("advertise-addr") ?? ""
         request.availability = try NodeCommands.availability(session.parsed.text("availability"))
         request.name = session.parsed.text("name") ?? ""
-        let joined = try entered(try session.ask(.initCluster(request)), session)
+        let joined = try joinedNode(try session.askDaemon(.initCluster(request)), session)
         session.print("Swarm initialized: current node (\(joined.nodeID)) is now a manager.\n")
         if let token = joined.workerToken {
             session.print("To add a worker to this swarm, run the following command:\n")
-            session.putJoin(token)
+            session.printJoinCommand(token)
             session.print("")
         }
         session.print(
@@ -75,14 +75,14 @@ enum SwarmCommands {
                 .invalid, "a token is needed to join", try: "on a manager: conclave swarm join-token worker")
         }
         var request = JoinCluster()
-        request.token = try secret(token)
+        request.token = try readToken(token)
         request.managers = session.parsed.arguments
         request.advertise = session.parsed.text("advertise-addr") ?? ""
         request.availability = try NodeCommands.availability(session.parsed.text("availability"))
         request.name = session.parsed.text("name") ?? ""
         Output.leaveOnInterrupt(
             saying: "\nThe daemon keeps trying to join until --timeout is over; see \"conclave status\".\n")
-        let joined = try entered(try session.ask(.joinCluster(request)), session)
+        let joined = try joinedNode(try session.askDaemon(.joinCluster(request)), session)
         session.print("This node joined a swarm as a \(joined.role == .manager ? "manager" : "worker").")
         return 0
     }
@@ -104,15 +104,15 @@ enum SwarmCommands {
         case "manager": request.role = .manager
         default: throw Failure(.invalid, "unknown role \(role)", try: "worker or manager")
         }
-        guard case .token(let shown)? = try session.ask(.getJoinToken(request)).result else { throw .unexpected }
+        guard case .token(let shown)? = try session.askDaemon(.getJoinToken(request)).result else { throw .unexpected }
         if session.parsed.has("quiet") {
-            session.put(shown)
+            session.printToken(shown)
             session.print("")
             return 0
         }
         if request.rotate { session.print("Successfully rotated \(role) join token.\n") }
         session.print("To add a \(role) to this swarm, run the following command:\n")
-        session.putJoin(shown)
+        session.printJoinCommand(shown)
         session.print("")
         return 0
     }
@@ -123,19 +123,19 @@ enum SwarmCommands {
     ) { session throws(Failure) in
         var request = LeaveCluster()
         request.force = session.parsed.has("force")
-        _ = try session.ask(.leaveCluster(request))
+        _ = try session.askDaemon(.leaveCluster(request))
         session.print("Node left the swarm.")
         return 0
     }
 
     /// The joined node in a reply; prints the daemon's warning about its address, if any.
-    static func entered(_ reply: Reply, _ session: Session) throws(Failure) -> Joined {
+    static func joinedNode(_ reply: Reply, _ session: Session) throws(Failure) -> Joined {
         guard case .joined(let joined)? = reply.result else { throw .unexpected }
-        session.warn(reply.warning)
+        session.printWarning(reply.warning)
         return joined
     }
 
-    private static func secret(_ text: String) throws(Failure) -> SecretBox {
+    private static func readToken(_ text: String) throws(Failure) -> SecretBox {
         guard text == "-" else {
             let bytes = Array(text.utf8)
             return SecretBox(unsafe SecretBytes(count: bytes.count) { unsafe $0.copyBytes(from: bytes) })
@@ -154,7 +154,7 @@ enum SwarmCommands {
 
 extension Session {
     /// Prints a token, which is meant to be shown, without copying it in memory.
-    func put(_ token: ShownToken) {
+    func printToken(_ token: ShownToken) {
         unsafe token.token?.borrow { bytes in
             var offset = 0
             while offset < bytes.count {
@@ -167,14 +167,14 @@ extension Session {
     }
 
     /// Prints the indented join command for a token, with a warning if it can't work on another host.
-    func putJoin(_ token: ShownToken) {
-        put("    conclave swarm join --token ")
-        put(token)
+    func printJoinCommand(_ token: ShownToken) {
+        printText("    conclave swarm join --token ")
+        printToken(token)
         // Brackets are a pattern to zsh.
         print(token.address.hasPrefix("[") ? " '\(token.address)'" : " \(token.address)")
         guard SocketAddress(token.address)?.isLoopback == true else { return }
-        note("")
-        warn(
+        printNote("")
+        printWarning(
             """
             \(token.address) is a loopback address, so other hosts can't join.
             To let them, restart conclaved with --advertise and an address that they reach.

@@ -32,19 +32,19 @@ enum TaskCommands {
         flags: [Flags.inspectFormat], arguments: [Argument("TASK", .several, offering: [.tasks])]
     ) { session throws(Failure) in
         try session.inspect(session.parsed.arguments) { (reference) throws(Failure) in
-            TaskShowing.json(try find(reference, session))
+            TaskShowing.json(try findTask(reference, session))
         }
     }
 
-    static func find(_ reference: String, _ session: Session) throws(Failure) -> ShownTask {
+    static func findTask(_ reference: String, _ session: Session) throws(Failure) -> ShownTask {
         var request = ListTasks()
         request.references = [reference]
-        guard let shown = try list(request, session).first else { throw .unexpected }
+        guard let shown = try listTasks(request, session).first else { throw .unexpected }
         return shown
     }
 
-    static func list(_ request: ListTasks, _ session: Session) throws(Failure) -> [ShownTask] {
-        guard case .tasks(let answer)? = try session.ask(.listTasks(request)).result else { throw .unexpected }
+    static func listTasks(_ request: ListTasks, _ session: Session) throws(Failure) -> [ShownTask] {
+        guard case .tasks(let answer)? = try session.askDaemon(.listTasks(request)).result else { throw .unexpected }
         return answer.tasks
     }
 }

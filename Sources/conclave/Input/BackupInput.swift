@@ -22,7 +22,7 @@ final class BackupInput {
     deinit { if descriptor > STDERR_FILENO { _ = close(descriptor) } }
 
     /// The next chunk, which is short only at the end; `nil`: end of input.
-    func next() throws(Failure) -> Bytes? {
+    func nextChunk() throws(Failure) -> Bytes? {
         var count = 0
         while count < buffer.count {
             let step = unsafe buffer.withUnsafeMutableBytes {
@@ -43,7 +43,7 @@ final class BackupInput {
     // MARK: - Keys and passphrases
 
     /// The content of a file that holds a key or passphrase.
-    static func secret(_ path: String) throws(Failure) -> SecretBox {
+    static func readSecretFile(_ path: String) throws(Failure) -> SecretBox {
         guard !BackupKey.isSecret(path) else {
             throw Failure(
                 .invalid, "the name of the private key's file is needed, not the key itself",
@@ -62,7 +62,7 @@ final class BackupInput {
     /// A passphrase from its file, without the newline, or from a prompt; a new passphrase is prompted for twice.
     static func passphrase(_ path: String?, isNew: Bool) throws(Failure) -> SecretBox {
         if let path {
-            let read = try secret(path)
+            let read = try readSecretFile(path)
             let count = unsafe read.borrow { bytes in
                 unsafe bytes.count
                     - bytes.reversed().prefix { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }.count
@@ -76,14 +76,14 @@ final class BackupInput {
             return SecretBox(
                 unsafe read.borrow { unsafe SecretBytes(copying: UnsafeRawBufferPointer(rebasing: $0[..<count])) })
         }
-        let first = try ask("Passphrase: ")
-        if isNew, try ask("Once more: ") != first {
+        let first = try promptForPassphrase("Passphrase: ")
+        if isNew, try promptForPassphrase("Once more: ") != first {
             throw Failure(.invalid, "the two passphrases differ", try: "again")
         }
         return first
     }
 
-    private static func ask(_ question: String) throws(Failure) -> SecretBox {
+    private static func promptForPassphrase(_ question: String) throws(Failure) -> SecretBox {
         do throws(SystemError) {
             if let typed = try SecretInput.ask(question) { return SecretBox(typed) }
         } catch {
@@ -127,7 +127,7 @@ final class BackupOutput {
     private(set) var isFile = true
 
     init(_ path: String, replaces: Bool) throws(Failure) {
-        self.path = try Self.target(path)
+        self.path = try Self.resolveLinks(path)
         self.replaces = replaces
         if path == "-" || Self.isStream(path) {
             if path != "-" { stream = unsafe open(path, O_WRONLY | O_CLOEXEC) }
@@ -139,11 +139,11 @@ final class BackupOutput {
             isFile = unsafe fstat(stream, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
             return
         }
-        try checkPlace()
+        try checkDestination()
         temporary = "\(self.path).new-\(getpid())"
         do throws(SystemError) {
             try files.remove(temporary)
-            Unfinished.begin(temporary)
+            Unfinished.removeOnSignal(temporary)
             file = try files.open(temporary, create: true)
         } catch {
             throw failure(error)
@@ -153,7 +153,7 @@ final class BackupOutput {
     deinit { if file != nil { _ = try? files.remove(temporary) } }
 
     /// Resolves symbolic links; otherwise the backup would land in the link's folder.
-    private static func target(_ path: String) throws(Failure) -> String {
+    private static func resolveLinks(_ path: String) throws(Failure) -> String {
         var status = stat()
         // The kernel refuses to follow a link that another user left in a world-writable folder.
         guard unsafe stat(path, &status) == 0 || errno != EACCES else {
@@ -170,7 +170,7 @@ final class BackupOutput {
         return unsafe stat(path, &status) == 0 && [S_IFCHR, S_IFIFO].contains(status.st_mode & S_IFMT)
     }
 
-    private func checkPlace() throws(Failure) {
+    private func checkDestination() throws(Failure) {
         guard !path.isEmpty else { throw Failure(.invalid, "a backup needs a file name") }
         guard let status = try? files.status(path) else { return }
         guard status.kind == .file else {
@@ -183,7 +183,7 @@ final class BackupOutput {
         Failure(.conflict, "\(path.printable) already exists", try: "another name, or --force")
     }
 
-    func write(_ portion: Bytes) throws(Failure) {
+    func writeChunk(_ portion: Bytes) throws(Failure) {
         do throws(SystemError) {
             if let file { try file.write([portion], at: count) } else { try StandardOutput.write(portion, to: stream) }
         } catch {
@@ -193,7 +193,7 @@ final class BackupOutput {
     }
 
     /// Makes the backup durable under its final name.
-    func finish() throws(Failure) {
+    func finishBackup() throws(Failure) {
         guard let file else {
             guard !isFile || fsync(stream) == 0 else { throw BackupInput.failure("write to", path.printable, errno) }
             return
@@ -202,7 +202,7 @@ final class BackupOutput {
         // `link` never replaces a file that took the name meanwhile, but not every file system has hard links.
         let isNamed = unsafe !replaces && link(temporary, path) == 0
         guard replaces || isNamed || errno != EEXIST else { throw isThere }
-        if !isNamed { try checkPlace() }
+        if !isNamed { try checkDestination() }
         do throws(SystemError) {
             if isNamed { try files.remove(temporary) } else { try files.rename(temporary, to: path) }
             self.file = nil
@@ -223,7 +223,7 @@ private enum Unfinished {
     /// Set once, before the handler is installed; never freed.
     nonisolated(unsafe) private static var path: UnsafeMutablePointer<CChar>?
 
-    static func begin(_ name: String) {
+    static func removeOnSignal(_ name: String) {
         unsafe path = strdup(name)
         for signal in [SIGINT, SIGTERM, SIGHUP, SIGQUIT] {
             _ = Glibc.signal(signal) { signal in

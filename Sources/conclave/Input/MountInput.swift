@@ -4,10 +4,10 @@ import Wire
 
 /// Parses `--mount`: `type=bind,source=/data,target=/data,readonly`, as Docker does.
 enum MountInput {
-    static func read(_ text: String) throws(Failure) -> Mount {
+    static func parseMount(_ text: String) throws(Failure) -> Mount {
         var mount = Mount()
         mount.type = .volume
-        for (key, value) in try PairFields(text, of: "mount").pairs { try take(key, value, &mount) }
+        for (key, value) in try PairFields(text, of: "mount").pairs { try applyMountField(key, value, &mount) }
         guard !mount.target.isEmpty else {
             throw Failure(.invalid, "target is required", try: "add target=PATH to --mount")
         }
@@ -17,10 +17,10 @@ enum MountInput {
         return mount
     }
 
-    private static func take(_ key: String, _ value: String?, _ mount: inout Mount) throws(Failure) {
+    private static func applyMountField(_ key: String, _ value: String?, _ mount: inout Mount) throws(Failure) {
         switch key {
-        case "readonly", "ro": return mount.readOnly = try truth(key, value)
-        case "volume-nocopy": return mount.noCopy = try truth(key, value)
+        case "readonly", "ro": return mount.readOnly = try parseBool(key, value)
+        case "volume-nocopy": return mount.noCopy = try parseBool(key, value)
         default: break
         }
         guard let value else {
@@ -32,8 +32,8 @@ enum MountInput {
         case "target", "dst", "destination": mount.target = value
         case "bind-propagation": mount.propagation = value
         case "volume-driver": mount.volumeDriver = value
-        case "volume-label": try set(value, &mount.volumeLabels)
-        case "volume-opt": try set(value, &mount.volumeOptions)
+        case "volume-label": try setPair(value, &mount.volumeLabels)
+        case "volume-opt": try setPair(value, &mount.volumeOptions)
         case "tmpfs-size":
             guard let bytes = try? Quantities.read(bytes: value) else {
                 throw Failure(.invalid, "invalid value for \(key): \(value.printable)")
@@ -57,7 +57,7 @@ enum MountInput {
         }
     }
 
-    private static func truth(_ key: String, _ value: String?) throws(Failure) -> Bool {
+    private static func parseBool(_ key: String, _ value: String?) throws(Failure) -> Bool {
         switch value {
         case nil, "true", "1": true
         case "false", "0": false
@@ -65,7 +65,7 @@ enum MountInput {
         }
     }
 
-    private static func set(_ text: String, _ map: inout StringMap) throws(Failure) {
+    private static func setPair(_ text: String, _ map: inout StringMap) throws(Failure) {
         let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         map[parts[0]] = parts.count == 2 ? parts[1] : ""
     }

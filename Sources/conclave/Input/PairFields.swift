@@ -19,7 +19,7 @@ struct PairFields {
                 rest.removeFirst()
             case "\"": isQuoted.toggle()
             case "," where !isQuoted:
-                take(field)
+                appendField(field)
                 field = ""
             default: field.append(character)
             }
@@ -27,10 +27,10 @@ struct PairFields {
         guard !isQuoted, !text.isEmpty else {
             throw Failure(.invalid, "invalid argument \"\(text.printable)\" for \"--\(flag)\" flag: it can't be read")
         }
-        take(field)
+        appendField(field)
     }
 
-    private mutating func take(_ field: String) {
+    private mutating func appendField(_ field: String) {
         let parts = field.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         pairs.append((parts[0].lowercased(), parts.count == 2 ? parts[1] : nil))
     }

@@ -17,14 +17,14 @@ struct FileReference {
         if fields.count == 1, !text.contains("=") {
             source = text
         } else {
-            for field in fields { try take(field) }
+            for field in fields { try applyReferenceField(field) }
         }
         guard !source.isEmpty else { throw Failure(.invalid, "source is required") }
-        if kind == "secret" { try pin() }
+        if kind == "secret" { try parsePinnedVersion() }
         if target.name.isEmpty { target.name = source }
     }
 
-    private mutating func take(_ field: String) throws(Failure) {
+    private mutating func applyReferenceField(_ field: String) throws(Failure) {
         let parts = field.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 2 else {
             throw Failure(.invalid, "invalid field '\(field.printable)' must be a key=value pair")
@@ -40,7 +40,7 @@ struct FileReference {
     }
 
     /// `db@3` is version 3 of `db`.
-    private mutating func pin() throws(Failure) {
+    private mutating func parsePinnedVersion() throws(Failure) {
         let parts = source.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 2 else { return }
         guard let number = UInt64(parts[1]), number > 0 else {
@@ -60,7 +60,7 @@ struct FileReference {
     }
 
     /// Parses several references of one kind; no two may have the same target.
-    static func all(_ texts: [String], kind: String) throws(Failure) -> [FileReference] {
+    static func parseAll(_ texts: [String], kind: String) throws(Failure) -> [FileReference] {
         var references: [FileReference] = []
         for text in texts {
             let reference = try FileReference(text, kind: kind)

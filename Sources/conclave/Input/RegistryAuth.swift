@@ -14,7 +14,7 @@ enum RegistryAuth {
     private static let label = "conclave.registry"
 
     /// Stores the login for a task's image as a secret, and refers to it in the task's spec.
-    static func give(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
+    static func attachLogin(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
         guard session.parsed.has("with-registry-auth") else { return }
         guard let container = task.container else {
             throw Failure(.invalid, "--with-registry-auth is for images; the service runs a program of the host")
@@ -22,18 +22,18 @@ enum RegistryAuth {
         let registry = ImageName(container.image).registry
         guard let login = try credentials(for: registry, session) else { return }
         let name = secretName(registry)
-        try keep(login, to: registry, name, session)
+        try storeLogin(login, to: registry, name, session)
         task.container?.registry = reference(name)
     }
 
-    private static func keep(
+    private static func storeLogin(
         _ login: SecretBox, to registry: String, _ name: String, _ session: Session
     ) throws(Failure) {
-        guard let held = try find(name, session) else {
+        guard let held = try findLoginSecret(name, session) else {
             var put = PutSecret()
             put.spec = spec(registry, name)
             put.value = login
-            _ = try session.ask(.putSecret(put))
+            _ = try session.askDaemon(.putSecret(put))
             return
         }
         guard held.spec?.labels[label] == registry else {
@@ -44,12 +44,13 @@ enum RegistryAuth {
         var replace = ReplaceSecret()
         replace.reference = held.id.description
         replace.value = login
-        _ = try session.ask(.replaceSecret(replace))
+        _ = try session.askDaemon(.replaceSecret(replace))
     }
 
-    private static func find(_ name: String, _ session: Session) throws(Failure) -> Secret? {
+    private static func findLoginSecret(_ name: String, _ session: Session) throws(Failure) -> Secret? {
         do throws(Failure) {
-            guard case .secrets(let list)? = try session.ask(.listSecrets(session.named(name))).result else {
+            guard case .secrets(let list)? = try session.askDaemon(.listSecrets(session.objectRequest(name))).result
+            else {
                 throw .unexpected
             }
             return list.secrets.first?.secret
@@ -64,7 +65,7 @@ enum RegistryAuth {
         let logins = try RegistryLogins.ofUser()
         let login = try logins.credentials(for: registry)
         if login == nil {
-            session.note(
+            session.printNote(
                 "\(logins.path.printable) has no login to \(registry.printable); images are pulled from it without one")
         }
         return login
@@ -87,7 +88,7 @@ enum RegistryAuth {
     }
 
     /// Keeps a service's login while its image stays at the same registry: no other registry is ever sent that login.
-    static func keep(_ held: ContainerSpec?, in container: inout ContainerSpec) {
+    static func carryOverLogin(_ held: ContainerSpec?, in container: inout ContainerSpec) {
         let isSame = held.map { ImageName($0.image).registry } == ImageName(container.image).registry
         container.registry = isSame ? held?.registry : nil
     }

@@ -74,7 +74,7 @@ enum ValueInput {
     }
 
     /// Throws the error that reading would throw if the file is missing or this user may not read it.
-    static func check(_ path: String) throws(Failure) {
+    static func checkReadable(_ path: String) throws(Failure) {
         guard unsafe access(path, R_OK) == 0 else { throw failure(path, errno) }
     }
 

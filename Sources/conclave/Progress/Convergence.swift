@@ -41,29 +41,29 @@ struct Convergence {
     /// - Parameter isRollback: whether the user asked for a rollback, which is then not a failure.
     /// - Returns: the exit code: 0 when all services converged; else the first failure's, such as 11 when an update
     ///   was rolled back. Failures have already been reported.
-    static func wait(
+    static func awaitConvergence(
         for references: [String], isRollback: Bool = false, _ session: Session
     ) throws(Failure) -> Int32 {
         Output.leaveOnInterrupt(
             saying:
                 "\nOperation continuing in background.\nUse `conclave service ps` or `conclave stack ps` to check progress.\n"
         )
-        let limit = session.parsed.isSaid("timeout") ? try session.milliseconds("timeout") : nil
+        let limit = session.parsed.isGiven("timeout") ? try session.milliseconds("timeout") : nil
         let start = now()
         var display = ProgressDisplay.standard(session)
         var followed = references.map { Convergence($0, isRollback: isRollback) }
         while true {
-            for place in followed.indices { try followed[place].look(session) }
+            for place in followed.indices { try followed[place].pollService(session) }
             if let limit, now() - start >= limit {
-                for place in followed.indices { followed[place].endLate(limit) }
+                for place in followed.indices { followed[place].failOnTimeout(limit) }
             }
-            display.show(followed.compactMap { $0.section(isNamed: followed.count > 1) })
+            display.showProgress(followed.compactMap { $0.section(isNamed: followed.count > 1) })
             if followed.allSatisfy({ $0.verdict != nil }) { break }
             usleep(pollMicroseconds)
         }
         var code: Int32 = 0
         for case .failed(let failure, let exitCode)? in followed.map(\.verdict) {
-            session.report(failure)
+            session.reportFailure(failure)
             if code == 0 { code = exitCode }
         }
         return code
@@ -77,9 +77,9 @@ struct Convergence {
 
     // MARK: - One service
 
-    private mutating func look(_ session: Session) throws(Failure) {
+    private mutating func pollService(_ session: Session) throws(Failure) {
         guard verdict == nil else { return }
-        let shown = try ServiceCommands.shown(reference, session)
+        let shown = try ServiceCommands.findShownService(reference, session)
         name = shown.service?.spec?.name ?? reference
         let progress = ServiceProgress(
             shown, try Self.tasks(of: shown, session), wasAsked: isRollback, now: Session.wallClock)
@@ -92,18 +92,19 @@ struct Convergence {
             // The leader watches the new tasks of an update.
             if progress.done == progress.total { note = "Waiting to verify that tasks are stable..." }
         case .running(let verify):
-            watch(verify)
+            verifyStable(verify)
         case .failed(let what, let why):
             let output = progress.lines.contains(where: \.hasFailedProgram) ? "conclave logs \(name), or " : ""
-            fail(Failure(.unspecified, what, why: why, try: output + advice))
+            recordFailure(Failure(.unspecified, what, why: why, try: output + advice))
         case .rolledBack(let message):
             let why = reason.isEmpty ? message : reason
-            fail(Failure(.unspecified, "service \(name) was rolled back", why: why, try: advice), Self.rolledBack)
+            recordFailure(
+                Failure(.unspecified, "service \(name) was rolled back", why: why, try: advice), Self.rolledBack)
         }
     }
 
     /// Declares the service converged once all its tasks have kept running for `verify` milliseconds.
-    private mutating func watch(_ verify: UInt64) {
+    private mutating func verifyStable(_ verify: UInt64) {
         let since = wholeSince ?? Self.now()
         wholeSince = since
         let passed = Self.now() - since
@@ -115,20 +116,20 @@ struct Convergence {
         note = "Waiting \((verify - passed + 999) / 1000) seconds to verify that tasks are stable..."
     }
 
-    private mutating func endLate(_ limit: UInt64) {
+    private mutating func failOnTimeout(_ limit: UInt64) {
         guard verdict == nil, let progress else { return }
         note = ""
         let error = progress.lines.first { !$0.reason.isEmpty }.map { "\($0.head): \($0.text)" }
         let isWhole = progress.done == progress.total
         let time = Moments.duration(Int64(clamping: limit) * 1_000_000)
-        fail(
+        recordFailure(
             Failure(
                 .timedOut, "service \(name) has \(progress.done) of \(progress.total) tasks after \(time)",
                 why: error ?? (isWhole ? "the tasks have not run long enough yet to count as stable" : ""),
                 try: "\(advice); the cluster keeps working on it"))
     }
 
-    private mutating func fail(_ failure: Failure, _ exitCode: Int32? = nil) {
+    private mutating func recordFailure(_ failure: Failure, _ exitCode: Int32? = nil) {
         verdict = .failed(failure, exitCode: exitCode ?? failure.code.exitCode)
     }
 
@@ -137,7 +138,7 @@ struct Convergence {
     private static func tasks(of shown: ShownService, _ session: Session) throws(Failure) -> [ShownTask] {
         var request = ListTasks()
         request.services = [shown.service?.id.description ?? ""]
-        return try TaskCommands.list(request, session)
+        return try TaskCommands.listTasks(request, session)
     }
 
     /// The monotonic time in milliseconds.

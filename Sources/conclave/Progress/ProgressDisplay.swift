@@ -46,31 +46,31 @@ struct ProgressDisplay {
     static func standard(_ session: Session) -> ProgressDisplay {
         let isQuiet = session.parsed.has("quiet")
         return ProgressDisplay(terminal: { Output.canDraw ? Output.terminal(STDERR_FILENO) : nil }) { text in
-            if !isQuiet { Output.write(text, to: STDERR_FILENO) }
+            if !isQuiet { Output.writeText(text, to: STDERR_FILENO) }
         }
     }
 
-    mutating func show(_ sections: [Section]) {
+    mutating func showProgress(_ sections: [Section]) {
         if let terminal = terminal() {
-            draw(sections, on: terminal)
+            drawBlock(sections, on: terminal)
         } else {
-            for section in sections { tell(section) }
+            for section in sections { writeChanges(section) }
         }
     }
 
     // MARK: - Terminal
 
-    private mutating func draw(_ sections: [Section], on terminal: Terminal) {
+    private mutating func drawBlock(_ sections: [Section], on terminal: Terminal) {
         let lines = Self.block(sections, on: terminal).map { $0.truncated(toColumns: terminal.columns) }
         guard lines != shown else { return }
-        write(Self.upTo(shown, on: terminal) + lines.map { "\u{1B}[2K\($0)\n" }.joined())
+        write(Self.cursorToBlockStart(shown, on: terminal) + lines.map { "\u{1B}[2K\($0)\n" }.joined())
         if shown.count > lines.count { write("\u{1B}[J") }
         shown = lines
     }
 
     /// Moves the cursor to the block's first line. If the terminal became narrower than the block, it may have
     /// rewrapped the lines, so a new block begins below.
-    private static func upTo(_ block: [String], on terminal: Terminal) -> String {
+    private static func cursorToBlockStart(_ block: [String], on terminal: Terminal) -> String {
         guard !block.isEmpty, block.allSatisfy({ $0.displayWidth <= terminal.columns }) else { return "" }
         return "\u{1B}[\(block.count)A"
     }
@@ -130,13 +130,13 @@ struct ProgressDisplay {
         let word = TaskListing.word(line.state).lowercased()
         let padded = word + String(repeating: " ", count: max(0, stateWidth - word.count))
         guard hasBar else { return "\(head): \(word)" }
-        let filled = barWidth * step(line.state) / 9
+        let filled = barWidth * progressStep(line.state) / 9
         let bar = String(repeating: "=", count: max(0, filled - 1)) + ">"
         return "\(head): \(padded)[\(bar)\(String(repeating: " ", count: barWidth - bar.count))]"
     }
 
     /// The step that a task has reached on its way to running; Docker counts nine.
-    private static func step(_ state: TaskState) -> Int {
+    private static func progressStep(_ state: TaskState) -> Int {
         switch state {
         case .unspecified: 1
         case .pending: 3
@@ -152,16 +152,16 @@ struct ProgressDisplay {
     // MARK: - Lines
 
     /// Writes each line and each reason once, so that a script's log shows what it is waiting for.
-    private mutating func tell(_ section: Section) {
+    private mutating func writeChanges(_ section: Section) {
         let (prefix, progress) = (section.prefix, section.progress)
-        if !progress.rollback.isEmpty { tell("\(prefix)rollback: \(progress.rollback)") }
+        if !progress.rollback.isEmpty { writeLine("\(prefix)rollback: \(progress.rollback)") }
         let line = Self.overall(progress)
         if overall.updateValue(line, forKey: prefix) != line { write("\(prefix)\(line)\n") }
         // With many tasks, only those in trouble are listed; a countdown is written once.
         for line in progress.lines.count <= Self.mostLines ? progress.lines : Self.troubles(progress) {
-            tell(prefix + Self.text(line), once: "\(line.task) \(line.state) \(line.reason)")
+            writeLine(prefix + Self.text(line), once: "\(line.task) \(line.state) \(line.reason)")
         }
-        if !section.isOver { for hint in Self.hints(progress) { tell(prefix + hint) } }
+        if !section.isOver { for hint in Self.hints(progress) { writeLine(prefix + hint) } }
         guard !section.note.isEmpty else {
             verifying.remove(prefix)
             return
@@ -169,14 +169,14 @@ struct ProgressDisplay {
         // One line per wait, not one per second.
         let isNew = verifying.insert(prefix).inserted
         if section.isOver {
-            tell("\(prefix)verify: \(section.note)")
+            writeLine("\(prefix)verify: \(section.note)")
         } else if isNew {
             write("\(prefix)verify: \(section.note)\n")
         }
     }
 
     /// - Parameter key: identifies the line, so that it is written once; `nil`: its text does.
-    private mutating func tell(_ line: String, once key: String? = nil) {
+    private mutating func writeLine(_ line: String, once key: String? = nil) {
         if told.insert(key ?? line).inserted { write(line.printable + "\n") }
     }
 }

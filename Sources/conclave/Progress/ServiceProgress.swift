@@ -55,7 +55,7 @@ struct ServiceProgress {
         total = Int(clamping: shown.desired)
         let current = Self.decisive(tasks, service, total: total)
         for task in current {
-            if Self.hasArrived(task.task, service) { done += 1 }
+            if Self.hasConverged(task.task, service) { done += 1 }
             let isGlobal = task.task?.slot == 0
             let head = isGlobal ? Self.node(task) : "\(task.task?.slot ?? 0)/\(total)"
             lines.append(Self.line(head, task.task ?? StoredTask(), tasks, now: now))
@@ -66,7 +66,7 @@ struct ServiceProgress {
             status.state == .rollbackCompleted ? Self.rollbackCause(service, tasks) : Self.cause(status.message, tasks)
         outcome = Self.outcome(service, status, cause, isWhole, wasAsked)
         if status.state == .rollbackStarted { rollback = status.message + (cause.isEmpty ? "" : ": \(cause)") }
-        if outcome == .underWay, let lost = current.first(where: { Self.isLost($0.task, service) })?.task {
+        if outcome == .underWay, let lost = current.first(where: { Self.hasFailedForGood($0.task, service) })?.task {
             outcome = .failed(
                 "task \(TaskListing.name(lost)) ended and is not restarted", why: lost.status?.error ?? "")
         }
@@ -176,7 +176,7 @@ struct ServiceProgress {
         task.serviceRevision == service.meta?.specRevision || service.isRun(by: task, task.status)
     }
 
-    private static func hasArrived(_ task: StoredTask?, _ service: Service) -> Bool {
+    private static func hasConverged(_ task: StoredTask?, _ service: Service) -> Bool {
         guard let task, isCurrent(task, service) else { return false }
         switch task.status?.state ?? .unspecified {
         case .running: return task.desired.rawValue <= TaskState.running.rawValue
@@ -186,7 +186,7 @@ struct ServiceProgress {
     }
 
     /// Whether a task failed for good.
-    private static func isLost(_ task: StoredTask?, _ service: Service) -> Bool {
+    private static func hasFailedForGood(_ task: StoredTask?, _ service: Service) -> Bool {
         let policy = service.spec?.task?.restart ?? RestartPolicy()
         guard let task, let state = task.status?.state, state == .failed || state == .rejected,
             isCurrent(task, service)

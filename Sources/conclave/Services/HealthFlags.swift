@@ -17,9 +17,9 @@ enum HealthFlags {
     /// Applies the given options to a program's spec; the rest is unchanged.
     ///
     /// - Throws: Docker's error when `--no-healthcheck` is combined with a `--health-…` option.
-    static func apply(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
+    static func applyHealthFlags(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
         let parsed = session.parsed
-        let isSaid = all.contains { $0.name != "no-healthcheck" && parsed.isSaid($0.name) }
+        let isSaid = all.contains { $0.name != "no-healthcheck" && parsed.isGiven($0.name) }
         if parsed.has("no-healthcheck") {
             guard !isSaid else { throw Failure(.invalid, "--no-healthcheck conflicts with --health-* options") }
             program.health = HealthCheck()

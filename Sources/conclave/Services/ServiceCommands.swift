@@ -27,13 +27,15 @@ enum ServiceCommands {
         "ls", aliases: ["list"], "List services",
         flags: [filter, Flags.listFormat, Flags.full, Flags.quiet]
     ) { session throws(Failure) in
-        try show(try session.listing(), session)
+        try showServices(try session.filteredListRequest(), session)
         return 0
     }
 
     /// Shows a table of services, also for `stack services`.
-    static func show(_ request: ListObjects, _ session: Session) throws(Failure) {
-        guard case .services(let answer)? = try session.ask(.listServices(request)).result else { throw .unexpected }
+    static func showServices(_ request: ListObjects, _ session: Session) throws(Failure) {
+        guard case .services(let answer)? = try session.askDaemon(.listServices(request)).result else {
+            throw .unexpected
+        }
         var listing = Listing([
             .id, .name(), .init("Mode", "MODE", .cut(10)), .init("Replicas", "REPLICAS"),
             .init("Image", "IMAGE", .cut(16)), .init("Ports", "PORTS"),
@@ -53,7 +55,7 @@ enum ServiceCommands {
                     "RunningTasks": JSON(shown.running), "DesiredTasks": JSON(shown.desired),
                 ], meta: service.meta, cells: session.shortened(service.id))
         }
-        try listing.show(session)
+        try listing.showListing(session)
     }
 
     /// `1/3 (max 1 per node)`.
@@ -70,7 +72,7 @@ enum ServiceCommands {
             Flags.quiet,
         ], arguments: [Argument("SERVICE", .several, offering: [.services])]
     ) { session throws(Failure) in
-        try TaskListing.show(each: session.parsed.arguments, session) { (reference) throws(Failure) in
+        try TaskListing.showTasks(each: session.parsed.arguments, session) { (reference) throws(Failure) in
             var request = ListTasks()
             request.services = [reference]
             return request
@@ -85,7 +87,7 @@ enum ServiceCommands {
         return try session.inspect(
             session.parsed.arguments, pretty: { ServicePage.text($0, now: now) }
         ) { (reference) throws(Failure) in
-            ServiceShowing.json(try find(reference, session))
+            ServiceShowing.json(try findService(reference, session))
         }
     }
 
@@ -93,20 +95,20 @@ enum ServiceCommands {
         "rm", aliases: ["remove"], "Remove services and stop their tasks",
         arguments: [Argument("SERVICE", .several, offering: [.services])]
     ) { session throws(Failure) in
-        session.each(session.parsed.arguments) { (reference) throws(Failure) in
-            _ = try session.ask(.deleteService(.named(reference)))
+        session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
+            _ = try session.askDaemon(.deleteService(.named(reference)))
             session.print(reference)
         }
     }
 
     // MARK: - Helpers
 
-    static func find(_ reference: String, _ session: Session) throws(Failure) -> Service {
-        try shown(reference, session).service ?? Service()
+    static func findService(_ reference: String, _ session: Session) throws(Failure) -> Service {
+        try findShownService(reference, session).service ?? Service()
     }
 
-    static func shown(_ reference: String, _ session: Session) throws(Failure) -> ShownService {
-        guard case .services(let list)? = try session.ask(.listServices(session.named(reference))).result,
+    static func findShownService(_ reference: String, _ session: Session) throws(Failure) -> ShownService {
+        guard case .services(let list)? = try session.askDaemon(.listServices(session.objectRequest(reference))).result,
             let shown = list.services.first, shown.service != nil
         else { throw .unexpected }
         return shown

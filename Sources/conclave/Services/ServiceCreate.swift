@@ -61,13 +61,13 @@ enum ServiceCreate {
         warnOfLateOptions(session)
         let id: ServiceID
         do throws(Failure) {
-            id = ServiceID(bytes: try session.ask(.putService(put)).id)
+            id = ServiceID(bytes: try session.askDaemon(.putService(put)).id)
         } catch {
             throw error.advising("another --name, or conclave service update", on: .conflict)
         }
         session.print(id)
         guard !session.parsed.has("detach") else { return 0 }
-        return try Convergence.wait(for: [id.description], session)
+        return try Convergence.awaitConvergence(for: [id.description], session)
     }
 
     /// Warns that options after the program are passed to the program; not if the user wrote `--` before it.
@@ -77,7 +77,8 @@ enum ServiceCreate {
             let late = arguments.first(
                 where: ["--secret", "--replicas", "--constraint", "--restart-condition"].contains)
         else { return }
-        session.warn("\(late) is passed to \(arguments[0]); put the options for conclave before \(arguments[0])")
+        session.printWarning(
+            "\(late) is passed to \(arguments[0]); put the options for conclave before \(arguments[0])")
     }
 
     static func spec(_ session: Session) throws(Failure) -> ServiceSpec {
@@ -90,7 +91,7 @@ enum ServiceCreate {
         spec.labels = session.labels(parsed.list("label"))
         switch parsed.text("mode") ?? "replicated" {
         case "global":
-            guard !parsed.isSaid("replicas") else {
+            guard !parsed.isGiven("replicas") else {
                 throw Failure(.invalid, "replicas can only be used with replicated mode")
             }
             spec.global = GlobalMode()
@@ -102,7 +103,7 @@ enum ServiceCreate {
             throw session.invalid(other, "mode", "give replicated or global; for a job use --restart-condition none")
         }
         spec.task = try task(session)
-        try UpdateFlags.apply(&spec, session)
+        try UpdateFlags.applyUpdateFlags(&spec, session)
         return spec
     }
 
@@ -111,7 +112,7 @@ enum ServiceCreate {
         var task = TaskSpec()
         var program = try program(session)
         if parsed.has("process") {
-            guard !parsed.isSaid("container-label"), !parsed.isSaid("entrypoint") else {
+            guard !parsed.isGiven("container-label"), !parsed.isGiven("entrypoint") else {
                 throw Failure(.invalid, "--container-label and --entrypoint are for images, not for --process")
             }
             program.command = Array(parsed.arguments.prefix(1))
@@ -130,7 +131,7 @@ enum ServiceCreate {
         for text in parsed.list("placement-pref") { placement.spread.append(try ProgramInputs.preference(text)) }
         if placement != Placement() { task.placement = placement }
         try SpecFlags.apply(&task, session)
-        try RegistryAuth.give(&task, session)
+        try RegistryAuth.attachLogin(&task, session)
         return task
     }
 
@@ -139,10 +140,10 @@ enum ServiceCreate {
         var program = ProgramSpec()
         program.environment = try ProgramInputs.environment(
             files: parsed.list("env-file"), words: parsed.list("env"))
-        program.secrets = try FileReference.all(parsed.list("secret"), kind: "secret").map(\.secret)
-        program.configs = try FileReference.all(parsed.list("config"), kind: "config").map(\.config)
+        program.secrets = try FileReference.parseAll(parsed.list("secret"), kind: "secret").map(\.secret)
+        program.configs = try FileReference.parseAll(parsed.list("config"), kind: "config").map(\.config)
         program.groups = parsed.list("group")
-        for text in parsed.list("mount") { program.mounts.append(try MountInput.read(text)) }
+        for text in parsed.list("mount") { program.mounts.append(try MountInput.parseMount(text)) }
         for text in parsed.list("ulimit") { program.ulimits.append(try ProgramInputs.ulimit(text)) }
         for text in parsed.list("add-host") { program.hosts.append(try ProgramInputs.host(text)) }
         return program

@@ -67,18 +67,18 @@ enum ServiceUpdate {
         }
         guard !parsed.has("rollback") else {
             let alone = ["rollback", "revision", "detach", "quiet"]
-            let others = parsed.command.flags.filter { parsed.isSaid($0.name) && !alone.contains($0.name) }
+            let others = parsed.command.flags.filter { parsed.isGiven($0.name) && !alone.contains($0.name) }
             guard others.isEmpty, parsed.arguments.count == 1 else {
                 throw Failure(.invalid, "other flags may not be combined with --rollback")
             }
             return try rollBack(session)
         }
-        let service = try ServiceCommands.find(parsed.arguments[0], session)
+        let service = try ServiceCommands.findService(parsed.arguments[0], session)
         var replace = ReplaceService()
         replace.reference = service.id.description
         replace.expected = parsed.number("revision").map { Index($0) } ?? service.meta?.specRevision ?? .zero
-        replace.spec = try SpecChange.apply(to: service, session)
-        return try change(replace, parsed.arguments[0], session)
+        replace.spec = try SpecChange.applyUpdateOptions(to: service, session)
+        return try replaceService(replace, parsed.arguments[0], session)
     }
 
     static let rollback: Verb = Verb(
@@ -99,16 +99,16 @@ enum ServiceUpdate {
         replace.reference = session.parsed.arguments[0]
         replace.expected = Index(session.parsed.number("revision") ?? 0)
         replace.rollback = true
-        return try change(replace, replace.reference, session)
+        return try replaceService(replace, replace.reference, session)
     }
 
-    private static func change(
+    private static func replaceService(
         _ replace: ReplaceService, _ name: String, _ session: Session
     ) throws(Failure) -> Int32 {
-        _ = try session.ask(.replaceService(replace))
+        _ = try session.askDaemon(.replaceService(replace))
         session.print(name)
         guard !session.parsed.has("detach") else { return 0 }
-        return try Convergence.wait(for: [replace.reference], isRollback: replace.rollback, session)
+        return try Convergence.awaitConvergence(for: [replace.reference], isRollback: replace.rollback, session)
     }
 
     static let scale: Verb = Verb(
@@ -120,13 +120,13 @@ enum ServiceUpdate {
         ]
     ) { session throws(Failure) in
         var scaled: [String] = []
-        let code = session.each(session.parsed.arguments) { (argument) throws(Failure) in
-            let (name, count) = try target(argument)
+        let code = session.tryEach(session.parsed.arguments) { (argument) throws(Failure) in
+            let (name, count) = try parseScaleArgument(argument)
             var replace = ReplaceService()
             replace.reference = name
             replace.replicas = count
             do throws(Failure) {
-                _ = try session.ask(.replaceService(replace))
+                _ = try session.askDaemon(.replaceService(replace))
             } catch {
                 throw Failure(error.code, "\(name): \(error.message)", why: error.why, try: error.advice)
             }
@@ -134,11 +134,11 @@ enum ServiceUpdate {
             scaled.append(name)
         }
         guard !session.parsed.has("detach") else { return code }
-        let outcome = try Convergence.wait(for: scaled, session)
+        let outcome = try Convergence.awaitConvergence(for: scaled, session)
         return code == 0 ? outcome : code
     }
 
-    private static func target(_ argument: String) throws(Failure) -> (name: String, count: UInt64) {
+    private static func parseScaleArgument(_ argument: String) throws(Failure) -> (name: String, count: UInt64) {
         let parts = argument.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 2, !parts[0].isEmpty else {
             throw Failure(

@@ -5,10 +5,10 @@ import Wire
 
 /// Turns the options of `service update` into a new spec.
 enum SpecChange {
-    static func apply(to service: Service, _ session: Session) throws(Failure) -> ServiceSpec {
+    static func applyUpdateOptions(to service: Service, _ session: Session) throws(Failure) -> ServiceSpec {
         let parsed = session.parsed
         var spec = service.spec ?? ServiceSpec()
-        change(&spec.labels, "label", session)
+        changeLabels(&spec.labels, "label", session)
         if let replicas = parsed.number("replicas") {
             guard spec.global == nil else {
                 throw Failure(.invalid, "replicas can only be used with replicated mode")
@@ -22,10 +22,10 @@ enum SpecChange {
         try changeContainer(&task, session)
         try changePlacement(&task, session)
         try SpecFlags.apply(&task, session)
-        try RegistryAuth.give(&task, session)
+        try RegistryAuth.attachLogin(&task, session)
         if parsed.has("force") { task.forceUpdate &+= 1 }
         spec.task = task
-        try UpdateFlags.apply(&spec, session)
+        try UpdateFlags.applyUpdateFlags(&spec, session)
         return spec
     }
 
@@ -46,8 +46,8 @@ enum SpecChange {
         program.environment = ProgramInputs.merged(
             program.environment, ProgramInputs.variables(parsed.list("env-add")), without: parsed.list("env-rm"))
         try changeFiles(&program, isContainer: task.container != nil, session)
-        try change(&program.mounts, by: \.target, "mount", session, MountInput.read)
-        try change(&program.ulimits, by: \.name, "ulimit", session, ProgramInputs.ulimit)
+        try changeItems(&program.mounts, by: \.target, "mount", session, MountInput.parseMount)
+        try changeItems(&program.ulimits, by: \.name, "ulimit", session, ProgramInputs.ulimit)
         let left = parsed.list("group-rm")
         program.groups = program.groups.filter { !left.contains($0) }.joined(with: parsed.list("group-add"))
         try changeHosts(&program, session)
@@ -55,7 +55,7 @@ enum SpecChange {
     }
 
     /// Removes the items that `--FLAG-rm` names, and adds those of `--FLAG-add`, replacing items of the same name.
-    private static func change<Item>(
+    private static func changeItems<Item>(
         _ items: inout [Item], by name: KeyPath<Item, String>, _ flag: String, _ session: Session,
         _ read: (String) throws(Failure) -> Item
     ) throws(Failure) {
@@ -79,14 +79,14 @@ enum SpecChange {
     private static func changeFiles(_ program: inout ProgramSpec, isContainer: Bool, _ session: Session) throws(Failure)
     {
         let parsed = session.parsed
-        try remove(from: &program.secrets, "secret", id: \.secretID.description, name: \.secretName, session)
+        try removeReferences(from: &program.secrets, "secret", id: \.secretID.description, name: \.secretName, session)
         // A reference with the same target is replaced, so that one update can switch a service to another secret.
-        for added in try FileReference.all(parsed.list("secret-add"), kind: "secret") {
+        for added in try FileReference.parseAll(parsed.list("secret-add"), kind: "secret") {
             program.secrets.removeAll { $0.target?.name == added.target.name }
             program.secrets.append(added.secret)
         }
-        try remove(from: &program.configs, "config", id: \.configID.description, name: \.configName, session)
-        for added in try FileReference.all(parsed.list("config-add"), kind: "config") {
+        try removeReferences(from: &program.configs, "config", id: \.configID.description, name: \.configName, session)
+        for added in try FileReference.parseAll(parsed.list("config-add"), kind: "config") {
             let config = isContainer ? added.config.inContainer : added.config
             program.configs.removeAll { $0.target?.name == config.target?.name }
             program.configs.append(config)
@@ -94,7 +94,7 @@ enum SpecChange {
     }
 
     /// Removes the references that `--KIND-rm` means: by whole ID, else by name in any case, else by a prefix of the ID.
-    private static func remove<Reference>(
+    private static func removeReferences<Reference>(
         from references: inout [Reference], _ kind: String, id: (Reference) -> String, name: (Reference) -> String,
         _ session: Session
     ) throws(Failure) {
@@ -127,11 +127,12 @@ enum SpecChange {
                 container.lookup = isSame && ImageName(image).digest == nil ? container.lookup &+ 1 : 0
                 container.image = image
             }
-            RegistryAuth.keep(task.container, in: &container)
-            change(&container.labels, "container-label", session)
+            RegistryAuth.carryOverLogin(task.container, in: &container)
+            changeLabels(&container.labels, "container-label", session)
             task.container = container
         } else {
-            for flag in ["image", "container-label-add", "container-label-rm", "entrypoint"] where parsed.isSaid(flag) {
+            for flag in ["image", "container-label-add", "container-label-rm", "entrypoint"] where parsed.isGiven(flag)
+            {
                 throw Failure(.invalid, "--\(flag) is for images; the service runs a program of the host")
             }
         }
@@ -157,7 +158,7 @@ enum SpecChange {
         if placement != Placement() || task.placement != nil { task.placement = placement }
     }
 
-    private static func change(_ labels: inout StringMap, _ flag: String, _ session: Session) {
+    private static func changeLabels(_ labels: inout StringMap, _ flag: String, _ session: Session) {
         for key in session.parsed.list("\(flag)-rm") { labels[key] = nil }
         for pair in session.labels(session.parsed.list("\(flag)-add")).pairs { labels[pair.key] = pair.value }
     }

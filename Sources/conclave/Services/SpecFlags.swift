@@ -70,9 +70,9 @@ enum SpecFlags {
         if let directory = parsed.text("workdir") { program.directory = directory }
         if let hostname = parsed.text("hostname") { program.hostname = hostname }
         if let words = parsed.text("entrypoint") { program.command = try ShellWords.split(words, of: "entrypoint") }
-        if parsed.isSaid("tty") { program.terminal = parsed.has("tty") }
-        if parsed.isSaid("init") { program.usesInit = parsed.has("init") }
-        if parsed.isSaid("read-only") { program.readOnly = parsed.has("read-only") }
+        if parsed.isGiven("tty") { program.terminal = parsed.has("tty") }
+        if parsed.isGiven("init") { program.usesInit = parsed.has("init") }
+        if parsed.isGiven("read-only") { program.readOnly = parsed.has("read-only") }
         let added = parsed.list("cap-add").map(ProgramInputs.capability)
         let dropped = parsed.list("cap-drop").map(ProgramInputs.capability)
         // Adding a capability cancels an earlier drop, and vice versa.
@@ -80,7 +80,7 @@ enum SpecFlags {
         program.capabilitiesDropped = program.capabilitiesDropped.filter { !added.contains($0) }.joined(with: dropped)
         if let signal = parsed.text("stop-signal") { program.stopSignal = signal }
         if let grace = try session.milliseconds("stop-grace-period") { program.stopGraceMilliseconds = grace }
-        try HealthFlags.apply(&program, session)
+        try HealthFlags.applyHealthFlags(&program, session)
     }
 
     private static func applyResources(_ task: inout TaskSpec, _ session: Session) throws(Failure) {

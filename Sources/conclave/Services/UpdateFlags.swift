@@ -24,7 +24,7 @@ enum UpdateFlags {
     }
 
     /// Applies the given options to a service's spec; the rest is unchanged.
-    static func apply(_ spec: inout ServiceSpec, _ session: Session) throws(Failure) {
+    static func applyUpdateFlags(_ spec: inout ServiceSpec, _ session: Session) throws(Failure) {
         spec.update = try changed(spec.update, "update", session)
         spec.rollback = try changed(spec.rollback, "rollback", session)
     }

@@ -20,16 +20,16 @@ extension Session {
         }
         let format = parsed.text("format")
         if let pretty, parsed.has("pretty"), format == nil {
-            put(found.map(pretty).joined(separator: "\n"))
+            printText(found.map(pretty).joined(separator: "\n"))
         } else {
-            try show(found, format)
+            try showObjects(found, format)
         }
-        for failure in failures { report(failure) }
+        for failure in failures { reportFailure(failure) }
         return failures.first?.code.exitCode ?? 0
     }
 
     /// Shows objects as JSON, or each by a template.
-    func show(_ objects: [JSON], _ format: String?) throws(Failure) {
+    func showObjects(_ objects: [JSON], _ format: String?) throws(Failure) {
         guard let format else { return print(JSON.array(objects).indentedText) }
         if format == "json" { return print(JSON.array(objects).text) }
         do throws(TextError) {

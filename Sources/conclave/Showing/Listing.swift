@@ -52,7 +52,7 @@ struct Listing {
     }
 
     /// Shows the list as the options say.
-    func show(_ session: Session) throws(Failure) {
+    func showListing(_ session: Session) throws(Failure) {
         let format = session.parsed.text("format") ?? "table"
         if session.parsed.has("quiet"), session.parsed.text("format") == nil {
             for id in ids { session.print(id) }
@@ -62,7 +62,7 @@ struct Listing {
                 table.append(columns.map { special[$0.field] ?? Self.cell(row[$0.field]) })
             }
             let terminal = session.parsed.has("no-trunc") ? nil : Output.terminal(STDOUT_FILENO)
-            session.put(
+            session.printText(
                 terminal.map { table.text(fitting: $0.columns, columns.map(\.fit)) } ?? table.text)
         } else if format == "json" {
             for row in rows { session.print(JSON.object(row).text) }
@@ -84,7 +84,7 @@ struct Listing {
             }
             let headings = template.fields.map(heading)
             let cells = lines.map { $0.split(separator: "\t", omittingEmptySubsequences: false).map(String.init) }
-            session.put(Table.layOut([headings] + cells))
+            session.printText(Table.layOut([headings] + cells))
         } catch {
             throw Failure(.invalid, "\(error)")
         }
@@ -156,14 +156,14 @@ extension Session {
     }
 
     /// A request for all objects that match `--filter`.
-    func listing() throws(Failure) -> ListObjects {
+    func filteredListRequest() throws(Failure) -> ListObjects {
         var list = ListObjects()
         list.filters = try filters()
         return list
     }
 
     /// A request for one object.
-    func named(_ reference: String) -> ListObjects {
+    func objectRequest(_ reference: String) -> ListObjects {
         var list = ListObjects()
         list.references = [reference]
         return list

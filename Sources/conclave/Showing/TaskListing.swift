@@ -11,9 +11,9 @@ enum TaskListing {
     ])
 
     /// - Parameter isAll: `false` shows only the tasks that `current` selects.
-    static func show(_ request: ListTasks, isAll: Bool = true, _ session: Session) throws(Failure) {
-        let tasks = try TaskCommands.list(request, session)
-        try show(isAll ? tasks : current(tasks), session)
+    static func listAndShowTasks(_ request: ListTasks, isAll: Bool = true, _ session: Session) throws(Failure) {
+        let tasks = try TaskCommands.listTasks(request, session)
+        try showTaskTable(isAll ? tasks : current(tasks), session)
     }
 
     /// The tasks that are meant to run; a task that awaits a retry is followed by its predecessor, which shows why.
@@ -29,25 +29,25 @@ enum TaskListing {
     /// Shows the tasks of each named service or node; names that are not found are reported, and the rest is shown.
     ///
     /// - Returns: the exit code.
-    static func show(
+    static func showTasks(
         each references: [String], _ session: Session, _ request: (String) throws(Failure) -> ListTasks
     ) throws(Failure) -> Int32 {
         let filters = try session.filters()
         var seen: Set<TaskID> = []
         var tasks: [ShownTask] = []
         var found = 0
-        let code = session.each(references) { (reference) throws(Failure) in
+        let code = session.tryEach(references) { (reference) throws(Failure) in
             var request = try request(reference)
             request.filters = filters
-            let new = try TaskCommands.list(request, session)
+            let new = try TaskCommands.listTasks(request, session)
             tasks += new.filter { seen.insert($0.task?.id ?? .none).inserted }
             found += 1
         }
-        if found > 0 { try show(tasks, session) }
+        if found > 0 { try showTaskTable(tasks, session) }
         return code
     }
 
-    private static func show(_ tasks: [ShownTask], _ session: Session) throws(Failure) {
+    private static func showTaskTable(_ tasks: [ShownTask], _ session: Session) throws(Failure) {
         var listing = Listing([
             .id, .name(), .init("Image", "IMAGE"), .init("Node", "NODE"),
             .init("DesiredState", "DESIRED STATE"), .init("CurrentState", "CURRENT STATE", .cut(16)),
@@ -89,7 +89,7 @@ enum TaskListing {
                 ])
             previous = name
         }
-        try listing.show(session)
+        try listing.showListing(session)
     }
 
     /// Lists the active tasks of each position first: a failed start-first update leaves newer tasks that have ended.

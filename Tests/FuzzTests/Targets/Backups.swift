@@ -37,7 +37,7 @@ extension FuzzTarget {
                 guard let backup = SomeBackup.read(SomeBackup.seal(&input), portion: max(1, Int(kind >> 1))) else {
                     return
                 }
-                _ = try? backup.openAll()
+                _ = try? backup.openAllValues()
                 try backup.store.checkLoaded()
             }
         })
@@ -97,7 +97,7 @@ private enum SomeBackup {
         let reader = BackupReader(opening: reader)
         do throws(BackupError) {
             for start in stride(from: 0, to: file.count, by: portion) {
-                try reader.take(Bytes(Array(file[start..<min(file.count, start + portion)])))
+                try reader.addPortion(Bytes(Array(file[start..<min(file.count, start + portion)])))
             }
             return try reader.finish()
         } catch {
@@ -108,7 +108,9 @@ private enum SomeBackup {
     private static func begin() -> (seal: BackupSeal, output: [UInt8]) {
         let ephemeral = AgreementKey(secret: SecretBytes(copying: Bytes([UInt8](repeating: 8, count: 32))))
         let header = BackupHeader(BackupRecipient(reader.publicKey), ephemeral: ephemeral.publicKey)
-        guard let key = try? header.key(ephemeral, reader.publicKey) else { preconditionFailure("a weak key") }
+        guard let key = try? header.deriveFileKey(ephemeral, reader.publicKey) else {
+            preconditionFailure("a weak key")
+        }
         let seal = BackupSeal(unsafe key.key.borrow { unsafe SecretBytes(copying: $0) })
         return (seal, header.bound.array + key.commitment.bytes)
     }

@@ -53,7 +53,7 @@ private struct StoreLife {
             throw Broken("entry \(entry.index) can't be applied")
         }
         try Broken.unless(one.outcome == other.outcome, "S1: another answer to entry \(entry.index) after a restart")
-        if let fault = store.fault() { throw Broken("entry \(entry.index): \(fault)") }
+        if let fault = store.brokenInvariant() { throw Broken("entry \(entry.index): \(fault)") }
     }
 
     // MARK: - Commands

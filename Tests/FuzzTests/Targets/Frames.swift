@@ -34,7 +34,7 @@ extension FuzzTarget {
         for start in stride(from: 0, to: stream.count, by: max(1, cut)) {
             reader.append(stream.slice(start..<min(stream.count, start + cut)))
             do throws(FrameError) {
-                while let frame = try reader.next() { frames.append(frame) }
+                while let frame = try reader.nextFrame() { frames.append(frame) }
             } catch {
                 return (frames, error)
             }
@@ -75,7 +75,7 @@ extension FuzzTarget {
                 do throws(LinkError) { try channel.step(&input) } catch { break }
                 try channel.check()
             }
-            channel.end.discard()
+            channel.end.discardBuffers()
             try Broken.unless(
                 channel.end.queuedBytes == 0 && channel.end.partialBytes == 0, "something was left behind")
         })
@@ -101,19 +101,19 @@ private struct Channel {
         case 2: send(&input)
         case 3: try receive(input.piece())
         case 4: _ = end.openStream()
-        case 5: _ = end.take(Int(input.byte()) << 4)
-        case 6: end.consumed(Int(input.byte()), of: UInt32(input.byte()))
+        case 5: _ = end.takeFrames(Int(input.byte()) << 4)
+        case 6: end.returnCredit(Int(input.byte()), of: UInt32(input.byte()))
         case 7: end.closeStream(UInt32(input.byte()))
         default:
             now = now + .seconds(Int(input.byte()) % 16)
-            try end.tick(at: now)
+            try end.checkKeepalive(at: now)
         }
     }
 
     private mutating func receive(_ bytes: Bytes) throws(LinkError) {
         // The multiplexer may wipe a body in place, so it gets a copy of the input.
-        for message in try end.receive(Bytes([UInt8](bytes)), at: now) where message.type.isStreamed {
-            end.consumed(message.body.count, of: message.stream)
+        for message in try end.receiveBytes(Bytes([UInt8](bytes)), at: now) where message.type.isStreamed {
+            end.returnCredit(message.body.count, of: message.stream)
         }
     }
 
@@ -135,7 +135,7 @@ private struct Channel {
         let count = Int(input.byte())
         // Skips calls that would be a driver's bug, not input: another connection's type, or data beyond one frame.
         guard end.carries(type), !type.isStreamed || count <= end.sentFrameBytes else { return }
-        end.send(type, stream: stream, flags: flags, Bytes([UInt8](repeating: 7, count: count)))
+        end.queueMessage(type, stream: stream, flags: flags, Bytes([UInt8](repeating: 7, count: count)))
     }
 
     /// Checks the bounds on the state that a peer can make this end keep.

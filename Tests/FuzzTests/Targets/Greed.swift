@@ -63,7 +63,7 @@ private struct JoinedCores {
     }
 
     private mutating func ask() throws(Broken) {
-        guard let request = try? Request.decode(wiping: user.request(node: "m1").encodedForWiping()),
+        guard let request = try? Request.decode(wiping: user.nextRequest(node: "m1").encodedForWiping()),
             let planned = try? Gateway(store).plan(request, generator: &ids)
         else { return }
         var envelope: [UInt8] = []
@@ -72,7 +72,7 @@ private struct JoinedCores {
     }
 
     private mutating func lie() {
-        let (type, body) = hostile.message(in: agent.lastSession, about: store.tasks(on: node))
+        let (type, body) = hostile.sessionMessage(in: agent.lastSession, about: store.tasks(on: node))
         let event: Dispatcher.Event? =
             switch type {
             case .register: try? .registered(node, 1, from: "", Register.decode(body))
@@ -94,7 +94,7 @@ private struct JoinedCores {
         }
         guard let applied = try? store.apply(entry) else { throw Broken("entry \(entry.index) can't be applied") }
         try Broken.unless(applied.outcome.encodedSize < 4 * Limits.sentenceBytes, "a long answer is remembered")
-        if let fault = store.fault() { throw Broken(fault) }
+        if let fault = store.brokenInvariant() { throw Broken(fault) }
         toDispatcher.append(.changed([node]))
     }
 

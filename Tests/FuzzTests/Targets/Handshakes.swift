@@ -69,9 +69,9 @@ private enum Opening {
         var acceptor = LinkHandshake(accept: acceptorsKey)
         var sent: (toAcceptor: [UInt8], toDialler: [UInt8]) = ([], [])
         sent.toAcceptor += dialler.takeOutput().flatMap(\.array)
-        _ = answer(&acceptor, try? acceptor.receive(Bytes(sent.toAcceptor)))
+        _ = answer(&acceptor, try? acceptor.receiveHandshakeBytes(Bytes(sent.toAcceptor)))
         sent.toDialler += acceptor.takeOutput().flatMap(\.array)
-        _ = answer(&dialler, try? dialler.receive(Bytes(sent.toDialler)))
+        _ = answer(&dialler, try? dialler.receiveHandshakeBytes(Bytes(sent.toDialler)))
         sent.toAcceptor += dialler.takeOutput().flatMap(\.array)
         return sent
     }()
@@ -99,7 +99,7 @@ private enum Opening {
         var end = end
         for start in stride(from: 0, to: bytes.count, by: cut) {
             let piece = bytes.slice(start..<min(bytes.count, start + cut))
-            guard let question = try? end.receive(piece) else { return false }
+            guard let question = try? end.receiveHandshakeBytes(piece) else { return false }
             guard var link = answer(&end, question) else { continue }
             // The remaining bytes are read as records, as if the peer kept sending.
             let rest = bytes.slice(min(bytes.count, start + cut)..<bytes.count)
@@ -117,10 +117,10 @@ private enum Opening {
         var question = question ?? nil
         while let asked = question {
             switch asked {
-            case .key: question = (try? end.provide(key, payload: responder(), generator: &generator)) ?? nil
-            case .opening: question = (try? end.admit()) ?? nil
-            case .responder: return try? end.answer(initiator())
-            case .initiator: return try? end.finish()
+            case .key: question = (try? end.provideKey(key, payload: responder(), generator: &generator)) ?? nil
+            case .opening: question = (try? end.admitOpening()) ?? nil
+            case .responder: return try? end.acceptResponder(initiator())
+            case .initiator: return try? end.acceptInitiator()
             }
         }
         return nil
@@ -153,22 +153,22 @@ private enum Opening {
     static func dialAsMember(_ payload: Bytes) {
         var acceptor = LinkHandshake(accept: acceptorsKey)
         var peer = noise(.initiator)
-        guard let first = try? peer.write(Bytes()) else { return }
-        _ = answer(&acceptor, try? acceptor.receive(Bytes(hello.encoded().array + framed(first).array)))
+        guard let first = try? peer.writeMessage(Bytes()) else { return }
+        _ = answer(&acceptor, try? acceptor.receiveHandshakeBytes(Bytes(hello.encoded().array + framed(first).array)))
         let second = Bytes(acceptor.takeOutput().flatMap(\.array))
-        guard second.count > 2, (try? peer.read(second.slice(2..<second.count))) != nil,
-            let third = try? peer.write(payload)
+        guard second.count > 2, (try? peer.readMessage(second.slice(2..<second.count))) != nil,
+            let third = try? peer.writeMessage(payload)
         else { return }
-        _ = answer(&acceptor, try? acceptor.receive(framed(third)))
+        _ = answer(&acceptor, try? acceptor.receiveHandshakeBytes(framed(third)))
     }
 
     static func acceptAsMember(_ payload: Bytes) {
         var dialler = newDialler()
         let opening = Bytes(dialler.takeOutput().flatMap(\.array))
         var peer = noise(.responder)
-        guard (try? peer.read(opening.slice(LinkHello.byteCount + 2..<opening.count))) != nil,
-            let second = try? peer.write(payload)
+        guard (try? peer.readMessage(opening.slice(LinkHello.byteCount + 2..<opening.count))) != nil,
+            let second = try? peer.writeMessage(payload)
         else { return }
-        _ = answer(&dialler, try? dialler.receive(framed(second)))
+        _ = answer(&dialler, try? dialler.receiveHandshakeBytes(framed(second)))
     }
 }

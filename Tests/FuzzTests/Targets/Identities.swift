@@ -134,7 +134,7 @@ private struct Chain {
 
     func check(_ node: Bytes, _ issuer: Bytes) -> CertifiedNode? {
         try? Anchor(clusterID: cluster, rootKey: root.publicKey)
-            .check(certificate: node, issuer: issuer, at: Self.now)
+            .checkChain(certificate: node, issuer: issuer, at: Self.now)
     }
 
     func body(of certificate: Bytes) -> Bytes { (try? Certificate.decode(certificate))?.body ?? Bytes() }

@@ -20,7 +20,7 @@ extension FuzzTarget {
         run: { (input) throws(Broken) in
             var input = unsafe Input(input)
             var replay = Replay()
-            while !input.isEmpty, replay.take(input.piece()) {
+            while !input.isEmpty, replay.applyStored(input.piece()) {
                 let entries = replay.entries
                 for (entry, next) in zip(entries, entries.dropFirst()) {
                     try Broken.unless(
@@ -205,7 +205,7 @@ private enum Member {
     static func write(_ tail: Tail, to disk: SimulatedDisk) -> Bool {
         do throws(LogError) {
             var random = Generator(seed: 7)
-            let found = try TailFile.read(disk, keys, identity)
+            let found = try TailFile.readNewestPage(disk, keys, identity)
             try TailFile(disk, keys, identity, after: found, random: &random).write(tail)
             return true
         } catch {
@@ -219,7 +219,7 @@ private enum Member {
     /// Repairs the checksum of a file's first page, as any attacker could.
     static func mendSum(_ content: inout [UInt8]) {
         var page = Array(content[..<LogLimits.pageBytes])
-        page.putSum()
+        page.putChecksum()
         content.replaceSubrange(..<LogLimits.pageBytes, with: page)
     }
 
@@ -231,7 +231,7 @@ private enum Member {
             let end = place + RecordHead.recordBytes(length)
             guard length > 0, end <= content.count else { return }
             let record = Array(content[place..<end])
-            let sum = unsafe record.withUnsafeBytes { unsafe RecordHead.sum($0) }
+            let sum = unsafe record.withUnsafeBytes { unsafe RecordHead.checksum($0) }
             content.put(sum, at: place + 4)
             place = end
         }
@@ -285,7 +285,7 @@ private enum Member {
         do throws(LogError) {
             let name = (try? folder.list().first) ?? ""
             let reader = try SnapshotReader(folder, identity: identity, keys: keys, name: name)
-            while let portion = try reader.next() { bytes += portion }
+            while let portion = try reader.nextPortion() { bytes += portion }
             return (bytes, true)
         } catch {
             return (bytes, false)

@@ -66,13 +66,13 @@ private struct StackInput {
         try? reader.add(variablesOf: StackReader.File(name: ".env", text: variables))
         guard let merged = try? reader.merged(files) else { return }
         try written(merged)
-        guard let definition = try? reader.define(merged, files) else { return }
-        let text = reader.whole(merged).yaml
+        guard let definition = try? reader.defineStack(merged, files) else { return }
+        let text = reader.selfContained(merged).yaml
         var other = StackReader(context(folder: "/elsewhere"))
         try? other.add(variablesOf: StackReader.File(name: ".env", text: variables))
         let again: StackDefinition
         do throws(StackProblems) {
-            again = try other.read([StackReader.File(name: "c", text: Array(text.utf8))])
+            again = try other.readStack([StackReader.File(name: "c", text: Array(text.utf8))])
         } catch {
             throw Broken("the written stack is refused: \(error.problems)\n\(text)")
         }

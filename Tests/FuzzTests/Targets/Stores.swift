@@ -11,7 +11,7 @@ extension FuzzTarget {
     /// which an end record with the correct count and hash is appended.
     ///
     /// A loaded store is unchanged by saving and loading, and can start a new cluster. Its objects may contradict each
-    /// other (`StoreLoader.finish`); the target `commands` shows that no command causes such a contradiction.
+    /// other (`StoreLoader.finishLoading`); the target `commands` shows that no command causes such a contradiction.
     static let store = FuzzTarget(
         name: "store",
         seeds: {
@@ -71,7 +71,7 @@ extension ReplicatedStore {
     func stream() throws(Broken) -> Bytes {
         var saved = snapshot()
         var stream: [UInt8] = []
-        do throws(Failure) { while let piece = try saved.next() { stream += piece.bytes } } catch {
+        do throws(Failure) { while let piece = try saved.nextPiece() { stream += piece.bytes } } catch {
             throw Broken(error.why)
         }
         return Bytes(stream)
@@ -79,7 +79,7 @@ extension ReplicatedStore {
 
     /// Checks the properties of every loaded store, even one from an untrusted stream.
     func checkLoaded() throws(Broken) {
-        let found = fault()
+        let found = brokenInvariant()
         if let found, found.hasPrefix("S2") { throw Broken(found) }
         var store = try reloaded()
         guard canBeginAnew else { return }
@@ -88,7 +88,7 @@ extension ReplicatedStore {
         var generator = SplitMix(seed: 1)
         manager.member = drawFounder(from: &generator)
         store.beginAnew(with: manager, issuingKey: Bytes(), at: time)
-        if found == nil, let fault = store.fault() { throw Broken("in the new cluster: \(fault)") }
+        if found == nil, let fault = store.brokenInvariant() { throw Broken("in the new cluster: \(fault)") }
         _ = try store.reloaded()
     }
 }
@@ -99,9 +99,9 @@ private enum SavedStream {
         var loader = StoreLoader()
         do throws(StoreError) {
             for start in stride(from: 0, to: stream.count, by: max(1, cut)) {
-                try loader.take(stream.slice(start..<min(stream.count, start + cut)))
+                try loader.loadPortion(stream.slice(start..<min(stream.count, start + cut)))
             }
-            return try loader.finish()
+            return try loader.finishLoading()
         } catch {
             return nil
         }

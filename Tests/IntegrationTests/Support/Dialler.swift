@@ -82,7 +82,7 @@ struct Dialler {
 
     /// - Parameter folder: the state directory of a stopped daemon, or of a node that the test may replace.
     init(state folder: String, port: Int) throws {
-        let loaded = try StateDirectory(LinuxEnvironment(), folder).load()
+        let loaded = try StateDirectory(LinuxEnvironment(), folder).loadNode()
         guard let (identity, keyring) = loaded else { throw Trouble("no node lives in \(folder)") }
         self.identity = identity
         self.keyring = keyring
@@ -111,20 +111,20 @@ struct Dialler {
         while records == nil {
             let bytes = socket.receive()
             guard !bytes.isEmpty else { return (false, said) }
-            guard case .responder? = try handshake.receive(Bytes(bytes)) else { continue }
+            guard case .responder? = try handshake.receiveHandshakeBytes(Bytes(bytes)) else { continue }
             var payload = InitiatorPayload()
             var parameters = LinkParameters()
             parameters.incarnation = identity.incarnation
             payload.parameters = parameters
             payload.certificate = identity.certificate
             payload.issuer = identity.issuer
-            records = try handshake.answer(payload).records
+            records = try handshake.acceptResponder(payload).records
             guard say(handshake.takeOutput().flatMap { $0.array }) else { return (false, said) }
         }
         guard var records else { return (false, said) }
         var multiplexer = Multiplexer(.dialler, lane: .control, frameBytes: Limits.frameBytes, at: .zero)
-        multiplexer.send(.ping, stream: 0, Ping().encoded())
-        guard say(try records.seal(multiplexer.take(.max)).array) else { return (false, said) }
+        multiplexer.queueMessage(.ping, stream: 0, Ping().encoded())
+        guard say(try records.seal(multiplexer.takeFrames(.max)).array) else { return (false, said) }
         let answer = socket.receive()
         guard !answer.isEmpty else { return (false, said) }
         return (try !records.open(Bytes(answer)).isEmpty, said)

@@ -40,7 +40,7 @@ import Wire
         let task = try node.launch("true")
         try node.run(task)
         #expect(node.pid(task) == inside?.pid)
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         #expect(node.end(task) == .ended(code: 137, reason: ""))
     }
 
@@ -56,7 +56,7 @@ import Wire
         let task = try node.launch("true")
         try node.prepare(task)
         node.begin(task)
-        node.runner.stop(task.task, grace: .seconds(10))
+        node.runner.stopTask(task.task, grace: .seconds(10))
         #expect(node.end(task) == .ended(code: 137, reason: ""))
         #expect(!engine.asked("DELETE /v1.41/containers/c1").isEmpty)
     }
@@ -72,7 +72,7 @@ import Wire
         let task = try node.launch("true")
         try node.run(task)
         isAway = true
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         guard case .ended(-1, let reason) = node.end(task) else {
             Issue.record("\(node.events[task.task] ?? [])")
             return
@@ -97,7 +97,7 @@ import Wire
         inside = try Inside(node.host)
         let task = try node.launch("true")
         try node.run(task)
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         #expect(node.end(task) == .ended(code: -1, reason: "the container was removed"))
     }
 

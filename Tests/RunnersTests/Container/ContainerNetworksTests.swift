@@ -51,7 +51,7 @@ import Wire
     private func makeFront(_ node: ContainerNode) throws -> Result<Void, EngineError> {
         var result: Result<Void, EngineError>?
         let task = try node.launch("true").task
-        node.runner.networks.make(["front"], for: task, try #require(node.runner.engine)) { result = $0 }
+        node.runner.networks.ensureNetworks(["front"], for: task, try #require(node.runner.engine)) { result = $0 }
         node.wait { result != nil }
         return result!
     }
@@ -63,7 +63,7 @@ import Wire
         var made = 0
         for _ in 0..<3 {
             let task = try node.launch("true").task
-            node.runner.networks.make(["front"], for: task, known) { if case .success = $0 { made += 1 } }
+            node.runner.networks.ensureNetworks(["front"], for: task, known) { if case .success = $0 { made += 1 } }
         }
         node.wait { made == 3 }
         #expect(engine.asked("POST /v1.41/networks/create").count == 1)

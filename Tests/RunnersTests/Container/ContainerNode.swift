@@ -32,7 +32,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
 
     private func begin(_ kept: [TaskID]) {
         var isKnown = false
-        runner.begin(keeping: kept) { [weak self] in self?.changes += 1 }
+        runner.startRunner(keeping: kept) { [weak self] in self?.changes += 1 }
         runner.whenKnown { isKnown = true }
         wait { isKnown }
     }
@@ -95,7 +95,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
             }
         }
         wait { end != nil || stop(lines) }
-        reading?.stop()
+        reading?.stopReading()
         return (lines, end, next)
     }
 
@@ -103,7 +103,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
     @discardableResult
     func ask(_ request: HTTPRequest) throws -> JSON {
         var answer: Result<JSON, EngineError>?
-        runner.engine?.ask(request) { answer = $0 }
+        runner.engine?.requestJSON(request) { answer = $0 }
         wait { answer != nil }
         return try answer!.get()
     }

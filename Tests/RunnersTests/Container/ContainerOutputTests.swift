@@ -19,9 +19,9 @@ import Testing
         var output = ContainerOutput(terminal: terminal)
         var lines: [LogLine] = []
         for start in stride(from: 0, to: stream.count, by: size) {
-            lines += try output.take(Bytes(stream[start..<min(stream.count, start + size)]))
+            lines += try output.parseOutput(Bytes(stream[start..<min(stream.count, start + size)]))
         }
-        lines += output.finish()
+        lines += output.flushLines()
         return lines.map {
             "\($0.error ? "!" : "")\(Int64($0.time.rawValue) - 1_795_817_785_000_000_001) \($0.data.text ?? "?")"
         }
@@ -86,12 +86,12 @@ import Testing
         let all = [line(1, "a"), line(2, "b"), line(2, "b"), line(1, "late"), line(2, "c"), line(3, "d")]
         for seen in 0...all.count {
             var cursor = LogCursor()
-            cursor.begin()
+            cursor.beginReplay()
             var told = all.prefix(seen).filter { cursor.isNew($0) }
             // Replays from the first line with the newest time, or from an earlier line.
             for from in [0, min(seen, 1)] {
                 var again = cursor
-                again.begin()
+                again.beginReplay()
                 told = Array(all.prefix(seen)) + all.dropFirst(from).filter { again.isNew($0) }
                 #expect(told == all, "seen \(seen), from \(from)")
             }

@@ -16,17 +16,17 @@ import Wire
             progress.head.status = 200
             let bytes = Bytes(utf8: text)
             for start in stride(from: 0, to: bytes.count, by: size) {
-                progress.take(bytes.slice(start..<min(bytes.count, start + size)))
+                progress.parseProgress(bytes.slice(start..<min(bytes.count, start + size)))
             }
             #expect(progress.outcome.failure == .refused(status: 200, "no such host"))
         }
         var good = PullProgress()
         good.head.status = 200
-        good.take(Bytes(utf8: #"{"status":"Downloaded"}"#))
+        good.parseProgress(Bytes(utf8: #"{"status":"Downloaded"}"#))
         #expect(good.outcome.failure == nil)
         var long = PullProgress()
         long.head.status = 500
-        long.take(Bytes([UInt8](repeating: 0x78, count: 100_000) + Array("\n{\"message\":\"denied\"}".utf8)))
+        long.parseProgress(Bytes([UInt8](repeating: 0x78, count: 100_000) + Array("\n{\"message\":\"denied\"}".utf8)))
         #expect(long.outcome.failure == .refused(status: 500, "denied"))
     }
 
@@ -100,7 +100,7 @@ import Wire
             let size = String(said.utf8.count, radix: 16)
             let answer = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n\(size)\r\n\(said)\r\n0\r\n\r\n"
             var whole: [UInt8] = []
-            for case .body(let bytes) in try parser.take(Bytes(utf8: answer)) { whole += bytes }
+            for case .body(let bytes) in try parser.parseResponse(Bytes(utf8: answer)) { whole += bytes }
             states.append(ContainerState(try JSON.read(whole)))
         }
         #expect(!states.isEmpty)

@@ -29,7 +29,7 @@ struct EngineTests {
         #expect(node.read(task, "/run/secrets/db") == "changed")
         #expect(node.pid(task) == pid)
         #expect(node.exec(task, ExecLaunch("echo x > /run/secrets/db")).end != .ended(code: 0))
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         #expect(node.end(task) == .ended(code: 137, reason: ""))
         #expect(node.finish(task) == [])
     }
@@ -43,7 +43,7 @@ struct EngineTests {
         launch.environment = ["MORE=more"]
         launch.wantsInput = true
         let result = node.exec(task, launch) { session in
-            session.input(Bytes(utf8: "typed\n"))
+            session.writeInput(Bytes(utf8: "typed\n"))
             session.endInput()
         }
         #expect(result.end == .ended(code: 7))
@@ -51,7 +51,7 @@ struct EngineTests {
         #expect(result.errors == "bad\n")
         var early = ExecLaunch("head -n 1; exit 3")
         early.wantsInput = true
-        let unread = node.exec(task, early) { $0.input(Bytes(utf8: String(repeating: "line\n", count: 1 << 20))) }
+        let unread = node.exec(task, early) { $0.writeInput(Bytes(utf8: String(repeating: "line\n", count: 1 << 20))) }
         #expect(unread.end == .ended(code: 3) && unread.output == "line\n")
         var user = ExecLaunch("id -u; pwd")
         user.user = "app"
@@ -75,7 +75,7 @@ struct EngineTests {
         let usage = try node.usage(task)
         #expect(usage.processorNanoseconds != nil)
         #expect((usage.memoryBytes ?? 1) > 0 && (usage.processes ?? 1) > 0, "\(usage)")
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         _ = node.end(task)
         #expect(node.finish(task) == [])
         #expect(throws: SystemError.self) { try node.usage(task) }
@@ -179,7 +179,7 @@ struct EngineTests {
             if case .lines(_, _, let next) = event { position = next }
         }
         node.wait { position != nil }
-        reading?.stop()
+        reading?.stopReading()
         try node.give("now", to: task, path: "go")
         #expect(node.end(task) == .ended(code: 0, reason: ""))
         #expect(node.logs(task) { $0.position = position }.lines == ["new"])
@@ -235,7 +235,7 @@ struct EngineTests {
         session.resize(WindowSize(rows: 44, columns: 111))
         let isResized = node.asks(for: task, "for f in /dev/pts/[0-9]*; do stty size -F $f; done | grep -q '44 111'")
         #expect(isResized)
-        session.input(Bytes(utf8: "\n"))
+        session.writeInput(Bytes(utf8: "\n"))
         node.wait { end != nil }
         #expect(output.contains("44 111"))
         #expect(end == .ended(code: 0))
@@ -263,7 +263,7 @@ struct EngineTests {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let deaf = try node.launch("exec sleep 1000")
         try node.run(deaf)
-        node.runner.stop(deaf.task, grace: .milliseconds(200))
+        node.runner.stopTask(deaf.task, grace: .milliseconds(200))
         #expect(node.end(deaf) == .ended(code: 137, reason: ""))
         #expect(node.finish(deaf) == [])
 
@@ -271,7 +271,7 @@ struct EngineTests {
         polite.spec.program?.stopSignal = "INT"
         try node.run(polite)
         #expect(node.logs(polite, { $0.follow = true }, until: { !$0.isEmpty }).lines == ["ready"])
-        node.runner.stop(polite.task, grace: .seconds(60))
+        node.runner.stopTask(polite.task, grace: .seconds(60))
         #expect(node.end(polite) == .ended(code: 42, reason: ""))
         #expect(node.finish(polite) == [])
     }
@@ -354,7 +354,7 @@ struct EngineTests {
         RealEngines.kill(kind)
         try node.give("now", to: short, path: "go")
         // Stopped without the engine.
-        node.runner.stop(killed.task, grace: .zero)
+        node.runner.stopTask(killed.task, grace: .zero)
         #expect(node.events[long.task]?.count == 1)
         RealEngines.again(kind)
         #expect(node.end(short) == .ended(code: 7, reason: ""))
@@ -399,14 +399,16 @@ struct EngineTests {
             var made: [Result<Void, EngineError>] = []
             let tasks = nodes.map { _ in TaskID(high: 1, low: UInt64(number)) }
             for (node, task) in zip(nodes, tasks) {
-                node.runner.networks.make([name], for: task, try #require(node.runner.engine)) { made.append($0) }
+                node.runner.networks.ensureNetworks([name], for: task, try #require(node.runner.engine)) {
+                    made.append($0)
+                }
             }
             nodes[0].wait { made.count == 2 }
             for result in made { #expect(throws: Never.self) { try result.get() } }
             #expect(try nodes[0].networks(name) == 1)
             var left = 0
             for (node, task) in zip(nodes, tasks) {
-                node.runner.networks.leave(task, try #require(node.runner.engine)) { left += 1 }
+                node.runner.networks.leaveNetworks(task, try #require(node.runner.engine)) { left += 1 }
             }
             nodes[0].wait { left == 2 }
             #expect(try nodes[0].networks(name) == 0)
@@ -426,7 +428,7 @@ struct EngineTests {
             Issue.record("a program ran in a paused container")
             return
         }
-        node.runner.stop(task.task, grace: .milliseconds(10))
+        node.runner.stopTask(task.task, grace: .milliseconds(10))
         #expect(node.end(task) == .ended(code: 137, reason: ""))
         #expect(node.finish(task) == [])
     }
@@ -471,10 +473,10 @@ struct EngineTests {
             }
         }
         node.wait { isStarted }
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         node.wait { end != nil }
         #expect(end != .ended(code: 0))
-        session.input(Bytes(utf8: "too late\n"))
+        session.writeInput(Bytes(utf8: "too late\n"))
         #expect(node.finish(task) == [])
     }
 
@@ -496,7 +498,7 @@ struct EngineTests {
         node.adopt(task)
         node.wait { node.pid(task) != nil }
         #expect(noted() == watchdog)
-        node.runner.kill(task.task)
+        node.runner.killTask(task.task)
         #expect(node.end(task) == .ended(code: 137, reason: ""))
         #expect(node.finish(task) == [])
         node.wait { kill(watchdog.pid, 0) != 0 }
@@ -603,8 +605,8 @@ struct EngineTests {
         let other = try node.launch("sleep 1000")
         try node.run(task)
         let pid = try #require(node.pid(task))
-        #expect(ContainerTask.stale(task, in: pid) == nil)
-        #expect(ContainerTask.stale(other, in: pid)?.contains("different mounts") == true)
+        #expect(ContainerTask.wrongFolderReason(task, in: pid) == nil)
+        #expect(ContainerTask.wrongFolderReason(other, in: pid)?.contains("different mounts") == true)
         #expect(node.finish(task) == [])
         #expect(node.finish(other) == [])
     }
@@ -622,9 +624,9 @@ struct EngineTests {
         var byte: UInt8 = 0
         // The child prints a line once it has its namespace.
         #expect(unsafe read(output.read, &byte, 1) == 1)
-        #expect(EngineFinder.isApart(apart.pid))
-        #expect(!EngineFinder.isApart(getpid()))
-        #expect(!EngineFinder.isApart(0))
+        #expect(EngineFinder.isInOtherMountNamespace(apart.pid))
+        #expect(!EngineFinder.isInOtherMountNamespace(getpid()))
+        #expect(!EngineFinder.isInOtherMountNamespace(0))
         // The child is reaped, or a wait for any child of this process would block forever.
         var isOver = false
         apart.onExit { _ in isOver = true }

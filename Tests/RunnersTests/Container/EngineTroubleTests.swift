@@ -24,7 +24,7 @@ import Wire
         options.sockets = []
         let runner = ContainerRunner(host: host, options: options)
         var isChanged = false
-        runner.begin(keeping: []) { isChanged = true }
+        runner.startRunner(keeping: []) { isChanged = true }
         #expect(runner.unavailable?.contains("--engine none") == true)
         #expect(!isChanged)
     }

@@ -41,7 +41,7 @@ final class FakeEngine {
                 return answer(request)
             }
             clients.append(client)
-            connection.start(client)
+            connection.startEvents(client)
         }
     }
 

@@ -14,7 +14,7 @@ private func read(_ text: String, piece size: Int = .max) throws(HTTPError) -> (
     var offset = 0
     while offset < bytes.count {
         let end = min(bytes.count, offset + min(size, bytes.count))
-        events += try parser.take(bytes.slice(offset..<end))
+        events += try parser.parseResponse(bytes.slice(offset..<end))
         offset = end
     }
     events += try parser.finish()
@@ -97,32 +97,32 @@ private enum Recorded {
     @Test func `an endless head or chunk-size line is refused at the limit`() throws {
         var parser = HTTPResponseParser()
         let line = Bytes(utf8: "X-Filler: " + String(repeating: "x", count: 1000) + "\r\n")
-        _ = try parser.take(Bytes(utf8: "HTTP/1.1 200 OK\r\n"))
+        _ = try parser.parseResponse(Bytes(utf8: "HTTP/1.1 200 OK\r\n"))
         #expect(throws: HTTPError.self) {
-            for _ in 0...HTTPResponseParser.headBytes / 1000 { _ = try parser.take(line) }
+            for _ in 0...HTTPResponseParser.headBytes / 1000 { _ = try parser.parseResponse(line) }
         }
         var chunks = HTTPResponseParser()
-        _ = try chunks.take(Bytes(utf8: "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"))
+        _ = try chunks.parseResponse(Bytes(utf8: "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"))
         #expect(throws: HTTPError.self) {
-            _ = try chunks.take(Bytes([UInt8](repeating: 0x31, count: HTTPResponseParser.lineBytes + 1)))
+            _ = try chunks.parseResponse(Bytes([UInt8](repeating: 0x31, count: HTTPResponseParser.lineBytes + 1)))
         }
     }
 
     @Test func `a connection is upgraded only if the request asked for it`() {
         var parser = HTTPResponseParser()
-        #expect(throws: HTTPError.self) { try parser.take(Bytes(utf8: Recorded.upgraded)) }
+        #expect(throws: HTTPError.self) { try parser.parseResponse(Bytes(utf8: Recorded.upgraded)) }
     }
 
     @Test func `endless interim responses and trailers are refused at the limit`() throws {
         let count = HTTPResponseParser.headBytes / 20
         var announced = HTTPResponseParser()
         #expect(throws: HTTPError.self) {
-            for _ in 0...count { _ = try announced.take(Bytes(utf8: "HTTP/1.1 100 Continue\r\n\r\n")) }
+            for _ in 0...count { _ = try announced.parseResponse(Bytes(utf8: "HTTP/1.1 100 Continue\r\n\r\n")) }
         }
         var trailed = HTTPResponseParser()
-        _ = try trailed.take(Bytes(utf8: "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n"))
+        _ = try trailed.parseResponse(Bytes(utf8: "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n"))
         #expect(throws: HTTPError.self) {
-            for _ in 0...count { _ = try trailed.take(Bytes(utf8: "Trailer: 0123456789\r\n")) }
+            for _ in 0...count { _ = try trailed.parseResponse(Bytes(utf8: "Trailer: 0123456789\r\n")) }
         }
     }
 
@@ -135,7 +135,9 @@ private enum Recorded {
                 bytes[text.utf8.distance(from: text.utf8.startIndex, to: place)] ^=
                     1 << UInt8.random(in: 0..<8, using: &generator)
                 var parser = HTTPResponseParser(mayUpgrade: true)
-                guard let events = try? parser.take(Bytes(bytes)), let rest = try? parser.finish() else { continue }
+                guard let events = try? parser.parseResponse(Bytes(bytes)), let rest = try? parser.finish() else {
+                    continue
+                }
                 let last = (events + rest).last
                 #expect(last == HTTPResponseParser.Event.end)
                 accepted += 1
@@ -173,7 +175,7 @@ private enum Recorded {
             var offset = 0
             while offset < stream.count {
                 let end = min(stream.count, offset + size)
-                for piece in try parts.take(Bytes(stream[offset..<end])) {
+                for piece in try parts.demultiplex(Bytes(stream[offset..<end])) {
                     let text = piece.bytes.text ?? "?"
                     if piece.isError { errors += text } else { output += text }
                     if piece.isFirst { begun += 1 }
@@ -189,6 +191,6 @@ private enum Recorded {
 
     @Test func `a stream without frames is refused`() {
         var parts = OutputDemultiplexer()
-        #expect(throws: HTTPError.self) { try parts.take(Bytes(utf8: "plain text of a terminal")) }
+        #expect(throws: HTTPError.self) { try parts.demultiplex(Bytes(utf8: "plain text of a terminal")) }
     }
 }

@@ -25,14 +25,14 @@ package final class ControlConnection: ConnectionEvents {
     package init(_ loop: Loop, dialling socket: String) {
         self.loop = loop
         multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: loop.now)
-        multiplexer.send(.welcome, stream: 0, Welcome().encoded())
+        multiplexer.queueMessage(.welcome, stream: 0, Welcome().encoded())
         loop.connect(.unix(path: socket), timeout: .seconds(5)) { [self] outcome in
             guard isOpen, case .success(let made) = outcome else {
                 if case .success(let made) = outcome { made.abort() }
                 return lost()
             }
             connection = made
-            made.start(self)
+            made.startEvents(self)
             flush()
         }
     }
@@ -62,7 +62,7 @@ package final class ControlConnection: ConnectionEvents {
         let stream = multiplexer.openStream()
         asked[stream] = Asked(operation: request.operation, done: done)
         let body = request.encodedForWiping()
-        multiplexer.send(.request, stream: stream, flags: .end, body)
+        multiplexer.queueMessage(.request, stream: stream, flags: .end, body)
         flush()
     }
 
@@ -85,7 +85,7 @@ package final class ControlConnection: ConnectionEvents {
     private func flush() {
         guard let connection else { return }
         while connection.pendingBytes < 1 << 20 {
-            let pieces = multiplexer.take(256 * 1024)
+            let pieces = multiplexer.takeFrames(256 * 1024)
             if pieces.isEmpty { return }
             for piece in pieces {
                 if piece.isSecret { connection.write(wiping: [piece.bytes]) } else { connection.write([piece.bytes]) }
@@ -97,7 +97,7 @@ package final class ControlConnection: ConnectionEvents {
 
     package func received(_ bytes: Bytes) {
         do throws(LinkError) {
-            for message in try multiplexer.receive(bytes, at: loop.now) { take(message) }
+            for message in try multiplexer.receiveBytes(bytes, at: loop.now) { take(message) }
             flush()
         } catch {
             connection?.abort()

@@ -22,7 +22,7 @@ package struct FrameDump {
     package mutating func read(_ stream: Bytes) throws(Failure) {
         reader.append(stream)
         do throws(FrameError) {
-            while let frame = try reader.next() { take(frame) }
+            while let frame = try reader.nextFrame() { take(frame) }
         } catch {
             throw Failure(.integrity, "there is no frame at byte \(offset) of the stream", why: "\(error)")
         }

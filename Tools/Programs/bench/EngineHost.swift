@@ -48,10 +48,10 @@ final class EngineHost {
     /// Asks and waits for the answer.
     @discardableResult
     func ask(_ request: HTTPRequest) throws(Failure) -> JSON {
-        try Self.wait(loop) { done in engine.ask(request, done: done) }
+        try Self.wait(loop) { done in engine.requestJSON(request, done: done) }
     }
 
-    func ask(_ request: HTTPRequest, done: @escaping Engine.Answer<JSON>) { engine.ask(request, done: done) }
+    func ask(_ request: HTTPRequest, done: @escaping Engine.Answer<JSON>) { engine.requestJSON(request, done: done) }
 
     private static func wait<T>(_ loop: Loop, _ ask: (@escaping Engine.Answer<T>) -> Void) throws(Failure) -> T {
         var answer: Result<T, EngineError>?

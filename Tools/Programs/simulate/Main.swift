@@ -80,7 +80,7 @@ struct Main {
             let requests = options["--requests"]!
             runCluster(seeds, kind, "--requests \(requests)", managers: 3, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
-                try simulation.bearGreed(requests: Int(requests))
+                try simulation.runGreedScenario(requests: Int(requests))
             }
         case "--fault":
             guard let duty = Duty.Kind(rawValue: options[kind]!) else {

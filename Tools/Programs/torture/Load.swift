@@ -138,7 +138,8 @@ final class Load {
         sent.timeoutMilliseconds = 5000
         sent.operation = operation
         client.asked = Asked(
-            key: key, request: sent, ticket: history.begin(name(key), client: client.number, request), floor: floor,
+            key: key, request: sent, ticket: history.recordRequest(name(key), client: client.number, request),
+            floor: floor,
             isRead: request == .read, sent: loop.now)
         send(client)
     }
@@ -195,7 +196,7 @@ final class Load {
     }
 
     private func settle(_ client: Client, _ asked: Asked, _ answer: History.Answer) {
-        history.end(asked.ticket, answer)
+        history.recordAnswer(asked.ticket, answer)
         client.asked = nil
         if answer == .unknown { unanswered += 1 } else { answered += 1 }
         if !asked.isRead, answer.revision != nil { written += 1 }
@@ -222,7 +223,7 @@ final class Load {
         var isRemoval = false
         if case .deleteSecret? = asked.request.operation { isRemoval = true }
         if !asked.isRead, !isRemoval, chance.below(40) == 0 {
-            history.end(asked.ticket, .unknown)
+            history.recordAnswer(asked.ticket, .unknown)
             unanswered += 1
             client.asked = nil
         }
@@ -237,10 +238,10 @@ final class Load {
     func readAll(at manager: Manager) throws(Failure) {
         for key in 0..<Self.keys {
             let floor = known[key].revision
-            let ticket = history.begin(name(key), client: 1000 + manager.host, .read)
+            let ticket = history.recordRequest(name(key), client: 1000 + manager.host, .read)
             let found = try manager.secret(name(key))
             let told = found.map { History.Answer.present(version: $0.version, revision: $0.revision) } ?? .absent
-            history.end(ticket, told)
+            history.recordAnswer(ticket, told)
             check(told, key, floor: floor)
         }
         try burst.check(at: manager)

@@ -72,23 +72,23 @@ struct HTTPResponseParser {
     /// Parses received bytes.
     ///
     /// - Throws: for an invalid response or an exceeded limit; the parser must not be used after that.
-    mutating func take(_ bytes: Bytes) throws(HTTPError) -> [Event] {
+    mutating func parseResponse(_ bytes: Bytes) throws(HTTPError) -> [Event] {
         var events: [Event] = []
         var rest = bytes
         while !rest.isEmpty, state != .done {
             switch state {
             case .head: try takeHead(&rest, &events)
             case .counted(let left):
-                let piece = Self.cut(&rest, left)
+                let piece = Self.takePrefix(&rest, left)
                 events.append(.body(piece))
                 state = .counted(left: left - piece.count)
-                if left == piece.count { end(&events) }
+                if left == piece.count { endResponse(&events) }
             case .chunkLine:
                 guard let line = try takeLine(&rest, most: Self.lineBytes) else { break }
                 guard let size = Self.chunkSize(line) else { throw HTTPError("a chunk size is not a number") }
                 state = size == 0 ? .trailers : .chunk(left: size)
             case .chunk(let left):
-                let piece = Self.cut(&rest, left)
+                let piece = Self.takePrefix(&rest, left)
                 events.append(.body(piece))
                 state = left == piece.count ? .chunkEnd : .chunk(left: left - piece.count)
             case .chunkEnd:
@@ -97,8 +97,8 @@ struct HTTPResponseParser {
                 state = .chunkLine
             case .trailers:
                 guard let line = try takeHeadLine(&rest) else { break }
-                if line.isEmpty { end(&events) }
-            case .untilEnd: events.append(.body(Self.cut(&rest, rest.count)))
+                if line.isEmpty { endResponse(&events) }
+            case .untilEnd: events.append(.body(Self.takePrefix(&rest, rest.count)))
             case .done: break
             }
         }
@@ -120,12 +120,12 @@ struct HTTPResponseParser {
         }
     }
 
-    private mutating func end(_ events: inout [Event]) {
+    private mutating func endResponse(_ events: inout [Event]) {
         state = .done
         events.append(.end)
     }
 
-    private static func cut(_ bytes: inout Bytes, _ most: Int) -> Bytes {
+    private static func takePrefix(_ bytes: inout Bytes, _ most: Int) -> Bytes {
         let count = min(most, bytes.count)
         defer { bytes = bytes.slice(count..<bytes.count) }
         return bytes.slice(0..<count)
@@ -136,7 +136,7 @@ struct HTTPResponseParser {
     /// The next line without its terminator; `nil`: the line is incomplete, and its beginning is buffered.
     private mutating func takeLine(_ rest: inout Bytes, most: Int) throws(HTTPError) -> [UInt8]? {
         let end = rest.firstIndex(of: 10)
-        held += Self.cut(&rest, end.map { $0 + 1 } ?? rest.count)
+        held += Self.takePrefix(&rest, end.map { $0 + 1 } ?? rest.count)
         guard held.count <= most else { throw HTTPError("a line is over \(most) bytes") }
         guard end != nil else { return nil }
         defer { held = [] }
@@ -172,7 +172,7 @@ struct HTTPResponseParser {
         headCount = 0
         state = try body(of: head)
         events.append(.head(head))
-        if state == .counted(left: 0) { end(&events) }
+        if state == .counted(left: 0) { endResponse(&events) }
     }
 
     private static func head(_ lines: [[UInt8]]) throws(HTTPError) -> HTTPHead {

@@ -5,7 +5,7 @@ extension Exploration {
     func fail(_ what: String) -> Failure { Failure(what: what, path: path(to: next)) }
 
     /// Checks the changed member against the invariants that span all members; the core checks the rest itself.
-    mutating func check(_ state: inout State, at place: Int, before: State) throws(Failure) {
+    mutating func checkState(_ state: inout State, at place: Int, before: State) throws(Failure) {
         let member = Int(state[place])
         if let halt = members[member].halt { throw fail("\(place + 1) halts: \(halt)") }
         let wasLeader = members[Int(before[place])].core.isLeader
@@ -85,7 +85,7 @@ extension Exploration {
     func checkVotes(in network: UInt32) throws(Failure) {
         var votes = Votes()
         for number in sets[Int(network)] {
-            if let what = votes.note(messages[Int(number)]) { throw fail(what) }
+            if let what = votes.recordVote(messages[Int(number)]) { throw fail(what) }
         }
     }
 }

@@ -4,13 +4,13 @@ import Raft
 
 extension Exploration {
     /// The state after an action at one member, checked; `nil` where the search ends.
-    mutating func follow(_ state: State, at place: Int, _ action: UInt32) throws(Failure) -> State? {
+    mutating func successorState(_ state: State, at place: Int, _ action: UInt32) throws(Failure) -> State? {
         let made = steps[step(of: state[place], action)]
         guard made.member != Step.pruned else { return nil }
         var after = state
         after[place] = made.member
         if made.said != 0 { after.network = try union(state.network, made.said) }
-        if made.member != state[place] { try check(&after, at: place, before: state) }
+        if made.member != state[place] { try checkState(&after, at: place, before: state) }
         return after
     }
 
@@ -25,29 +25,29 @@ extension Exploration {
         if known != new { return Int(known) }
         willStep?(next)
         var after = members[Int(member)]
-        let said = make(action, &after)
+        let said = performAction(action, &after)
         let isPruned = after.core.term.rawValue > bounds.terms
         steps.append(Step(member: isPruned ? Step.pruned : number(of: after), said: isPruned ? 0 : number(of: said)))
         return Int(new)
     }
 
-    private func make(_ action: UInt32, _ member: inout ExploredMember) -> [RaftMessage] {
+    private func performAction(_ action: UInt32, _ member: inout ExploredMember) -> [RaftMessage] {
         let isSlow = action & Action.slow != 0
         switch action & ~Action.slow {
         case Action.timeOut: return member.timeOut()
-        case Action.beat: return member.take(.tick, isDiskSlow: false)
+        case Action.beat: return member.stepEvent(.tick, isDiskSlow: false)
         case Action.synchronise: return member.synchronise()
         case Action.crash:
             member.crash()
             return []
         case Action.propose:
             // Commands of one leader differ by their index, those of two leaders by their term.
-            return member.take(.propose(Offer(context: 1, body: [1])), isDiskSlow: isSlow)
+            return member.stepEvent(.propose(Offer(context: 1, body: [1])), isDiskSlow: isSlow)
         case let action where action < Action.messages:
             let change = changes[Int(action - Action.change)]
-            return member.take(.change(change, note: Bytes(), context: 1), isDiskSlow: isSlow)
+            return member.stepEvent(.change(change, note: Bytes(), context: 1), isDiskSlow: isSlow)
         case let action:
-            return member.take(.received(messages[Int(action - Action.messages)]), isDiskSlow: isSlow)
+            return member.stepEvent(.received(messages[Int(action - Action.messages)]), isDiskSlow: isSlow)
         }
     }
 

@@ -163,17 +163,17 @@ package struct Exploration {
         for (place, id) in all.enumerated() {
             first[place] = number(of: ExploredMember(id, Configuration(voters: all)))
         }
-        try begin(from: first)
+        try electFirstLeader(from: first)
     }
 
     /// Elects the first member and delivers every message once, which leaves the network empty.
-    private mutating func begin(from first: State) throws(Failure) {
+    private mutating func electFirstLeader(from first: State) throws(Failure) {
         var state = first
         var waiting: [UInt32] = []
         var (place, action) = (0, Action.timeOut)
         while true {
             let said = steps[step(of: state[place], action)].said
-            guard let after = try follow(state, at: place, action) else { break }
+            guard let after = try successorState(state, at: place, action) else { break }
             state = after
             waiting += sets[Int(said)]
             guard !waiting.isEmpty else { break }
@@ -225,14 +225,16 @@ package struct Exploration {
     private mutating func visit(
         _ state: State, at place: Int, _ action: UInt32, spending: UInt32? = nil
     ) throws(Failure) {
-        try note(follow(state, at: place, action), at: place, action, spending, nil)
+        try recordState(successorState(state, at: place, action), at: place, action, spending, nil)
         if action > Action.synchronise, state.spent.count(Spent.slowWrites) < bounds.slowWrites {
             let slow = action | Action.slow
-            try note(follow(state, at: place, slow), at: place, slow, spending, Spent.slowWrites)
+            try recordState(successorState(state, at: place, slow), at: place, slow, spending, Spent.slowWrites)
         }
     }
 
-    private mutating func note(_ state: State?, at place: Int, _ action: UInt32, _ spending: UInt32?, _ more: UInt32?) {
+    private mutating func recordState(
+        _ state: State?, at place: Int, _ action: UInt32, _ spending: UInt32?, _ more: UInt32?
+    ) {
         guard var state else { return }
         if let spending { state.spent.add(spending) }
         if let more { state.spent.add(more) }

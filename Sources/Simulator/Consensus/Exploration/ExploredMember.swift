@@ -21,21 +21,21 @@ struct ExploredMember {
 
     init(_ id: MemberID, _ configuration: Configuration) {
         disk = SimulatedLog(mark: SnapshotMark(index: .zero, term: .zero, configuration: configuration))
-        core = Self.start(id, disk)
-        look()
+        core = Self.makeCore(id, disk)
+        checkAndFingerprint()
     }
 
-    private static func start(_ id: MemberID, _ disk: SimulatedLog) -> Consensus {
+    private static func makeCore(_ id: MemberID, _ disk: SimulatedLog) -> Consensus {
         Consensus(
             id: id, settings: settings, hardState: disk.hardState, snapshot: disk.mark, entries: disk.entries,
             life: disk.life, seed: id.rawValue)
     }
 
     /// Steps an event, applies committed entries, and returns the messages sent; a slow disk leaves its writes queued.
-    mutating func take(_ event: Consensus.Event, isDiskSlow: Bool) -> [RaftMessage] {
+    mutating func stepEvent(_ event: Consensus.Event, isDiskSlow: Bool) -> [RaftMessage] {
         var said: [RaftMessage] = []
-        run([event], &said, isDiskSlow: isDiskSlow)
-        look()
+        stepUntilIdle([event], &said, isDiskSlow: isDiskSlow)
+        checkAndFingerprint()
         return said
     }
 
@@ -50,8 +50,8 @@ struct ExploredMember {
         // A leader's messages during those ticks are lost.
         var said: [RaftMessage] = []
         if role != .leader { carryOut(effects, &said) }
-        run([], &said, isDiskSlow: false)
-        look()
+        stepUntilIdle([], &said, isDiskSlow: false)
+        checkAndFingerprint()
         return said
     }
 
@@ -62,20 +62,20 @@ struct ExploredMember {
     /// Completes all queued writes.
     mutating func synchronise() -> [RaftMessage] {
         var said: [RaftMessage] = []
-        run([], &said, isDiskSlow: false)
-        look()
+        stepUntilIdle([], &said, isDiskSlow: false)
+        checkAndFingerprint()
         return said
     }
 
     /// Cuts the power, which loses the queued writes, and restarts the member.
     mutating func crash() {
         disk = disk.copy
-        disk.start()
-        core = Self.start(core.id, disk)
-        look()
+        disk.countStart()
+        core = Self.makeCore(core.id, disk)
+        checkAndFingerprint()
     }
 
-    private mutating func run(_ events: [Consensus.Event], _ said: inout [RaftMessage], isDiskSlow: Bool) {
+    private mutating func stepUntilIdle(_ events: [Consensus.Event], _ said: inout [RaftMessage], isDiskSlow: Bool) {
         var events = events
         repeat {
             var effects: [Consensus.Effect] = []
@@ -104,7 +104,7 @@ struct ExploredMember {
         return events
     }
 
-    private mutating func look() {
+    private mutating func checkAndFingerprint() {
         core.checkInvariants()
         var fingerprint = Fingerprint()
         core.mix(into: &fingerprint)
