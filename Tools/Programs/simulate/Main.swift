@@ -11,6 +11,7 @@ import Simulator
 ///     simulate --lost-node [--seed N] [--seeds N]              daemons, of which one is lost and returns
 ///     simulate --absence [--seed N] [--seeds N]                a manager is away while all others are replaced
 ///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
+///     simulate --refusals [--seed N] [--seeds N] [--managers N] a node dies or arrives while all disks are full
 ///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
 ///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of duty, 1 to 6
 @main
@@ -18,13 +19,14 @@ struct Main {
     static let usage = """
         usage: simulate [--members | --cluster | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
                simulate (--greed [--requests N] | --fault KIND | --slow-disks) [--seed N] [--seeds N] [--trace]
+               simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
                simulate explore [--states N | --search N --path N]
         """
 
     static func main() {
         var options: [String: UInt64] = [
             "--seed": 1, "--seeds": 1, "--steps": 20_000, "--seconds": 60, "--states": 10_000_000, "--path": 0,
-            "--search": 0, "--requests": 100, "--fault": 0,
+            "--search": 0, "--requests": 100, "--fault": 0, "--managers": 3,
         ]
         var kind = ""
         var arguments = CommandLine.arguments.dropFirst()
@@ -34,9 +36,11 @@ struct Main {
                 isTraced = true
                 continue
             }
-            if ["explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks"].contains(
-                name)
-            {
+            if [
+                "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
+                "--refusals",
+            ]
+            .contains(name) {
                 kind = name
                 continue
             }
@@ -75,6 +79,12 @@ struct Main {
             runCluster(seeds, kind, "", managers: 3, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.electOnSlowDisks()
+            }
+        case "--refusals":
+            let managers = Int(min(max(options["--managers"]!, 1), 7))
+            runCluster(seeds, kind, "--managers \(managers)", managers: managers, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.refuseNews()
             }
         case "--greed":
             let requests = options["--requests"]!
