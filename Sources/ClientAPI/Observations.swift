@@ -10,9 +10,5 @@ package struct Observations: Sendable {
     package init() {}
 
     /// The state of a task: as committed once it ended, else as last reported.
-    func status(of task: StoredTask) -> TaskStatus {
-        let stored = task.status ?? TaskStatus()
-        guard stored.state.rawValue < TaskState.complete.rawValue, let seen = tasks[task.id] else { return stored }
-        return seen.state.rawValue >= stored.state.rawValue ? seen : stored
-    }
+    func status(of task: StoredTask) -> TaskStatus { task.status(observed: tasks[task.id]) }
 }

@@ -145,9 +145,6 @@ struct AssignmentPlan {
 }
 
 extension StoredTask {
-    /// Whether the task needs its values: from its assignment until it is asked to stop.
-    var needsValues: Bool { desired <= .running && !hasEnded }
-
     /// The task without its spec, which an agent does not need for a task that it already has.
     fileprivate var withoutSpec: StoredTask {
         var task = self

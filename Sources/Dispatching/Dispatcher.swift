@@ -16,9 +16,6 @@ import Store
 ///
 /// Sessions, observed task states and held versions are soft state. State that must survive is committed.
 package struct Dispatcher {
-    /// An open channel, numbered by the driver; a node that reconnects has a new one.
-    package typealias ChannelID = UInt64
-
     package enum Event: Sendable {
         case registered(NodeID, ChannelID, from: String, Register)
         case heartbeat(NodeID, ChannelID, Heartbeat)

@@ -16,7 +16,7 @@ struct WorkerSession: Sendable {
     }
 
     let id: SessionID
-    var channel: Dispatcher.ChannelID?
+    var channel: ChannelID?
     /// The public key that the agent drew at its start; 32 bytes.
     let sealKey: Bytes
     /// Where the node registered from, and how it described itself.
@@ -38,7 +38,7 @@ struct WorkerSession: Sendable {
     /// Values that are sealed and not yet sent; `nil` for one that could not be opened.
     var sealed: [ValueKey: AssignedValue?] = [:]
 
-    init(id: SessionID, channel: Dispatcher.ChannelID, sealKey: Bytes) {
+    init(id: SessionID, channel: ChannelID, sealKey: Bytes) {
         self.id = id
         self.channel = channel
         self.sealKey = sealKey

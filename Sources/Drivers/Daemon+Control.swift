@@ -27,7 +27,7 @@ extension Daemon {
         }
     }
 
-    private func received(_ message: Multiplexer.Incoming, from peer: Peer) {
+    private func received(_ message: FramedMessage, from peer: Peer) {
         switch message.type {
         case .request:
             // The frame may hold a value or a token in the clear.
@@ -52,7 +52,7 @@ extension Daemon {
         }
     }
 
-    private func start(_ kind: Relays.Kind, _ message: Multiplexer.Incoming, from peer: Peer) {
+    private func start(_ kind: Relays.Kind, _ message: FramedMessage, from peer: Peer) {
         let failure: Failure
         if let manager = currentManager {
             if let opening = try? Relays.Opening(kind, decoding: message.body) {

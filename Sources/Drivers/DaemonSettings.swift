@@ -1,3 +1,4 @@
+import Model
 import Seams
 
 /// What the daemon is told by its flags.

@@ -6,10 +6,10 @@ extension Multiplexer {
     /// Accepts received bytes and returns the messages that are now complete.
     ///
     /// - Throws: `LinkError` when the peer broke the framing; the channel can't go on.
-    package mutating func receiveBytes(_ bytes: Bytes, at now: Moment) throws(LinkError) -> [Incoming] {
+    package mutating func receiveBytes(_ bytes: Bytes, at now: Moment) throws(LinkError) -> [FramedMessage] {
         heardAt = max(heardAt, now)
         pingedAt = nil
-        var messages: [Incoming] = []
+        var messages: [FramedMessage] = []
         do throws(FrameError) {
             reader.append(bytes)
             while let frame = try reader.nextFrame() {
@@ -25,8 +25,8 @@ extension Multiplexer {
         return messages
     }
 
-    private mutating func receiveFrame(_ frame: Frame) throws(FrameError) -> Incoming? {
-        let type = FrameType(rawValue: frame.header.type)
+    private mutating func receiveFrame(_ frame: Frame) throws(FrameError) -> FramedMessage? {
+        let type = FrameType(number: frame.header.type)
         let stream = frame.header.stream
         guard carries(type) else { throw .malformed("a frame of type \(type.rawValue) on the other connection") }
         switch type {
@@ -51,7 +51,7 @@ extension Multiplexer {
         }
         guard let body = try reassembleMessage(frame, type) else { return nil }
         if frame.header.flags.contains(.end) { streams.receivedEnd(type, stream) }
-        return Incoming(type: type, stream: stream, flags: frame.header.flags, body: body)
+        return FramedMessage(type: type, stream: stream, flags: frame.header.flags, body: body)
     }
 
     /// Checks a frame against the open streams; `false`: the frame is late or exceeds the request limit, and is

@@ -16,23 +16,6 @@ import Wire
 package struct Multiplexer: Sendable {
     package enum Side: Sendable { case dialler, acceptor }
 
-    /// A complete received message.
-    package struct Incoming: Sendable {
-        package var type: FrameType
-        package var stream: UInt32
-        package var flags: FrameFlags
-        package var body: Bytes
-
-        package init(type: FrameType, stream: UInt32, flags: FrameFlags, body: Bytes) {
-            self.type = type
-            self.stream = stream
-            self.flags = flags
-            self.body = body
-        }
-
-        package var isLast: Bool { flags.contains(.end) }
-    }
-
     /// A piece of the bytes to write.
     package struct Piece: Sendable {
         package var bytes: Bytes
@@ -176,13 +159,6 @@ extension Multiplexer.Queued {
     /// Wipes the secret body of a queued frame that will not be sent.
     func wipe() {
         if type.isSecret { body.wipe() }
-    }
-}
-
-extension FrameType {
-    /// Whether the body may hold a value or a token in the clear; the buffer's last user must wipe it.
-    package var isSecret: Bool {
-        self == .request || self == .reply || self == .enrolAnswer || self == .execInput || self == .execOutput
     }
 }
 

@@ -116,13 +116,3 @@ extension StreamTable {
         return owed
     }
 }
-
-extension FrameType {
-    /// Whether a frame of this type opens the stream that it arrives on.
-    package var isOpening: Bool {
-        switch self {
-        case .request, .execStart, .logsStart, .getUsage, .snapshotOffer: true
-        default: false
-        }
-    }
-}

@@ -1,6 +1,7 @@
 import Bytes
 import CLinux
 import Glibc
+import Model
 import Seams
 
 extension Loop {

@@ -1,6 +1,7 @@
 import Bytes
 import CLinux
 import Glibc
+import Model
 import Seams
 
 /// A stream of bytes over a socket or a pipe.

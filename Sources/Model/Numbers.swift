@@ -80,3 +80,12 @@ public struct Timestamp: RawRepresentable, Hashable, Comparable, Sendable {
     @inlinable public static func < (left: Timestamp, right: Timestamp) -> Bool { left.rawValue < right.rawValue }
     public var seconds: UInt64 { rawValue / 1_000_000_000 }
 }
+
+extension Timestamp {
+    /// A later time; the greatest one where that would overflow.
+    package func adding(milliseconds: UInt64) -> Timestamp {
+        let (nanoseconds, overflow) = milliseconds.multipliedReportingOverflow(by: 1_000_000)
+        let (sum, carry) = rawValue.addingReportingOverflow(nanoseconds)
+        return Timestamp(rawValue: overflow || carry ? .max : sum)
+    }
+}

@@ -26,7 +26,7 @@ struct Orchestrator {
         self.view = view
         self.crowdedOut = crowdedOut
         self.generator = generator
-        history = TaskReaper.history(view.store.cluster?.spec)
+        history = (view.store.cluster?.spec ?? ClusterSpec()).effectiveTaskHistory
     }
 
     /// Plans one service; false: the batch is full, and the service must be planned again.

@@ -1,6 +1,6 @@
 import Model
 
-/// The planner's bounds and Swarm's defaults.
+/// The planner's bounds.
 package enum PlanLimits {
     /// Changes per batch: an entry of about 100 KiB.
     package static let changes = 512
@@ -8,8 +8,6 @@ package enum PlanLimits {
     package static let lookedTasks = 4096
     /// Tasks per service that may wait for a node. Further slots are created as these tasks are placed.
     package static let waitingTasks = 4096
-    /// Ended tasks that a position keeps, unless the cluster's spec says otherwise.
-    package static let taskHistory = 5
     /// Tasks per node, and their secrets and configs in total: an agent must be able to receive all again within a
     /// lease.
     package static let nodeTasks = 1024
@@ -17,18 +15,8 @@ package enum PlanLimits {
 
     // MARK: Restarts
 
-    /// The delay before an ended task is first replaced; doubles with each further failure in a row.
-    package static let restartDelayMilliseconds: UInt64 = 5000
+    /// The delay before a restart doubles with each failure in a row, up to this.
     package static let restartDelayMostMilliseconds: UInt64 = 300_000
-    /// How long a task must run to count as healthy.
-    package static let windowMilliseconds: UInt64 = 5000
-
-    // MARK: Updates
-
-    /// Tasks that are replaced at a time.
-    package static let updateParallelism: UInt64 = 1
-    /// How long a new task is watched.
-    package static let monitorMilliseconds: UInt64 = 5000
 
     // MARK: How long a task may stay in a state, in milliseconds
 
@@ -49,12 +37,4 @@ package enum PlanLimits {
     package static let faults = 5
     /// … within this time make the node the last choice.
     package static let faultMilliseconds: UInt64 = 300_000
-}
-
-extension Timestamp {
-    package func adding(milliseconds: UInt64) -> Timestamp {
-        let (nanoseconds, overflow) = milliseconds.multipliedReportingOverflow(by: 1_000_000)
-        let (sum, carry) = rawValue.addingReportingOverflow(nanoseconds)
-        return Timestamp(rawValue: overflow || carry ? .max : sum)
-    }
 }

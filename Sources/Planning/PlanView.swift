@@ -11,8 +11,7 @@ struct PlanView {
 
     /// The status of a task: the later of its stored and its observed status.
     func status(_ task: StoredTask) -> TaskStatus {
-        var status = task.status ?? TaskStatus()
-        if !status.state.hasEnded, let seen = observed[task.id], seen.state >= status.state { status = seen }
+        var status = task.status(observed: observed[task.id])
         if isAhead(status.since) { status.since = begun }
         return status
     }

@@ -23,7 +23,7 @@ enum RestartSupervisor {
         let ended = last.status?.since ?? time
         let failures = wasHealthy(last, policy) ? 1 : last.failures == .max ? .max : last.failures + 1
         guard policy.maxAttempts == 0 || failures <= policy.maxAttempts else { return .never }
-        let base = policy.delayMilliseconds ?? PlanLimits.restartDelayMilliseconds
+        let base = policy.effectiveDelayMilliseconds
         // An agent's clock may be ahead: the delay starts no later than now.
         let start = min(ended, time).adding(milliseconds: delay(after: failures, base: base))
         return .create(after: start, failures: failures)
@@ -44,8 +44,7 @@ enum RestartSupervisor {
     private static func wasHealthy(_ task: StoredTask, _ policy: RestartPolicy) -> Bool {
         guard policy.maxAttempts == 0 || policy.windowMilliseconds > 0 else { return false }
         guard let status = task.status, status.started != .zero else { return false }
-        let window = policy.windowMilliseconds == 0 ? PlanLimits.windowMilliseconds : policy.windowMilliseconds
-        return status.started.adding(milliseconds: window) <= status.since
+        return status.started.adding(milliseconds: policy.effectiveWindowMilliseconds) <= status.since
     }
 
     /// The delay before the attempt that follows `failures` failures in a row.

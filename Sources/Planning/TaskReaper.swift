@@ -21,9 +21,4 @@ enum TaskReaper {
             offset < excess && task.id != first || task.desired == .remove
         }.map(\.element)
     }
-
-    static func history(_ cluster: ClusterSpec?) -> Int {
-        let kept = cluster.map { Int($0.taskHistory) } ?? 0
-        return kept == 0 ? PlanLimits.taskHistory : kept
-    }
 }

@@ -44,10 +44,8 @@ extension UInt64 {
     /// Adds the time of a health check: such a task is starting until it is healthy or has failed its checks.
     fileprivate func saturating(health: HealthCheck?) -> UInt64 {
         guard let health, health.test.first != "NONE" else { return self }
-        func given(_ value: UInt64, _ standard: UInt64) -> UInt64 { value == 0 ? standard : value }
-        let once = given(health.intervalMilliseconds, 30_000).addingReportingOverflow(
-            given(health.timeoutMilliseconds, 30_000))
-        let all = once.partialValue.multipliedReportingOverflow(by: given(UInt64(health.retries), 3) + 1)
+        let once = health.effectiveIntervalMilliseconds.addingReportingOverflow(health.effectiveTimeoutMilliseconds)
+        let all = once.partialValue.multipliedReportingOverflow(by: UInt64(health.effectiveRetries) + 1)
         let sum = all.partialValue.addingReportingOverflow(health.startPeriodMilliseconds)
         let total = sum.partialValue.addingReportingOverflow(self)
         return once.overflow || all.overflow || sum.overflow || total.overflow ? .max : total.partialValue

@@ -65,7 +65,7 @@ struct UpdateSupervisor {
     private var state: UpdateState { service.updateStatus?.state ?? .unspecified }
     var isPaused: Bool { state == .paused || state == .rollbackPaused }
     private var isRunning: Bool { state == .updating || state == .rollbackStarted }
-    private var monitor: UInt64 { config.monitorMilliseconds ?? PlanLimits.monitorMilliseconds }
+    private var monitor: UInt64 { config.effectiveMonitorMilliseconds }
 
     /// Whether a task is up to date: it matches the service's spec and image.
     func isCurrent(_ task: StoredTask) -> Bool { isOfSpec(task) && !hasAnotherImage(task) }
@@ -118,7 +118,7 @@ struct UpdateSupervisor {
         if state == .unspecified, dirty.contains(where: { !places[$0].active.allSatisfy(isOfSpec) }) {
             decision.progress = progress(.updating, "update in progress")
         }
-        let limit = config.parallelism ?? PlanLimits.updateParallelism
+        let limit = config.effectiveParallelism
         let busy = stages.count { isBusy($0, &decision) }
         let room = limit == 0 ? dirty.count : max(0, Int(clamping: limit) - busy)
         // Positions without a running task go first: no capacity is lost.

@@ -33,17 +33,6 @@ package struct TaskLaunch: Equatable, Sendable {
     package init() {}
 }
 
-/// An event in a task's life; each kind comes at most once, `ended` or `failed` last.
-package enum TaskEvent: Hashable, Sendable {
-    /// The task runs; `pid` is the program's own process.
-    case started(pid: Int32)
-    /// The task ran and ended. `code` is as a shell reports it, or -1 when unknown. `reason` is empty, or the cause
-    /// ("killed for memory").
-    case ended(code: Int32, reason: String)
-    /// The task never ran.
-    case failed(reason: String)
-}
-
 /// A program to run inside a task.
 package struct ExecLaunch: Hashable, Sendable {
     package var arguments: [String] = []

@@ -47,6 +47,9 @@ package struct LogEntry: Message {
 }
 
 /// A snapshot after which the log begins. `LogMark` in `proto/storage.proto`.
+///
+/// It is a `SnapshotMark` with the file that holds the snapshot. The two number their fields differently, one on disk
+/// and one on the wire, so they stay two messages.
 package struct LogMark: Message {
     package var index = Index.zero
     package var term = Term.zero
@@ -67,6 +70,11 @@ package struct LogMark: Message {
         try coder.bool(4, "reset", &reset)
         try coder.message(5, "configuration", &configuration)
         try coder.unknown(&unknown)
+    }
+
+    /// The snapshot's place in the log, as consensus and other members know it.
+    package var place: SnapshotMark {
+        SnapshotMark(index: index, term: term, configuration: configuration ?? Configuration())
     }
 }
 

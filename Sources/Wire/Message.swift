@@ -19,6 +19,13 @@ public protocol Message: Equatable, Sendable {
 }
 
 extension Message {
+    /// The default message with the fields that `fill` sets: `Credit { $0.bytes = 4096 }`.
+    @inlinable
+    public init(_ fill: (inout Self) -> Void) {
+        self.init()
+        fill(&self)
+    }
+
     @inlinable
     public func check() throws(WireError) {}
 

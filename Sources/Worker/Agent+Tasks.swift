@@ -23,22 +23,22 @@ extension Agent {
             tasks[id] = held
             // A task that was running is assumed to be still running: its start time matters for restarts.
             setTaskState(id, held.status.state == .running ? .running : .starting, "waiting for the container engine")
-        case .running(let pid):
+        case .program(.started(let pid)):
             held.phase = .running
-            held.status.pid = pid
+            held.status.pid = UInt32(clamping: pid)
             tasks[id] = held
             programStarted(id, isHealthy: adopted.isHealthy, at: now)
-        case .exited(let code, let message):
+        case .program(.ended(let code, let message)):
             held.phase = .running
             tasks[id] = held
             programExited(id, code: code, message: message, &effects)
-        case .lost where held.status.state.rawValue < TaskState.running.rawValue:
+        case .program(.failed) where held.status.state < .running:
             // The daemon stopped while the task was starting. That is not the service's fault, and must not stop an
             // update.
             tasks[id] = held
             setTaskState(id, .shutdown, "the node's daemon stopped before the task started")
             cleanUpTask(id, &effects)
-        case .lost(let why):
+        case .program(.failed(let why)):
             tasks[id] = held
             failTask(id, .failed, why, &effects)
         case .over:
@@ -55,12 +55,12 @@ extension Agent {
             order.append(task.id)
             tasks[task.id] = held
             setTaskState(task.id, .accepted, "accepted")
-        } else if let known = tasks[task.id], task.desired.rawValue >= known.task.desired.rawValue {
+        } else if let known = tasks[task.id], task.desired >= known.task.desired {
             // Desired states only advance; the status is this node's to report, so the dispatcher's is ignored.
             tasks[task.id]?.task.desired = task.desired
             tasks[task.id]?.isRemoved = false
         }
-        if task.desired.rawValue >= TaskState.shutdown.rawValue { endTask(task.id, at: now, &effects) }
+        if task.desired >= .shutdown { endTask(task.id, at: now, &effects) }
     }
 
     mutating func removeTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
@@ -85,7 +85,7 @@ extension Agent {
         case .ready:
             // Without a lease, or before a new session's first assignment, the slot may have moved to another node:
             // running tasks continue, but no new one starts (D2).
-            guard held.task.desired.rawValue >= TaskState.running.rawValue, holdsLease(at: now), applied > 0,
+            guard held.task.desired >= .running, holdsLease(at: now), applied > 0,
                 opening.isEmpty
             else { return }
             // Values that arrived during the image fetch are published first: many programs read their secrets only
@@ -140,14 +140,14 @@ extension Agent {
             } else {
                 advanceTask(id, at: now, &effects)
             }
-        case .started(let pid):
+        case .program(.started(let pid)):
             guard held.phase == .starting else { return }
             tasks[id]?.phase = .running
-            tasks[id]?.status.pid = pid
+            tasks[id]?.status.pid = UInt32(clamping: pid)
             programStarted(id, isHealthy: held.wasHealthy, at: now)
             advanceTask(id, at: now, &effects)
-        case .exited(let code, let message): programExited(id, code: code, message: message, &effects)
-        case .failed(let why):
+        case .program(.ended(let code, let message)): programExited(id, code: code, message: message, &effects)
+        case .program(.failed(let why)):
             guard held.phase == .preparing || held.phase == .starting else { return }
             failTask(id, held.phase == .preparing ? .rejected : .failed, why, &effects)
         case .published(let generation):

@@ -53,11 +53,8 @@ package struct Agent {
 
     package enum RunnerEvent: Equatable, Sendable {
         case prepared(PreparedTask)
-        case started(pid: UInt32)
-        /// The program ended: its exit code, 128 + n after signal n; `message` says more, such as "out of memory".
-        case exited(code: Int32, message: String)
-        /// The task could not be prepared or started.
-        case failed(String)
+        /// The program started or ended, or the task could not be prepared or started.
+        case program(TaskEvent)
         /// The files of a generation are in place; the number is `publish`'s.
         case published(generation: UInt64)
         case publishFailed(generation: UInt64, String)

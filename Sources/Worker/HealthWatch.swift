@@ -31,11 +31,6 @@ package struct HealthWatch: Sendable {
     private var number: UInt64 = 0
     private var failures: UInt32 = 0
 
-    private static let usualInterval: UInt64 = 30_000
-    private static let usualStartInterval: UInt64 = 5_000
-    private static let usualRetries: UInt32 = 3
-    package static let usualTimeout: UInt64 = 30_000
-
     /// - Parameter isHealthy: whether an earlier agent found the task healthy.
     init(_ check: HealthCheck, started: Moment, isHealthy: Bool = false) {
         self.check = check
@@ -69,15 +64,13 @@ package struct HealthWatch: Sendable {
             // The first success ends the start period.
             guard isHealthy || now >= startEnds else { return .unchanged }
             failures += 1
-            let most = check.retries == 0 ? Self.usualRetries : check.retries
-            return failures >= most ? .unhealthy(why) : .unchanged
+            return failures >= check.effectiveRetries ? .unhealthy(why) : .unchanged
         }
     }
 
     private func checkInterval(at now: Moment) -> Duration {
         let isStarting = !isHealthy && now < startEnds
-        let given = isStarting ? check.startIntervalMilliseconds : check.intervalMilliseconds
-        let usual = isStarting ? Self.usualStartInterval : Self.usualInterval
-        return .milliseconds(given == 0 ? usual : given)
+        return .milliseconds(
+            isStarting ? check.effectiveStartIntervalMilliseconds : check.effectiveIntervalMilliseconds)
     }
 }

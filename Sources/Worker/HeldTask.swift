@@ -104,12 +104,10 @@ package struct PublishedFile: Sendable {
 /// A task that an earlier agent of this node left behind, according to its record and the runner's inspection.
 package struct AdoptedTask: Sendable {
     package enum Found: Equatable, Sendable {
-        case running(pid: UInt32)
-        case exited(code: Int32, message: String)
+        /// The runner's answer; `failed`: the task was never started, or nothing is known about it.
+        case program(TaskEvent)
         /// The task's engine has not answered yet; its later answer decides.
         case unknown
-        /// The task was never started, or nothing is known about it.
-        case lost(String)
         /// The task had already ended, according to its recorded status; it may not be cleaned up yet.
         case over
     }

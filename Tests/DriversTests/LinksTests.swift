@@ -41,11 +41,11 @@ private final class Table: LinksEvents {
     func joinToken(_ handle: Handle) -> JoinSecret? { nil }
     var keys: ClusterKeyring?
     var closed: [Peer] = []
-    var messages: [(message: Multiplexer.Incoming, peer: Peer)] = []
+    var messages: [(message: FramedMessage, peer: Peer)] = []
     func linkKey(_ epoch: UInt32) -> SecretBox? { keys?.linkKeys.key(of: epoch) }
     func linkOpened(_ peer: Peer) {}
     func linkClosed(_ peer: Peer) { closed.append(peer) }
-    func frameReceived(_ message: Multiplexer.Incoming, from peer: Peer) { messages.append((message, peer)) }
+    func frameReceived(_ message: FramedMessage, from peer: Peer) { messages.append((message, peer)) }
     func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer) {}
 }
 

@@ -173,7 +173,7 @@ final class ManagerBench {
     func receive(
         _ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], from port: TestPort, _ message: some Message
     ) {
-        let incoming = Multiplexer.Incoming(type: type, stream: stream, flags: flags, body: message.encoded())
+        let incoming = FramedMessage(type: type, stream: stream, flags: flags, body: message.encoded())
         // As the daemon does with its clients' frames.
         if port.node == .none {
             _ = manager.relays.relay(incoming, from: port)

@@ -163,7 +163,7 @@ struct ChannelTests {
                 let bytes = socket.receive()
                 guard !bytes.isEmpty else { break }
                 reader.append(Bytes(bytes))
-                while let frame = try reader.nextFrame() { types.append(FrameType(rawValue: frame.header.type)) }
+                while let frame = try reader.nextFrame() { types.append(FrameType(number: frame.header.type)) }
             }
             return types
         }

@@ -11,11 +11,11 @@ private struct Pair {
     var acceptor = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
 
     /// Delivers everything queued at the dialler and returns the messages that the acceptor received.
-    mutating func forth() throws(LinkError) -> [Multiplexer.Incoming] {
+    mutating func forth() throws(LinkError) -> [FramedMessage] {
         try acceptor.receiveBytes(joined(dialler.takeFrames(.max)), at: .zero)
     }
 
-    mutating func back() throws(LinkError) -> [Multiplexer.Incoming] {
+    mutating func back() throws(LinkError) -> [FramedMessage] {
         try dialler.receiveBytes(joined(acceptor.takeFrames(.max)), at: .zero)
     }
 }
@@ -31,7 +31,7 @@ private struct Pair {
     for first in 0...bytes.count {
         for second in stride(from: first, through: bytes.count, by: 5) {
             var receiver = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
-            var messages: [Multiplexer.Incoming] = []
+            var messages: [FramedMessage] = []
             // Copies: the receiver wipes what it is given.
             for range in [0..<first, first..<second, second..<bytes.count] {
                 messages += try receiver.receiveBytes(Bytes(bytes.slice(range).map { $0 }), at: .zero)
@@ -46,7 +46,7 @@ private struct Pair {
 
 @Test func `parts of messages of different types interleave on one stream`() throws {
     var receiver = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
-    var messages: [Multiplexer.Incoming] = []
+    var messages: [FramedMessage] = []
     for piece in [
         frame(.assignment, stream: 0, flags: .more, body: filled(3, 1)),
         frame(.raft, stream: 0, flags: .more, body: filled(4, 2)),
@@ -229,8 +229,8 @@ private struct Pair {
         }
     }
     var receiver = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
-    let unknown = FrameType(rawValue: 999)
-    #expect(try receiver.receiveBytes(frame(unknown, stream: 3), at: .zero).map(\.type) == [unknown])
+    let newer = FrameHeader(length: 0, type: 999, flags: [], priority: 1, stream: 3).encoded()
+    #expect(try receiver.receiveBytes(newer, at: .zero).map(\.type) == [.unknown])
 }
 
 @Test func `a message in parts has at most 2 MiB, and a peer may have only a few at once`() throws {

@@ -152,7 +152,7 @@ struct PipeSimulation {
         self[keyPath: from] = end
     }
 
-    private mutating func take(_ message: Multiplexer.Incoming, at end: WritableKeyPath<Self, End>) -> Bool {
+    private mutating func take(_ message: FramedMessage, at end: WritableKeyPath<Self, End>) -> Bool {
         let other: KeyPath<Self, End> = end == \.acceptor ? \.dialler : \.acceptor
         let type = message.type.rawValue
         let place = self[keyPath: end].got[type]?.count ?? 0

@@ -136,7 +136,7 @@ import Wire
             .snapshotOffer, .snapshotChunk, .execStart, .execInput, .execOutput, .execExit, .logsStart,
             .logsSource, .logsChunk, .logsEnd, .getUsage, .taskUsage,
         ]
-        let both: [FrameType] = [.dialBulk, .goodbye, .pong, .failure, FrameType(rawValue: 999)]
+        let both: [FrameType] = [.dialBulk, .goodbye, .pong, .failure, FrameType.unknown]
         for (lane, taken, refused) in [(FrameType.Lane.control, control, bulk), (.bulk, bulk, control)] {
             for type in taken + both {
                 var end = Multiplexer(.acceptor, lane: lane, frameBytes: Limits.frameBytes, at: .zero)

@@ -41,7 +41,7 @@ import Wire
                 }
             }
             #expect(try Self.traces(of: canary) == 0)
-            var messages: [Multiplexer.Incoming] = []
+            var messages: [FramedMessage] = []
             for start in stride(from: 0, to: wire.count, by: 40_000) {
                 let piece = Bytes(wire[start..<min(start + 40_000, wire.count)])
                 if isAnswer {

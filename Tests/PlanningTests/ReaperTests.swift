@@ -46,10 +46,9 @@ import Testing
 
     @Test func `the cluster's spec sets the history limit, which defaults to five`() {
         var spec = ClusterSpec()
-        #expect(TaskReaper.history(nil) == 5)
-        #expect(TaskReaper.history(spec) == 5)
+        #expect(spec.effectiveTaskHistory == 5)
         spec.taskHistory = 2
-        #expect(TaskReaper.history(spec) == 2)
+        #expect(spec.effectiveTaskHistory == 2)
     }
 
     @Test func `a slot that is scaled away is forgotten with its history`() {

@@ -32,7 +32,7 @@ extension World {
         }
         let ended = Dictionary(grouping: store.allTasks.filter { !$0.isAlive }, by: Position.init)
         // A running update keeps one more task, from which it measures progress.
-        let kept = PlanLimits.taskHistory + ([.updating, .rollbackStarted].contains(status?.state) ? 1 : 0)
+        let kept = ClusterSpec().effectiveTaskHistory + ([.updating, .rollbackStarted].contains(status?.state) ? 1 : 0)
         for (position, tasks) in ended where tasks.count > kept {
             fault("P2: \(position) keeps \(tasks.count) ended tasks")
         }

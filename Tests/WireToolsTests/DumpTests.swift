@@ -25,11 +25,11 @@ struct DumpTests {
         heartbeat.session = SessionID(high: 0, low: 35)
         heartbeat.applied = 7
         #expect(
-            try dump(frame(.heartbeat, heartbeat.encoded()) + frame(FrameType(rawValue: 999), [1], flags: .end)) == [
+            try dump(frame(.heartbeat, heartbeat.encoded()) + frame(FrameType.unknown, [1], flags: .end)) == [
                 "@0 Heartbeat (35) stream 0 class 1, 20 bytes",
                 "    session: 000000000000000000000000z",
                 "    applied: 7",
-                "@32 unknown type (999) stream 0 class 1 END, 1 bytes",
+                "@32 unknown type (0) stream 0 class 1 END, 1 bytes",
             ])
     }
 

@@ -114,7 +114,7 @@ private struct Bench {
         _ = step(assignment(1, .complete, [value(task), change(task)]))
         _ = step(.opened(task.id, secret, version: 1, Self.secretBox()))
         _ = step(.runner(task.id, .prepared(PreparedTask())))
-        _ = step(.runner(task.id, .started(pid: 77)))
+        _ = step(.runner(task.id, .program(.started(pid: 77))))
     }
 }
 
@@ -224,7 +224,7 @@ extension [Agent.Effect] {
         bench.run(task)
         let effects = bench.step(bench.assignment(1, .complete, []))
         #expect(effects.names.contains("stop"))
-        #expect(bench.step(.runner(task.id, .exited(code: 0, message: ""))).names.contains("cleanUp"))
+        #expect(bench.step(.runner(task.id, .program(.ended(code: 0, reason: "")))).names.contains("cleanUp"))
         #expect(bench.step(.runner(task.id, .cleaned)).names.contains("forget"))
         #expect(bench.agent.task(task.id) == nil)
     }
@@ -237,7 +237,7 @@ extension [Agent.Effect] {
         let stop = bench.step(bench.assignment(2, .incremental, [bench.change(bench.task(1, desired: .shutdown))]))
         #expect(stop.names.contains("stop") && !stop.names.contains("cleanUp"))
         #expect(bench.agent.task(task.id)?.values.count == 1)
-        let end = bench.step(.runner(task.id, .exited(code: 143, message: "")))
+        let end = bench.step(.runner(task.id, .program(.ended(code: 143, reason: ""))))
         #expect(end.names.contains("cleanUp"))
         #expect(bench.agent.task(task.id)?.values.isEmpty == true)
         #expect(bench.agent.task(task.id)?.status.state == .shutdown)
@@ -249,7 +249,7 @@ extension [Agent.Effect] {
             bench.activate()
             let task = bench.task(1)
             bench.run(task)
-            _ = bench.step(.runner(task.id, .exited(code: code, message: "")))
+            _ = bench.step(.runner(task.id, .program(.ended(code: code, reason: ""))))
             #expect(bench.agent.task(task.id)?.status.state == state)
             #expect(bench.agent.task(task.id)?.status.exitCode == code)
         }
@@ -262,7 +262,8 @@ extension [Agent.Effect] {
             let task = bench.task(1, secrets: 0)
             _ = bench.step(bench.assignment(1, .complete, [bench.change(task)]))
             if isPrepared { _ = bench.step(.runner(task.id, .prepared(PreparedTask()))) }
-            #expect(bench.step(.runner(task.id, .failed("no such program"))).names.contains("cleanUp"))
+            #expect(
+                bench.step(.runner(task.id, .program(.failed(reason: "no such program")))).names.contains("cleanUp"))
             #expect(bench.agent.task(task.id)?.status.state == state)
             #expect(bench.agent.task(task.id)?.status.error == "no such program")
         }
@@ -276,7 +277,7 @@ extension [Agent.Effect] {
         #expect(!bench.step(bench.assignment(2, .incremental, [bench.change(task)])).names.contains("prepare"))
         #expect(bench.step(.runner(task.id, .prepared(PreparedTask()))).names.contains("start"))
         #expect(!bench.step(.runner(task.id, .prepared(PreparedTask()))).names.contains("start"))
-        _ = bench.step(.runner(task.id, .started(pid: 7)))
+        _ = bench.step(.runner(task.id, .program(.started(pid: 7))))
         let again = bench.step(bench.assignment(1, .complete, [bench.change(task)]))
         #expect(!again.names.contains("prepare") && !again.names.contains("start"))
         #expect(bench.agent.task(task.id)?.status.state == .running)
@@ -294,7 +295,7 @@ extension [Agent.Effect] {
         // The desired state never goes back.
         _ = bench.step(bench.assignment(4, .incremental, [bench.change(task)]))
         #expect(bench.agent.task(task.id)?.task.desired == .remove)
-        _ = bench.step(.runner(task.id, .exited(code: 0, message: "")))
+        _ = bench.step(.runner(task.id, .program(.ended(code: 0, reason: ""))))
         let ended = bench.step(bench.assignment(5, .incremental, [bench.change(bench.task(1, desired: .remove))]))
         #expect(!ended.names.contains("stop") && !ended.names.contains("cleanUp"))
     }
@@ -318,7 +319,7 @@ extension [Agent.Effect] {
         _ = bench.step(bench.assignment(1, .complete, [bench.change(task)]))
         _ = bench.step(.runner(task.id, .prepared(PreparedTask())))
         _ = bench.step(.lost)
-        _ = bench.step(.runner(task.id, .started(pid: 9)))
+        _ = bench.step(.runner(task.id, .program(.started(pid: 9))))
         bench.now = bench.now + .seconds(1)
         #expect(bench.step(.wake).names.contains("dial"))
         guard case .register(let register)? = bench.step(.connected).first else {
@@ -353,7 +354,7 @@ extension [Agent.Effect] {
         }
         for task in [stopping, keeping] {
             _ = bench.step(.runner(task.id, .prepared(PreparedTask())))
-            _ = bench.step(.runner(task.id, .started(pid: 1)))
+            _ = bench.step(.runner(task.id, .program(.started(pid: 1))))
         }
         _ = bench.step(.lost)
         bench.now = Moment(milliseconds: 4_000)
@@ -483,8 +484,8 @@ extension [Agent.Effect] {
 
     @Test func `adopted tasks keep running, or are reported with their exit codes`() {
         var bench = Bench()
-        let running = AdoptedTask(task: bench.task(1), found: .running(pid: 5), shown: [])
-        let ended = AdoptedTask(task: bench.task(2), found: .exited(code: 9, message: ""), shown: [])
+        let running = AdoptedTask(task: bench.task(1), found: .program(.started(pid: 5)), shown: [])
+        let ended = AdoptedTask(task: bench.task(2), found: .program(.ended(code: 9, reason: "")), shown: [])
         let effects = bench.step(.started(adopted: [running, ended], managers: [Bench.manager(1)]))
         #expect(effects.names == ["cleanUp", "dial"])
         let connected = bench.step(.connected)
@@ -520,7 +521,7 @@ extension [Agent.Effect] {
         _ = bench.step(bench.assignment(1, .complete, [bench.change(task)]))
         _ = bench.step(.runner(task.id, .prepared(PreparedTask())))
         _ = bench.step(.leave)
-        _ = bench.step(.runner(task.id, .failed("killed")))
+        _ = bench.step(.runner(task.id, .program(.failed(reason: "killed"))))
         #expect(bench.agent.task(task.id)?.status.state == .shutdown)
         #expect(bench.agent.task(task.id)?.status.error == "")
     }
@@ -592,7 +593,7 @@ extension [Agent.Effect] {
         let task = bench.task(1)
         bench.run(task)
         _ = bench.step(bench.assignment(2, .incremental, [bench.value(task, version: 2)]))
-        _ = bench.step(.runner(task.id, .exited(code: 1, message: "")))
+        _ = bench.step(.runner(task.id, .program(.ended(code: 1, reason: ""))))
         _ = bench.step(.runner(task.id, .cleaned))
         let effects = bench.step(.opened(task.id, bench.secret, version: 2, Bench.secretBox()))
         #expect(effects.names.contains("acknowledge"))
@@ -638,7 +639,7 @@ extension [Agent.Effect] {
         #expect(bench.step(.checked(task.id, number: 1, .failed("exit code 1: no database"))).names.contains("stop"))
         bench.now = bench.now + .seconds(5)
         #expect(!bench.step(.wake).names.contains("check"))
-        _ = bench.step(.runner(task.id, .exited(code: 143, message: "")))
+        _ = bench.step(.runner(task.id, .program(.ended(code: 143, reason: ""))))
         #expect(Self.state(bench, task) == .failed)
         #expect(bench.agent.task(task.id)?.status.error == "task: unhealthy: exit code 1: no database")
     }
@@ -646,8 +647,8 @@ extension [Agent.Effect] {
     @Test func `an adopted task that was healthy keeps running, and is checked again`() {
         var bench = Bench()
         let task = Self.watched(bench)
-        let well = AdoptedTask(task: task, found: .running(pid: 7), shown: [], isHealthy: true)
-        let unknown = AdoptedTask(task: Self.watched(bench, 2), found: .running(pid: 8), shown: [])
+        let well = AdoptedTask(task: task, found: .program(.started(pid: 7)), shown: [], isHealthy: true)
+        let unknown = AdoptedTask(task: Self.watched(bench, 2), found: .program(.started(pid: 8)), shown: [])
         bench.activate(adopted: [well, unknown])
         #expect(Self.state(bench, task) == .running)
         #expect(Self.state(bench, unknown.task) == .starting)
@@ -667,7 +668,7 @@ extension [Agent.Effect] {
         ])
         // A task that was running stays running: its start time matters for restarts.
         #expect(Self.state(bench, task) == .starting && Self.state(bench, well) == .running)
-        for id in [task.id, well.id] { _ = bench.step(.runner(id, .started(pid: 7))) }
+        for id in [task.id, well.id] { _ = bench.step(.runner(id, .program(.started(pid: 7)))) }
         #expect(Self.state(bench, task) == .starting && Self.state(bench, well) == .running)
     }
 
@@ -683,7 +684,7 @@ extension [Agent.Effect] {
         prepared.imageFetched = true
         prepared.health = Self.watched(bench).spec?.program?.health
         _ = bench.step(.runner(task.id, .prepared(prepared)))
-        _ = bench.step(.runner(task.id, .started(pid: 77)))
+        _ = bench.step(.runner(task.id, .program(.started(pid: 77))))
         #expect(Self.state(bench, task) == .starting)
         #expect(bench.agent.task(task.id)?.status.containerID == "c1")
         #expect(bench.agent.task(task.id)?.status.imageDigest == "sha256:1")
@@ -715,7 +716,7 @@ extension [Agent.Effect] {
         #expect(bench.agent.task(task.id)?.values.isEmpty == true)
         #expect(bench.agent.task(task.id)?.shown.isEmpty == true)
         // A later version is of no use to a task that has its image.
-        _ = bench.step(.runner(task.id, .started(pid: 77)))
+        _ = bench.step(.runner(task.id, .program(.started(pid: 77))))
         _ = bench.step(bench.assignment(2, .incremental, [bench.value(task, version: 2)]))
         let later = bench.step(.opened(task.id, bench.secret, version: 2, Bench.secretBox()))
         #expect(!later.names.contains("publish"))
@@ -776,7 +777,7 @@ extension [Agent.Effect] {
         _ = bench.step(.opened(task.id, bench.secret, version: 2, Bench.secretBox()))
         // Not even when the rest comes in another session.
         bench.renewSession()
-        #expect(!bench.step(.runner(task.id, .started(pid: 7))).names.contains("publish"))
+        #expect(!bench.step(.runner(task.id, .program(.started(pid: 7)))).names.contains("publish"))
         _ = bench.step(bench.assignment(1, .complete, values(2) + [bench.change(task)]))
         #expect(!bench.step(.opened(task.id, bench.secret, version: 2, Bench.secretBox())).names.contains("publish"))
         #expect(bench.step(.opened(task.id, other, version: 2, Bench.secretBox())).names.contains("publish"))
@@ -787,7 +788,7 @@ extension [Agent.Effect] {
         bench.activate()
         let task = bench.task(1)
         bench.run(task)
-        bench.renewSession { bench in _ = bench.step(.runner(task.id, .exited(code: 1, message: ""))) }
+        bench.renewSession { bench in _ = bench.step(.runner(task.id, .program(.ended(code: 1, reason: "")))) }
         let report = bench.reported
         #expect(report?.tasks.first?.status?.state == .failed)
     }
@@ -806,7 +807,7 @@ extension [Agent.Effect] {
         var task = bench.task(number)
         task.status = TaskStatus()
         task.status?.state = .running
-        return AdoptedTask(task: task, found: .lost(String(repeating: "x", count: 5000)), shown: [])
+        return AdoptedTask(task: task, found: .program(.failed(reason: String(repeating: "x", count: 5000))), shown: [])
     }
     _ = bench.step(.started(adopted: lost, managers: [Bench.manager(1)]))
     var register = Register()
@@ -824,7 +825,7 @@ func `a task whose start was cut short by the daemon stopping has not failed`(no
     var task = bench.task(1)
     task.status = TaskStatus()
     task.status?.state = noted
-    let lost = AdoptedTask(task: task, found: .lost("no trace"), shown: [])
+    let lost = AdoptedTask(task: task, found: .program(.failed(reason: "no trace")), shown: [])
     _ = bench.step(.started(adopted: [lost], managers: [Bench.manager(1)]))
     _ = bench.step(.runner(task.id, .cleaned))
     var status: TaskStatus?

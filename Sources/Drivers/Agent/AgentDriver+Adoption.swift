@@ -41,7 +41,8 @@ extension AgentDriver {
             launches[task.id] = launch
             adopting[task.id] = { event in
                 adopted[place] = AdoptedTask(
-                    task: task, found: note.isOver ? .over : event.map(Self.found) ?? .unknown, shown: note.shown,
+                    task: task, found: note.isOver ? .over : event.map(AdoptedTask.Found.program) ?? .unknown,
+                    shown: note.shown,
                     isHealthy: note.isHealthy)
                 left -= 1
                 if left == 0 { done(adopted.compactMap(\.self)) }
@@ -71,14 +72,6 @@ extension AgentDriver {
         launch.secretsDirectory = folders?.secrets
         launch.configsDirectory = folders?.configs
         return launch
-    }
-
-    private static func found(_ event: TaskEvent) -> AdoptedTask.Found {
-        switch event {
-        case .started(let pid): .running(pid: UInt32(max(pid, 0)))
-        case .ended(let code, let reason): .exited(code: code, message: reason)
-        case .failed(let reason): .lost(reason)
-        }
     }
 
     /// Ends and removes a task without looking at its note.

@@ -87,7 +87,8 @@ extension AgentDriver {
             return
         }
         guard !environment.caution.omits(Duty(.running, task)) else {
-            return stepAgent(.runner(task.id, .failed(Duty(.running, task).notice(of: nodeName, nil))))
+            return stepAgent(
+                .runner(task.id, .program(.failed(reason: Duty(.running, task).notice(of: nodeName, nil)))))
         }
         let plan = plan
         let world = environment.files
@@ -140,7 +141,7 @@ extension AgentDriver {
     }
 
     private func rejectTask(_ id: TaskID, _ error: SystemError) {
-        stepAgent(.runner(id, .failed("\(error)")))
+        stepAgent(.runner(id, .program(.failed(reason: "\(error)"))))
     }
 
     private func startTask(_ id: TaskID) {
@@ -150,11 +151,7 @@ extension AgentDriver {
 
     func handleTaskEvent(_ id: TaskID, _ event: TaskEvent) {
         if let adopt = adopting.removeValue(forKey: id) { return adopt(event) }
-        switch event {
-        case .started(let pid): stepAgent(.runner(id, .started(pid: UInt32(max(pid, 0)))))
-        case .ended(let code, let reason): stepAgent(.runner(id, .exited(code: code, message: reason)))
-        case .failed(let reason): stepAgent(.runner(id, .failed(reason)))
-        }
+        stepAgent(.runner(id, .program(event)))
     }
 
     // MARK: - Files

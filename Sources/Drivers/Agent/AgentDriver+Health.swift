@@ -8,7 +8,7 @@ import Worker
 extension AgentDriver {
     /// Runs a check inside the task; what comes of it goes to the core as one event.
     func runHealthCheck(_ id: TaskID, _ number: UInt64, _ check: HealthCheck) {
-        let timeout = check.timeoutMilliseconds == 0 ? HealthWatch.usualTimeout : check.timeoutMilliseconds
+        let timeout = check.effectiveTimeoutMilliseconds
         let probe = HealthProbe(time: environment.time, timeout: .milliseconds(timeout)) { [weak self] result in
             self?.stepAgent(.checked(id, number: number, result))
         }

@@ -26,7 +26,7 @@ protocol LinksEvents: AnyObject {
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer)
     func linkOpened(_ peer: Peer)
     func linkClosed(_ peer: Peer)
-    func frameReceived(_ message: Multiplexer.Incoming, from peer: Peer)
+    func frameReceived(_ message: FramedMessage, from peer: Peer)
     /// A joiner came by a token: it gets one answer.
     func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer)
 }

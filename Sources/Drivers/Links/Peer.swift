@@ -200,7 +200,7 @@ extension Peer {
             guard !plain.isEmpty else { return }
             for message in try multiplexer.receiveBytes(plain, at: environment.time.now) {
                 switch message.type {
-                case _ where isClosed: if message.type.isSecret { message.body.wipe() }
+                case _ where isClosed: message.wipeSecret()
                 case .goodbye:
                     goodbye = (try? Goodbye.decode(message.body))?.failure
                     connection.close()

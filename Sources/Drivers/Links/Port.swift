@@ -13,7 +13,7 @@ class Port {
     var role = Role.unspecified
     /// Whether it carries snapshots and programs alone, beside another one to the same node.
     var isBulk: Bool { false }
-    var onMessage: ((Multiplexer.Incoming) -> Void)?
+    var onMessage: ((FramedMessage) -> Void)?
     /// The port is of no more use; called once.
     var onClosed: (() -> Void)?
     var isOpen = false
@@ -98,7 +98,7 @@ final class LocalPort: Port {
         // Never inside the sender's own step.
         environment.time.atEndOfTurn { [weak other] in
             guard let other, other.isOpen else { return }
-            other.onMessage?(Multiplexer.Incoming(type: type, stream: stream, flags: flags, body: body))
+            other.onMessage?(FramedMessage(type: type, stream: stream, flags: flags, body: body))
         }
     }
 

@@ -194,7 +194,7 @@ extension Leading {
         for effect in effects { carryOut(effect) }
     }
 
-    func session(_ message: Multiplexer.Incoming, from port: Port) {
+    func session(_ message: FramedMessage, from port: Port) {
         ports[port.number] = port
         let (node, channel) = (port.node, port.number)
         switch message.type {

@@ -256,7 +256,7 @@ extension Manager: MemberEvents {
 
 extension Manager {
     /// A frame of a linked node that concerns this manager; `false`: it does not.
-    func received(_ message: Multiplexer.Incoming, from port: Port) -> Bool {
+    func received(_ message: FramedMessage, from port: Port) -> Bool {
         switch message.type {
         case .raft:
             guard port.role == .manager, let raft = try? RaftMessage.decode(message.body), raft.to == identity.member,
@@ -298,7 +298,7 @@ extension Manager {
     }
 
     /// A stream that another manager asks this one for; `false`: the leader opens it to this node's agent.
-    private func start(_ kind: Relays.Kind, _ message: Multiplexer.Incoming, from port: Port) -> Bool {
+    private func start(_ kind: Relays.Kind, _ message: FramedMessage, from port: Port) -> Bool {
         guard port.role == .manager, let opening = try? Relays.Opening(kind, decoding: message.body),
             opening.taskID == .none
         else { return false }
@@ -331,7 +331,7 @@ extension Manager {
         if let row = store.node(port.node), row.member != .none { member.memberUnreachable(row.member) }
     }
 
-    private func session(_ message: Multiplexer.Incoming, from port: Port) {
+    private func session(_ message: FramedMessage, from port: Port) {
         guard let leading else {
             var redirect = Redirect()
             // A manager that knows no leader may be behind: it tells nobody who the managers are.
@@ -346,7 +346,7 @@ extension Manager {
     }
 
     /// The leader hands over the cluster's keys: they are on disk before they are acknowledged.
-    private func clusterKeys(_ message: Multiplexer.Incoming, from port: Port) {
+    private func clusterKeys(_ message: FramedMessage, from port: Port) {
         guard port.role == .manager, let sent = try? ClusterKeys.decode(message.body), sent.nodeID == identity.nodeID,
             let sender = (port as? Peer)?.remoteKey,
             let cluster = try? ClusterKeyring(

@@ -122,9 +122,8 @@ package final class Member {
         let log = recovered.log
         let hardState = log.hardState(of: identity.member)
         persistence = Persistence(named: log.snapshot)
-        let mark = SnapshotMark(
-            index: log.snapshot?.index ?? .zero, term: log.snapshot?.term ?? .zero,
-            configuration: log.snapshot?.configuration ?? log.configuration ?? founding ?? Configuration())
+        var mark = log.snapshot?.place ?? SnapshotMark()
+        mark.configuration = log.snapshot?.configuration ?? log.configuration ?? founding ?? Configuration()
         consensus = Consensus(
             id: identity.member, hardState: hardState, snapshot: mark, entries: log.entries, life: log.life,
             known: log.known, seed: environment.time.random())

@@ -233,7 +233,7 @@ extension Relays {
     }
 
     /// A task's last word: its reader may wait for others. `false`: this manager only passes the stream on.
-    func readEnded(_ message: Multiplexer.Incoming, _ key: Key, _ end: End) -> Bool {
+    func readEnded(_ message: FramedMessage, _ key: Key, _ end: End) -> Bool {
         let failure =
             message.type == .logsEnd
             ? (try? LogsEnd.decode(message.body))?.failure : try? Failure.decode(message.body)

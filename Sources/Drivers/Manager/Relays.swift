@@ -45,7 +45,7 @@ final class Relays {
     /// Those who read logs from this leader, by their stream.
     var readers: [Key: LogReaders] = [:]
     /// What came on streams whose other end is not there yet, in order.
-    var early: [Key: [Multiplexer.Incoming]] = [:]
+    var early: [Key: [FramedMessage]] = [:]
     weak var manager: Manager?
     /// Whose senders wait for room, with the stream that they send on.
     private var held: [(key: Key, end: End)] = []
@@ -170,7 +170,7 @@ final class Relays {
     }
 
     /// Passes a frame on; `false`: its stream is none of ours.
-    func relay(_ message: Multiplexer.Incoming, from port: Port) -> Bool {
+    func relay(_ message: FramedMessage, from port: Port) -> Bool {
         let key = Key(port: port.number, stream: message.stream)
         guard let ends = others[key] else { return keep(message, key, port) }
         if let end = ends.first, !end.isTask {
@@ -182,7 +182,7 @@ final class Relays {
     }
 
     /// A frame of who asked.
-    private func asked(_ message: Multiplexer.Incoming, _ key: Key, _ port: Port, _ ends: [End]) {
+    private func asked(_ message: FramedMessage, _ key: Key, _ port: Port, _ ends: [End]) {
         // Without an end yet it is a reader of logs.
         guard (ends.first?.kind ?? .logs).isAsked(message.type) else { return message.drop() }
         let isGivenUp = message.isLast && (message.type == .execSignal || message.type == .logsEnd)
@@ -195,7 +195,7 @@ final class Relays {
     }
 
     /// A frame from a task's side: its node may be hostile, and decides neither whose it is nor who else hears it.
-    private func answered(_ message: Multiplexer.Incoming, _ key: Key, _ port: Port, _ end: End) {
+    private func answered(_ message: FramedMessage, _ key: Key, _ port: Port, _ end: End) {
         let reader = reader(at: end)
         let isOfMany = end.kind == .logs && reader == nil
         let isLast = end.kind.isLast(message.type) && (message.isLast || !isOfMany)
@@ -211,7 +211,7 @@ final class Relays {
     }
 
     private func pass(
-        _ message: Multiplexer.Incoming, _ flags: FrameFlags, _ key: Key, _ port: Port, _ end: End, isOver: Bool
+        _ message: FramedMessage, _ flags: FrameFlags, _ key: Key, _ port: Port, _ end: End, isOver: Bool
     ) {
         guard let target = end.port, target.isOpen else {
             others[key] = nil
@@ -245,7 +245,7 @@ final class Relays {
         readers[key] = nil
     }
 
-    private func keep(_ message: Multiplexer.Incoming, _ key: Key, _ port: Port) -> Bool {
+    private func keep(_ message: FramedMessage, _ key: Key, _ port: Port) -> Bool {
         guard let waiting = early[key]?.count else {
             // Of a stream whose last word waits here for credit: who has gone gives none.
             if message.isLast, [.execSignal, .logsEnd].contains(message.type) { port.closeStream(message.stream) }
@@ -325,7 +325,7 @@ final class Relays {
     }
 }
 
-extension Multiplexer.Incoming {
+extension FramedMessage {
     /// Nobody takes it; a program's input and output may hold a value.
     fileprivate func drop() {
         if type.isSecret { body.wipe() }

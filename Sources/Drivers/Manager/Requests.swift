@@ -134,7 +134,7 @@ extension Reply {
 
 extension Requests {
     /// Another manager sent a request on.
-    func receive(_ message: Multiplexer.Incoming, from port: Port, _ manager: Manager) {
+    func receive(_ message: FramedMessage, from port: Port, _ manager: Manager) {
         // The frame may hold a value in the clear.
         let decoded = try? Request.decode(wiping: message.body)
         guard let request = decoded else {
@@ -345,7 +345,7 @@ extension Requests {
         peer.sendFrame(.request, stream: stream, flags: .end, body)
     }
 
-    func received(_ message: Multiplexer.Incoming, from port: Port, _ manager: Manager) {
+    func received(_ message: FramedMessage, from port: Port, _ manager: Manager) {
         let key = Key(port: port.number, stream: message.stream)
         guard let pending = forwarded[key]?.pending, let reply = try? Reply.decode(wiping: message.body, elements: .max)
         else { return }

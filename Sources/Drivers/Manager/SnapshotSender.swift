@@ -47,8 +47,7 @@ final class SnapshotSender {
         self.done = done
         self.unreadable = unreadable
         var offer = SnapshotOffer()
-        offer.mark = SnapshotMark(
-            index: mark.index, term: mark.term, configuration: mark.configuration ?? Configuration())
+        offer.mark = mark.place
         offer.term = term
         port.sendFrame(.snapshotOffer, stream: stream, flags: [], offer.encoded())
         environment.time.after(Self.answerTimeout) { [weak self] in

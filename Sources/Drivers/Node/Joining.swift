@@ -151,7 +151,7 @@ final class Joining: LinkAuthority {
             try: "on a manager: conclave swarm join-token " + (token.role == .manager ? "manager" : "worker"))
     }
 
-    private func received(_ message: Multiplexer.Incoming) {
+    private func received(_ message: FramedMessage) {
         guard message.type == .enrolAnswer, let answer = try? EnrolAnswer.decode(wiping: message.body) else { return }
         if let failure = answer.failure {
             lastFailure = failure

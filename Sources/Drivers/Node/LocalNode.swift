@@ -204,7 +204,7 @@ extension LocalNode: LinksEvents {
         agent?.lostStreams()
     }
 
-    func frameReceived(_ message: Multiplexer.Incoming, from peer: Peer) {
+    func frameReceived(_ message: FramedMessage, from peer: Peer) {
         guard peer.role == .worker else { return received(message, from: peer) }
         let (caution, duty) = (parts.environment.caution, Duty(.listening, peer.node))
         guard !caution.omits(duty) else {
@@ -218,13 +218,13 @@ extension LocalNode: LinksEvents {
     }
 
     /// A frame is the manager's, or else the agent's.
-    private func received(_ message: Multiplexer.Incoming, from port: Port) {
+    private func received(_ message: FramedMessage, from port: Port) {
         if let manager, manager.received(message, from: port) { return }
         deliver(message, from: port)
     }
 
     /// A frame for the agent, if it comes from the manager of its session.
-    private func deliver(_ message: Multiplexer.Incoming, from port: Port) {
+    private func deliver(_ message: FramedMessage, from port: Port) {
         if port.isBulk {
             guard port.node == self.port?.node else {
                 // Between two sessions; whoever asked may ask again.

@@ -64,7 +64,7 @@ final class Restoring {
     }
 
     /// The next bytes of the backup, if they are of its stream.
-    func receiveBackupChunk(_ message: Multiplexer.Incoming, from port: Port) {
+    func receiveBackupChunk(_ message: FramedMessage, from port: Port) {
         guard done != nil, port === self.port, message.stream == stream else { return }
         guard worker.pending < Self.mostPortions, let chunk = try? BackupChunk.decode(message.body) else {
             return finishRestore(

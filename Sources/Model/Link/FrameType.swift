@@ -1,118 +1,192 @@
-/// The type of a frame's body: the number that stands for a message on the wire. The table is in `proto/README.md`.
+/// The kind of a frame's body: the number that stands for a message on the wire. `proto/README.md` §3.1.
+///
+/// A new case compiles only once it has a row in the table below and a handler in `FrameRouter`.
 @frozen
-public struct FrameType: RawRepresentable, Hashable, Sendable {
-    public let rawValue: UInt16
-    @inlinable public init(rawValue: UInt16) { self.rawValue = rawValue }
+public enum FrameType: UInt16, CaseIterable, Sendable {
+    /// Any number that this version does not know.
+    case unknown = 0
 
     // MARK: The link itself
-    public static let welcome = FrameType(rawValue: 1)
-    public static let goodbye = FrameType(rawValue: 2)
-    public static let ping = FrameType(rawValue: 3)
-    public static let pong = FrameType(rawValue: 4)
-    public static let credit = FrameType(rawValue: 5)
-    public static let failure = FrameType(rawValue: 6)
-    public static let enrolAnswer = FrameType(rawValue: 7)
-    public static let clusterKeys = FrameType(rawValue: 8)
-    public static let clusterKeysStored = FrameType(rawValue: 9)
-    public static let dialBulk = FrameType(rawValue: 10)
+
+    case welcome = 1
+    case goodbye = 2
+    case ping = 3
+    case pong = 4
+    case credit = 5
+    case failure = 6
+    case enrolAnswer = 7
+    case clusterKeys = 8
+    case clusterKeysStored = 9
+    case dialBulk = 10
 
     // MARK: Consensus
-    public static let raft = FrameType(rawValue: 16)
-    public static let snapshotOffer = FrameType(rawValue: 17)
-    public static let snapshotChunk = FrameType(rawValue: 18)
-    public static let snapshotAnswer = FrameType(rawValue: 19)
+
+    case raft = 16
+    case snapshotOffer = 17
+    case snapshotChunk = 18
+    case snapshotAnswer = 19
 
     // MARK: A worker's session
-    public static let register = FrameType(rawValue: 32)
-    public static let registered = FrameType(rawValue: 33)
-    public static let redirect = FrameType(rawValue: 34)
-    public static let heartbeat = FrameType(rawValue: 35)
-    public static let heartbeatAnswer = FrameType(rawValue: 36)
-    public static let unregistered = FrameType(rawValue: 37)
-    public static let assignment = FrameType(rawValue: 38)
-    public static let assignmentApplied = FrameType(rawValue: 39)
-    public static let reportTasks = FrameType(rawValue: 40)
-    public static let reportTasksAnswer = FrameType(rawValue: 41)
+
+    case register = 32
+    case registered = 33
+    case redirect = 34
+    case heartbeat = 35
+    case heartbeatAnswer = 36
+    case unregistered = 37
+    case assignment = 38
+    case assignmentApplied = 39
+    case reportTasks = 40
+    case reportTasksAnswer = 41
 
     // MARK: Programs inside tasks
-    public static let execStart = FrameType(rawValue: 48)
-    public static let execInput = FrameType(rawValue: 49)
-    public static let execOutput = FrameType(rawValue: 50)
-    public static let execResize = FrameType(rawValue: 51)
-    public static let execSignal = FrameType(rawValue: 52)
-    public static let execExit = FrameType(rawValue: 53)
 
-    // MARK: Task logs
-    public static let logsStart = FrameType(rawValue: 54)
-    public static let logsSource = FrameType(rawValue: 55)
-    public static let logsChunk = FrameType(rawValue: 56)
-    public static let logsEnd = FrameType(rawValue: 57)
+    case execStart = 48
+    case execInput = 49
+    case execOutput = 50
+    case execResize = 51
+    case execSignal = 52
+    case execExit = 53
 
-    // MARK: Task resource usage
-    public static let getUsage = FrameType(rawValue: 58)
-    public static let taskUsage = FrameType(rawValue: 59)
+    // MARK: Logs and resource usage of tasks
 
-    // MARK: Backups
-    public static let backupChunk = FrameType(rawValue: 60)
+    case logsStart = 54
+    case logsSource = 55
+    case logsChunk = 56
+    case logsEnd = 57
+    case getUsage = 58
+    case taskUsage = 59
 
-    // MARK: Requests
-    public static let request = FrameType(rawValue: 64)
-    public static let reply = FrameType(rawValue: 65)
+    // MARK: Backups and requests
 
-    /// The queue that the frame waits in: 0 consensus and the link itself, 1 requests and sessions, 2 bulk.
-    ///
-    /// Derived from the type alone; the class in a received header is never trusted.
-    @inlinable
-    public var priority: UInt8 {
-        switch rawValue {
-        case 1...16: 0
-        case 17...19: 2
-        default: 1
-        }
-    }
+    case backupChunk = 60
+    case request = 64
+    case reply = 65
 
-    /// The connection between two nodes that carries the frame; `nil`: either, or left to a later version.
-    @inlinable
-    public var lane: Lane? {
-        switch rawValue {
-        case 1, 7...9, 11...16, 32...41, 64...65: .control
-        case 17...19, 48...60: .bulk
-        default: nil
-        }
-    }
+    /// The type of a number from the wire.
+    public init(number: UInt16) { self = FrameType(rawValue: number) ?? .unknown }
+}
 
-    /// A connection between two nodes, by what travels on it.
+// MARK: - The table
+
+extension FrameType {
+    /// One of the two connections between two nodes.
     public enum Lane: Sendable {
-        /// Consensus, sessions and requests; open for the life of the link.
+        /// Consensus, sessions and requests; open as long as the link.
         case control
-        /// Snapshots and the streams of programs and logs, so that no other frame waits behind them; opened on demand.
+        /// Snapshots, programs and logs, so that nothing urgent waits behind them; opened on demand.
         case bulk
     }
 
-    /// Whether the frame's body counts against its stream's credit.
-    @inlinable
-    public var isStreamed: Bool {
-        self == .snapshotChunk || self == .execInput || self == .execOutput || self == .logsChunk
-            || self == .backupChunk
+    /// The peers from which a daemon accepts a type.
+    package struct Senders: OptionSet, Sendable {
+        package let rawValue: UInt8
+        package init(rawValue: UInt8) { self.rawValue = rawValue }
+
+        /// A client of the control socket.
+        package static let client = Senders(rawValue: 1)
+        package static let workers = Senders(rawValue: 2)
+        package static let managers = Senders(rawValue: 4)
+        static let nodes: Senders = [.workers, .managers]
+        static let anyone: Senders = [.client, .nodes]
     }
 
-    // MARK: Messages
+    private enum Priority: UInt8 { case urgent, normal, last }
 
-    /// Every type with the name of its message: `FrameType` in `proto/link.proto`, the table of `proto/README.md`.
-    public static let messages: [(FrameType, String)] = [
-        (.welcome, "Welcome"), (.goodbye, "Goodbye"), (.ping, "Ping"), (.pong, "Pong"), (.credit, "Credit"),
-        (.failure, "Failure"), (.enrolAnswer, "EnrolAnswer"), (.clusterKeys, "ClusterKeys"),
-        (.clusterKeysStored, "ClusterKeysStored"), (.dialBulk, "DialBulk"),
-        (.raft, "RaftMessage"), (.snapshotOffer, "SnapshotOffer"), (.snapshotChunk, "SnapshotChunk"),
-        (.snapshotAnswer, "SnapshotAnswer"),
-        (.register, "Register"), (.registered, "Registered"), (.redirect, "Redirect"), (.heartbeat, "Heartbeat"),
-        (.heartbeatAnswer, "HeartbeatAnswer"), (.unregistered, "Unregistered"), (.assignment, "Assignment"),
-        (.assignmentApplied, "AssignmentApplied"), (.reportTasks, "ReportTasks"),
-        (.reportTasksAnswer, "ReportTasksAnswer"),
-        (.execStart, "ExecStart"), (.execInput, "ExecInput"), (.execOutput, "ExecOutput"),
-        (.execResize, "ExecResize"), (.execSignal, "ExecSignal"), (.execExit, "ExecExit"),
-        (.logsStart, "LogsStart"), (.logsSource, "LogsSource"), (.logsChunk, "LogsChunk"), (.logsEnd, "LogsEnd"),
-        (.getUsage, "GetUsage"), (.taskUsage, "TaskUsage"), (.backupChunk, "BackupChunk"),
-        (.request, "Request"), (.reply, "Reply"),
-    ]
+    private struct Traits: OptionSet {
+        let rawValue: UInt8
+
+        static let opening = Traits(rawValue: 1)
+        static let streamed = Traits(rawValue: 2)
+        static let secret = Traits(rawValue: 4)
+        static let secretOpening: Traits = [.opening, .secret]
+        static let secretStream: Traits = [.streamed, .secret]
+        static let none = Traits()
+    }
+
+    private struct Row {
+        let message: StaticString
+        let lane: Lane?
+        let priority: Priority
+        let senders: Senders
+        let traits: Traits
+
+        init(
+            _ message: StaticString, _ lane: Lane?, _ priority: Priority, from senders: Senders,
+            _ traits: Traits = .none
+        ) {
+            self.message = message
+            self.lane = lane
+            self.priority = priority
+            self.senders = senders
+            self.traits = traits
+        }
+    }
+
+    private var row: Row {
+        switch self {
+        case .unknown: Row("", nil, .normal, from: [])
+        case .welcome: Row("Welcome", .control, .urgent, from: .anyone)
+        case .goodbye: Row("Goodbye", nil, .urgent, from: .anyone)
+        case .ping: Row("Ping", nil, .urgent, from: .anyone)
+        case .pong: Row("Pong", nil, .urgent, from: .anyone)
+        case .credit: Row("Credit", nil, .urgent, from: .anyone)
+        case .failure: Row("Failure", nil, .urgent, from: .nodes)
+        case .enrolAnswer: Row("EnrolAnswer", .control, .urgent, from: .managers, .secret)
+        case .clusterKeys: Row("ClusterKeys", .control, .urgent, from: .managers)
+        case .clusterKeysStored: Row("ClusterKeysStored", .control, .urgent, from: .managers)
+        case .dialBulk: Row("DialBulk", nil, .urgent, from: .nodes)
+        case .raft: Row("RaftMessage", .control, .urgent, from: .managers)
+        case .snapshotOffer: Row("SnapshotOffer", .bulk, .last, from: .managers, .opening)
+        case .snapshotChunk: Row("SnapshotChunk", .bulk, .last, from: .managers, .streamed)
+        case .snapshotAnswer: Row("SnapshotAnswer", .bulk, .last, from: .managers)
+        case .register: Row("Register", .control, .normal, from: .nodes)
+        case .registered: Row("Registered", .control, .normal, from: .nodes)
+        case .redirect: Row("Redirect", .control, .normal, from: .nodes)
+        case .heartbeat: Row("Heartbeat", .control, .normal, from: .nodes)
+        case .heartbeatAnswer: Row("HeartbeatAnswer", .control, .normal, from: .nodes)
+        case .unregistered: Row("Unregistered", .control, .normal, from: .nodes)
+        case .assignment: Row("Assignment", .control, .normal, from: .nodes)
+        case .assignmentApplied: Row("AssignmentApplied", .control, .normal, from: .nodes)
+        case .reportTasks: Row("ReportTasks", .control, .normal, from: .nodes)
+        case .reportTasksAnswer: Row("ReportTasksAnswer", .control, .normal, from: .nodes)
+        case .execStart: Row("ExecStart", .bulk, .normal, from: .anyone, .opening)
+        case .execInput: Row("ExecInput", .bulk, .normal, from: .anyone, .secretStream)
+        case .execOutput: Row("ExecOutput", .bulk, .normal, from: .nodes, .secretStream)
+        case .execResize: Row("ExecResize", .bulk, .normal, from: .anyone)
+        case .execSignal: Row("ExecSignal", .bulk, .normal, from: .anyone)
+        case .execExit: Row("ExecExit", .bulk, .normal, from: .nodes)
+        case .logsStart: Row("LogsStart", .bulk, .normal, from: .anyone, .opening)
+        case .logsSource: Row("LogsSource", .bulk, .normal, from: .nodes)
+        case .logsChunk: Row("LogsChunk", .bulk, .normal, from: .nodes, .streamed)
+        case .logsEnd: Row("LogsEnd", .bulk, .normal, from: .anyone)
+        case .getUsage: Row("GetUsage", .bulk, .normal, from: .anyone, .opening)
+        case .taskUsage: Row("TaskUsage", .bulk, .normal, from: .nodes)
+        case .backupChunk: Row("BackupChunk", .bulk, .normal, from: .client, .streamed)
+        case .request: Row("Request", .control, .normal, from: .anyone, .secretOpening)
+        case .reply: Row("Reply", .control, .normal, from: .nodes, .secret)
+        }
+    }
+
+    /// The name of the body's message in `proto/`; `nil` for `unknown`.
+    public var messageName: String? { self == .unknown ? nil : row.message.description }
+
+    /// The connection between two nodes that carries the type; `nil`: both.
+    public var lane: Lane? { row.lane }
+
+    /// The queue that a frame waits in: 0 consensus and the link itself, 1 requests and sessions, 2 snapshots.
+    ///
+    /// It follows from the type alone; the class in a received header is never trusted.
+    public var priority: UInt8 { row.priority.rawValue }
+
+    package var senders: Senders { row.senders }
+
+    /// Whether a frame opens the stream that it came on.
+    public var isOpening: Bool { row.traits.contains(.opening) }
+
+    /// Whether the body counts against its stream's credit.
+    public var isStreamed: Bool { row.traits.contains(.streamed) }
+
+    /// Whether the body may hold a value or a token in the clear. Its last user wipes it.
+    public var isSecret: Bool { row.traits.contains(.secret) }
 }

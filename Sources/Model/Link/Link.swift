@@ -7,8 +7,6 @@ import Wire
 public struct LinkParameters: Message {
     /// The highest framing version that the sender speaks.
     public var version: UInt32 = 0
-    /// Feature bits; unknown bits are ignored.
-    public var features: UInt64 = 0
     public var clusterID = ClusterID.none
     public var nodeID = NodeID.none
     public var member = MemberID.none
@@ -31,7 +29,6 @@ public struct LinkParameters: Message {
     @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "version", &version)
-        try coder.uint64(2, "features", &features)
         try coder.bytes(3, "cluster_id", &clusterID)
         try coder.bytes(4, "node_id", &nodeID)
         try coder.uint64(5, "member", &member)

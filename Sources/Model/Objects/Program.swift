@@ -234,8 +234,3 @@ public struct ProgramSpec: Message {
         try coder.unknown(&unknown)
     }
 }
-
-extension ProgramSpec {
-    /// The time between the stop signal and the kill, with Swarm's default filled in.
-    package var graceMilliseconds: UInt64 { stopGraceMilliseconds ?? 10_000 }
-}

@@ -84,7 +84,7 @@ final class SimulatedClient: ConnectionEvents {
         flush()
     }
 
-    private func handleMessage(_ message: Multiplexer.Incoming) {
+    private func handleMessage(_ message: FramedMessage) {
         if message.flags.contains(.error) {
             return deliverAnswer(.failure((try? Failure.decode(message.body)) ?? Failure(.unspecified, "refused")))
         }

@@ -1,5 +1,6 @@
 import Bytes
 import Glibc
+import Model
 import Seams
 
 /// One end of a connection. Written bytes leave at the end of the turn, and arrive in order, exactly once.

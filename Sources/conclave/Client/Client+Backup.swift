@@ -55,7 +55,7 @@ extension Client {
         return stream
     }
 
-    private func decodeReply(_ message: Multiplexer.Incoming) throws(Failure) -> Reply {
+    private func decodeReply(_ message: FramedMessage) throws(Failure) -> Reply {
         if message.flags.contains(.error) {
             throw (try? Failure.decode(message.body)) ?? Failure(.unspecified, "the daemon refused the request")
         }

@@ -59,7 +59,7 @@ extension Client {
     /// Writes the program's output; `false`: the reader is gone.
     ///
     /// - Throws: `Failure` when the write fails, as on a full disk: truncated output must not look complete.
-    private func writeExecOutput(_ message: Multiplexer.Incoming) throws(Failure) -> Bool {
+    private func writeExecOutput(_ message: FramedMessage) throws(Failure) -> Bool {
         // A program may print a secret, so its output is wiped as soon as it has been passed on.
         defer { message.body.wipe() }
         guard let output = try? ExecOutput.decode(message.body) else { return true }

@@ -12,7 +12,7 @@ final class Client: ConnectionEvents {
     private let timeout: Duration
     private var connection: (any Connection)?
     var multiplexer: Multiplexer
-    private(set) var messages: [Multiplexer.Incoming] = []
+    private(set) var messages: [FramedMessage] = []
     private(set) var isGone = false
     /// How long this end has waited without hearing from the daemon, not counting time spent stopped or blocked.
     private var silence = Duration.zero
@@ -91,7 +91,7 @@ final class Client: ConnectionEvents {
     }
 
     /// Waits for the next message of a stream; without a deadline, for as long as the daemon answers pings.
-    func nextMessage(_ stream: UInt32, until deadline: Moment?) throws(Failure) -> Multiplexer.Incoming {
+    func nextMessage(_ stream: UInt32, until deadline: Moment?) throws(Failure) -> FramedMessage {
         while true {
             if let place = messages.firstIndex(where: { $0.stream == stream }) { return messages.remove(at: place) }
             if let bye = messages.first(where: { $0.type == .goodbye }) {

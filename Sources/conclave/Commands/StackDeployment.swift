@@ -168,9 +168,9 @@ struct StackDeployment {
         case .environment(let name): text = try variable(name, item)
         case .external: preconditionFailure("an external secret has no value here")
         }
-        guard (1..<ValueInput.secretBytes).contains(text.utf8.count) else {
+        guard (1..<StoreLimits.secretBytes).contains(text.utf8.count) else {
             throw Failure(
-                .invalid, "secret data must be larger than 0 and less than \(ValueInput.secretBytes) bytes",
+                .invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes",
                 why: "\(item.mark): secret \(item.name) has \(text.utf8.count)")
         }
         let bytes = Bytes(utf8: text)

@@ -35,7 +35,7 @@ enum StatsCommand {
         var code: Int32 = 0
         for (shown, usage) in zip(tasks, second) {
             guard var failure = usage.failure else { continue }
-            failure.message = "\(TaskListing.name(shown.task ?? StoredTask())): \(failure.message)"
+            failure.message = "\(shown.task?.name ?? ""): \(failure.message)"
             session.reportFailure(failure)
             code = 1
         }
@@ -111,7 +111,7 @@ enum StatsCommand {
             listing.append(
                 id: id.description,
                 [
-                    "ID": .string(id.description), "Name": .string(TaskListing.name(row.task)),
+                    "ID": .string(id.description), "Name": .string(row.task.name),
                     "Node": .string(row.node), "CPUPerc": .string(percent(row.percent)),
                     "MemUsage": .string("\(size(row.memory)) / \(size(row.limit))"),
                     "PIDs": .string(row.processes.map(String.init) ?? "-"),

@@ -7,10 +7,6 @@ import Text
 
 /// Reads a secret's value or a config's data from standard input, a file, or a prompt without echo.
 enum ValueInput {
-    /// Exclusive upper bounds on the size of a secret's value and of a config's data.
-    static let secretBytes = 512_000
-    static let configBytes = 1_024_000
-
     /// Reads a secret's value straight into locked memory; prompts for it on a terminal.
     ///
     /// - Parameter isNew: whether the value is new, so that the prompt asks for it twice.
@@ -21,11 +17,11 @@ enum ValueInput {
         do throws(SystemError) {
             let value =
                 if path != "-" {
-                    try SecretInput.read(path: path, limit: secretBytes - 1)
+                    try SecretInput.read(path: path, limit: StoreLimits.secretBytes - 1)
                 } else if Output.isTerminal(STDIN_FILENO) {
                     try SecretInput.ask(question, on: STDIN_FILENO)
                 } else {
-                    try SecretInput.read(STDIN_FILENO, limit: secretBytes - 1)
+                    try SecretInput.read(STDIN_FILENO, limit: StoreLimits.secretBytes - 1)
                 }
             if let value {
                 let box = SecretBox(value)
@@ -36,7 +32,8 @@ enum ValueInput {
             }
         } catch {
             if error.code == EFBIG {
-                throw Failure(.invalid, "secret data must be larger than 0 and less than \(secretBytes) bytes")
+                throw Failure(
+                    .invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes")
             }
             if error.code == ECANCELED { throw empty(path) }
             if error.code == EMSGSIZE {
@@ -63,11 +60,12 @@ enum ValueInput {
     /// A config's data.
     static func config(_ path: String) throws(Failure) -> Bytes {
         try withDescriptor(path) { (descriptor) throws(Failure) in
-            var buffer = [UInt8](repeating: 0, count: configBytes)
+            var buffer = [UInt8](repeating: 0, count: StoreLimits.configBytes)
             let count = try fill(&buffer, from: descriptor, path)
             guard count > 0 else { throw empty(path) }
-            guard count < configBytes else {
-                throw Failure(.invalid, "config data must be larger than 0 and less than \(configBytes) bytes")
+            guard count < StoreLimits.configBytes else {
+                throw Failure(
+                    .invalid, "config data must be larger than 0 and less than \(StoreLimits.configBytes) bytes")
             }
             return Bytes(buffer[..<count])
         }
@@ -94,10 +92,10 @@ enum ValueInput {
     /// line may begin with one.
     static func lines(_ path: String) throws(Failure) -> [String] {
         try withDescriptor(path) { (descriptor) throws(Failure) in
-            var buffer = [UInt8](repeating: 0, count: configBytes)
+            var buffer = [UInt8](repeating: 0, count: StoreLimits.configBytes)
             let count = try fill(&buffer, from: descriptor, path)
-            guard count < configBytes else {
-                throw Failure(.invalid, "\(path.printable) has more than \(configBytes - 1) bytes")
+            guard count < StoreLimits.configBytes else {
+                throw Failure(.invalid, "\(path.printable) has more than \(StoreLimits.configBytes - 1) bytes")
             }
             guard let text = String(validating: buffer[..<count], as: UTF8.self), !text.utf8.contains(0) else {
                 throw Failure(

@@ -68,7 +68,7 @@ struct ServiceProgress {
         if status.state == .rollbackStarted { rollback = status.message + (cause.isEmpty ? "" : ": \(cause)") }
         if outcome == .underWay, let lost = current.first(where: { Self.hasFailedForGood($0.task, service) })?.task {
             outcome = .failed(
-                "task \(TaskListing.name(lost)) ended and is not restarted", why: lost.status?.error ?? "")
+                "task \(lost.name) ended and is not restarted", why: lost.status?.error ?? "")
         }
         // An update ends by itself when its tasks fail.
         if outcome == .underWay {
@@ -87,7 +87,9 @@ struct ServiceProgress {
         case .completed, .rollbackCompleted: return isWhole ? .running(verifyMilliseconds: 0) : .underWay
         case .updating, .rollbackStarted: return .underWay
         default:
-            return isWhole ? .running(verifyMilliseconds: service.spec?.update?.monitorMilliseconds ?? 5000) : .underWay
+            return isWhole
+                ? .running(verifyMilliseconds: (service.spec?.update ?? UpdateConfig()).effectiveMonitorMilliseconds)
+                : .underWay
         }
     }
 
@@ -179,7 +181,7 @@ struct ServiceProgress {
     private static func hasConverged(_ task: StoredTask?, _ service: Service) -> Bool {
         guard let task, isCurrent(task, service) else { return false }
         switch task.status?.state ?? .unspecified {
-        case .running: return task.desired.rawValue <= TaskState.running.rawValue
+        case .running: return task.desired <= .running
         case .complete: return service.spec?.task?.restart?.condition ?? .any != .any
         default: return false
         }

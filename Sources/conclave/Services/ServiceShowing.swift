@@ -32,9 +32,9 @@ enum ServiceShowing {
 
     private static func config(_ config: UpdateConfig) -> JSON {
         [
-            "Parallelism": JSON(config.parallelism ?? 1), "Delay": nanoseconds(config.delayMilliseconds),
+            "Parallelism": JSON(config.effectiveParallelism), "Delay": nanoseconds(config.delayMilliseconds),
             "FailureAction": .string(word(config.failureAction)),
-            "Monitor": nanoseconds(config.monitorMilliseconds ?? 5000),
+            "Monitor": nanoseconds(config.effectiveMonitorMilliseconds),
             "MaxFailureRatio": Int64(exactly: config.maxFailureRatio).map { JSON($0) }
                 ?? .number(config.maxFailureRatio),
             "Order": .string(config.order == .startFirst ? "start-first" : "stop-first"),
@@ -78,7 +78,7 @@ enum ServiceShowing {
 
     static func restart(_ policy: RestartPolicy) -> JSON {
         [
-            "Condition": .string(word(policy.condition)), "Delay": nanoseconds(policy.delayMilliseconds ?? 5000),
+            "Condition": .string(word(policy.condition)), "Delay": nanoseconds(policy.effectiveDelayMilliseconds),
             "MaxAttempts": JSON(policy.maxAttempts), "Window": nanoseconds(policy.windowMilliseconds),
         ]
     }

@@ -59,7 +59,7 @@ enum TaskListing {
         for shown in activeFirst(tasks) {
             let task = shown.task ?? StoredTask()
             let status = task.status ?? TaskStatus()
-            let name = isBare ? "\(task.serviceID).\(position(task))" : name(task)
+            let name = isBare ? "\(task.serviceID).\(task.position)" : task.name
             let digest = task.imageDigest.isEmpty ? ImageName(status.imageDigest).digest : task.imageDigest
             let program = ServiceCommands.program(task.spec, digest: digest, full: isFull)
             let reason = undelivered(shown) ?? reason(task, now: session.now)
@@ -102,13 +102,6 @@ enum TaskListing {
             rest = rest.dropFirst(position.count)
         }
         return ordered
-    }
-
-    /// `web.1`; for a global service, `web.` and the node's ID.
-    static func name(_ task: StoredTask) -> String { "\(task.serviceName).\(position(task))" }
-
-    private static func position(_ task: StoredTask) -> String {
-        task.slot > 0 ? "\(task.slot)" : task.boundNode.description
     }
 
     /// Why a running task lacks a new version of one of its secrets.

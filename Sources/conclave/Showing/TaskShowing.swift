@@ -7,7 +7,7 @@ enum TaskShowing {
     static func json(_ shown: ShownTask) -> JSON {
         let task = shown.task ?? StoredTask()
         var object = Showing.head(task.id.description, task.meta)
-        object["Name"] = .string(TaskListing.name(task))
+        object["Name"] = .string(task.name)
         object["ServiceID"] = .string(task.serviceID.description)
         object["Slot"] = JSON(task.slot)
         object["NodeID"] = .string(task.nodeID == .none ? "" : task.nodeID.description)

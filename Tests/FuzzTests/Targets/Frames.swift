@@ -129,7 +129,7 @@ private struct Channel {
     }
 
     private mutating func send(_ input: inout Input) {
-        let type = FrameType(rawValue: UInt16(input.byte()))
+        let type = FrameType(number: UInt16(input.byte()))
         let flags = FrameFlags(rawValue: input.byte()).intersection([.end, .response, .error])
         let stream = UInt32(input.byte())
         let count = Int(input.byte())

@@ -156,12 +156,14 @@ private struct JoinedCores {
         case .prepare(let task, _, _):
             // A runner's errors quote the spec.
             let user = task.spec?.program?.user ?? ""
-            toAgent.append(.runner(task.id, user.isEmpty ? .prepared(PreparedTask()) : .failed("no user \(user)")))
-        case .start(let task): toAgent.append(.runner(task, .started(pid: 1)))
+            toAgent.append(
+                .runner(
+                    task.id, user.isEmpty ? .prepared(PreparedTask()) : .program(.failed(reason: "no user \(user)"))))
+        case .start(let task): toAgent.append(.runner(task, .program(.started(pid: 1))))
         case .publish(let task, let generation, _): toAgent.append(.runner(task, .published(generation: generation)))
         case .check(let task, let number, _):
             toAgent.append(.checked(task, number: number, number == 1 ? .passed : .failed("ill")))
-        case .stop(let task, _): toAgent.append(.runner(task, .exited(code: 143, message: "")))
+        case .stop(let task, _): toAgent.append(.runner(task, .program(.ended(code: 143, reason: ""))))
         case .cleanUp(let task): toAgent.append(.runner(task, .cleaned))
         case .hangUp, .forget, .remember, .wakeAt: break
         }

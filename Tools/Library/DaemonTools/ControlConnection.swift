@@ -106,7 +106,7 @@ package final class ControlConnection: ConnectionEvents {
     }
 
     /// Handles one reply, and joins the pages of a list.
-    private func take(_ message: Multiplexer.Incoming) {
+    private func take(_ message: FramedMessage) {
         guard message.stream != 0, var request = asked.removeValue(forKey: message.stream) else { return }
         if message.flags.contains(.error) {
             return request.done(.failure((try? Failure.decode(message.body)) ?? Failure(.unspecified, "refused")))

@@ -7,7 +7,7 @@ extension Mutant {
             "bytes += size", "bytes += PLANTED ? 4096 : size"),
         Mutant(
             "record-for-one-spec", "a record of a snapshot has no room for a spec and the previous one",
-            in: "Store/StoreLimits.swift",
+            in: "Model/Objects/StoreLimits.swift",
             "recordBytes = 4 << 20", "recordBytes = PLANTED ? 3 << 19 : 4 << 20"),
         Mutant(
             "refusal-kept-whole", "a refusal is remembered with its quotes unabridged",

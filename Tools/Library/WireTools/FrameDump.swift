@@ -51,7 +51,7 @@ package struct FrameDump {
         let whole = parts.removeValue(forKey: key).map { Bytes($0 + frame.body.array) } ?? frame.body
         let name = header.flags.contains(.error) ? Failure.messageName : Self.message(header.type)
         guard let name, let type = AllMessages.type(named: name) else { return }
-        let isSecret = FrameType(rawValue: header.type).isSecret
+        let isSecret = FrameType(number: header.type).isSecret
         lines += Self.lines(of: type, whole, isSecret ? .lengths : .people)
     }
 
@@ -67,7 +67,7 @@ package struct FrameDump {
     }
 
     private static func message(_ type: UInt16) -> String? {
-        FrameType.messages.first { $0.0.rawValue == type }?.1
+        FrameType(number: type).messageName
     }
 
     private static func name(_ type: UInt16) -> String {

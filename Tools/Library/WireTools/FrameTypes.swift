@@ -14,10 +14,10 @@ package struct FrameTypes: Equatable {
         self.place = place
     }
 
-    /// `FrameType.messages`.
+    /// The table of `FrameType`.
     package static var swift: FrameTypes {
         var types = FrameTypes(place: "FrameType.swift")
-        for (type, name) in FrameType.messages { types.messages[UInt32(type.rawValue)] = name }
+        for type in FrameType.allCases { types.messages[UInt32(type.rawValue)] = type.messageName }
         return types
     }
 

@@ -124,7 +124,7 @@ extension SchemaCheck {
         }
         let swift = FrameTypes.swift
         return differences(swift, .declared(declared)) + differences(swift, .page(rows))
-            + differences(swift, comments) + unlisted(try text("Sources/Model/Link/FrameType.swift"))
+            + differences(swift, comments)
             + properties(rows)
     }
 
@@ -138,19 +138,9 @@ extension SchemaCheck {
         }
     }
 
-    /// Finds frame type constants that are missing from the table beside them.
-    private func unlisted(_ source: String) -> [Finding] {
-        source.matches(of: /static let (\w+) = FrameType\(rawValue: (\d+)\)/).compactMap { match in
-            guard let number = UInt16(match.2), !FrameType.messages.contains(where: { $0.0.rawValue == number }) else {
-                return nil
-            }
-            return Finding(subject: "frame type \(number)", what: "\(match.1) is missing in FrameType.messages")
-        }
-    }
-
     private func properties(_ rows: [FrameTypes.Row]) -> [Finding] {
         rows.flatMap { row -> [Finding] in
-            let type = FrameType(rawValue: UInt16(truncatingIfNeeded: row.type))
+            let type = FrameType(number: UInt16(truncatingIfNeeded: row.type))
             var findings: [Finding] = []
             if row.priority != type.priority {
                 let what = "class \(type.priority) in Swift, \(row.priority) in proto/README.md"

@@ -1,21 +1,8 @@
 import Model
 
-// Properties that are derived from the objects' fields.
-
-extension Secret {
-    package var name: String { spec?.name ?? "" }
-    /// The version that unpinned references get.
-    package var current: SecretVersion? { versions.last }
-}
-
-extension Config {
-    package var name: String { spec?.name ?? "" }
-}
+// How apply changes a service's specs, and which objects those specs keep in use.
 
 extension Service {
-    package var name: String { spec?.name ?? "" }
-    /// Whether there is a previous spec and everything that it names still exists.
-    package var canRollBack: Bool { previousSpec != nil && !previousUnusable }
     /// Whether some of the service's tasks may still run the previous spec.
     var isBeingUpdated: Bool {
         guard let previousSpec, previousSpec.task != spec?.task else { return false }
@@ -54,34 +41,4 @@ extension Service {
 
     var namedSecrets: [SecretID] { specsInUse.flatMap { ($0?.task).secretIDs } }
     var namedConfigs: [ConfigID] { specsInUse.flatMap { ($0?.task).configIDs } }
-}
-
-extension TaskSpec {
-    /// How many secrets and configs a task is given.
-    package var fileCount: Int { secrets.count + (program?.configs.count ?? 0) }
-}
-
-extension TaskSpec? {
-    package var secretIDs: [SecretID] { self?.secrets.map(\.secretID) ?? [] }
-    package var configIDs: [ConfigID] { self?.program?.configs.map(\.configID) ?? [] }
-}
-
-extension TaskState {
-    /// Whether the task has stopped for good.
-    package var hasEnded: Bool { self >= .complete }
-}
-
-extension TaskState: Comparable {
-    public static func < (left: TaskState, right: TaskState) -> Bool { left.rawValue < right.rawValue }
-}
-
-extension StoredTask {
-    /// The stored state; the leader's observations are newer.
-    package var state: TaskState { status?.state ?? .unspecified }
-    package var hasEnded: Bool { state.hasEnded }
-    /// Whether the task holds, or may come to hold, its secrets and configs: not ended, and not given up before it had
-    /// a node.
-    package var isAlive: Bool { !hasEnded && !(nodeID == .none && desired > .running) }
-    /// The task's name, such as `web.1`; for a global service, `web.` and the node's ID.
-    package var name: String { slot > 0 ? "\(serviceName).\(slot)" : "\(serviceName).\(boundNode)" }
 }

@@ -1,10 +1,3 @@
-import Model
-
-extension StoredTask {
-    /// Whether the task is meant to run and has not ended.
-    package var isActive: Bool { !hasEnded && desired <= .running }
-}
-
 extension [StoredTask] {
     /// The task that represents a position's state, given the position's tasks, oldest first; `nil`: there are none.
     ///

@@ -1,0 +1,61 @@
+// Properties that follow from the objects' fields, for managers, workers and clients alike.
+
+extension Secret {
+    public var name: String { spec?.name ?? "" }
+    /// The version that unpinned references get.
+    public var current: SecretVersion? { versions.last }
+}
+
+extension Config {
+    public var name: String { spec?.name ?? "" }
+}
+
+extension Service {
+    public var name: String { spec?.name ?? "" }
+    /// Whether there is a previous spec and everything that it names still exists.
+    package var canRollBack: Bool { previousSpec != nil && !previousUnusable }
+}
+
+extension TaskSpec {
+    /// How many secrets and configs a task is given.
+    package var fileCount: Int { secrets.count + (program?.configs.count ?? 0) }
+}
+
+extension TaskSpec? {
+    package var secretIDs: [SecretID] { self?.secrets.map(\.secretID) ?? [] }
+    package var configIDs: [ConfigID] { self?.program?.configs.map(\.configID) ?? [] }
+}
+
+extension TaskState {
+    /// Whether the task has stopped for good.
+    public var hasEnded: Bool { self >= .complete }
+}
+
+extension TaskState: Comparable {
+    public static func < (left: TaskState, right: TaskState) -> Bool { left.rawValue < right.rawValue }
+}
+
+extension StoredTask {
+    /// The stored state; the leader's observations are newer.
+    public var state: TaskState { status?.state ?? .unspecified }
+    public var hasEnded: Bool { state.hasEnded }
+    /// Whether the task holds, or may come to hold, its secrets and configs: not ended, and not given up before it had
+    /// a node.
+    package var isAlive: Bool { !hasEnded && !(nodeID == .none && desired > .running) }
+    /// The task's name, such as `web.1`; for a global service, `web.` and the node's ID.
+    public var name: String { "\(serviceName).\(position)" }
+    /// The part of the name behind the dot: the slot, or the node of a global service's task.
+    package var position: String { slot > 0 ? "\(slot)" : boundNode.description }
+
+    /// Whether the task is meant to run and has not ended.
+    public var isActive: Bool { !hasEnded && desired <= .running }
+
+    /// Whether the task's node may be sent the values of its secrets (D1).
+    package var needsValues: Bool { isActive }
+
+    /// The later of the stored status and `observed`, which the task's agent reported to the leader.
+    package func status(observed: TaskStatus?) -> TaskStatus {
+        guard !hasEnded, let observed, observed.state >= state else { return status ?? TaskStatus() }
+        return observed
+    }
+}
