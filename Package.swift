@@ -75,20 +75,30 @@ let package = Package(
         module("Dispatching", "Store", "Model", "Wire", "Bytes"),
         module("Worker", "Model", "Wire", "Bytes"),
         module("ClientAPI", "Store", "Model", "Wire", "Bytes"),
+        module("Relaying", "Store", "Model", "Wire", "Bytes"),
+        module("Custody", "Store", "Raft", "Identity", "Sealing", "Model", "Primitives", "Wire", "Bytes"),
         module("Logging", "Bytes"),
         module("CommandLine", "Text"),
         module("Seams", "Model", "Primitives", "Wire", "Bytes"),
+        module("Channels", "Seams", "Link", "Identity", "Sealing", "Logging", "Model", "Primitives", "Wire", "Bytes"),
+        module("NodeAgent", "Seams", "Worker", "Model", "Primitives", "Wire", "Bytes"),
         module(
-            "Drivers", "Seams", "Storage", "Link", "Identity", "Sealing", "Noise", "Raft", "Segments", "Store",
-            "Planning", "Dispatching", "Worker", "ClientAPI", "Logging", "Text", "Model", "Primitives", "Compression",
+            "Managing", "Channels", "Custody", "Relaying", "ClientAPI", "Planning", "Dispatching", "Storage", "Store",
+            "Segments", "Raft", "Link", "Identity", "Sealing", "Seams", "Logging", "Text", "Model", "Primitives",
             "Wire",
             "Bytes"),
+        module(
+            "Node", "Managing", "NodeAgent", "Channels", "Custody", "Relaying", "Dispatching", "Worker", "Storage",
+            "Store",
+            "Segments", "Raft", "Link", "Identity", "Sealing", "Seams", "Logging", "Text", "Model", "Primitives",
+            "Wire", "Bytes"),
         module("Linux", "Seams", "Model", "Primitives", "Wire", "Bytes", "CUV", "CLinux"),
         module("Disks", "Segments", "Bytes"),
         module("Histories"),
         module("Adversaries", "Store", "Model", "Wire", "Bytes"),
         module(
-            "Simulator", "Disks", "Histories", "Adversaries", "Drivers", "Storage", "Link", "Raft", "Segments", "Store",
+            "Simulator", "Disks", "Histories", "Adversaries", "Node", "Managing", "NodeAgent", "Storage", "Link",
+            "Raft", "Segments", "Store",
             "Dispatching", "Worker", "Logging", "Seams", "Primitives", "Model", "Wire", "Bytes"),
         .target(
             name: "Runners", dependencies: ["Seams", "Text", "Model", "Wire", "Bytes"], exclude: ["Helper"],
@@ -96,7 +106,8 @@ let package = Package(
         .plugin(name: "EmbedHelper", capability: .buildTool(), path: "Tools/Plugins/EmbedHelper"),
         module("Compose", "Model", "Text", "Wire", "Bytes", "CYAML"),
         program(
-            "conclaved", "Drivers", "Storage", "Segments", "Linux", "Runners", "CommandLine", "Logging", "Seams",
+            "conclaved", "Node", "Managing", "NodeAgent", "Storage", "Segments", "Linux", "Runners", "CommandLine",
+            "Logging", "Seams",
             "Text",
             "Model", "Primitives", "Wire", "Bytes"),
         program(
@@ -120,11 +131,12 @@ let package = Package(
             "torture", "DaemonTools", "NetworkHosts", "TestSupport", "Histories", "Linux", "Seams", "Model", "Wire",
             "Bytes", path: "Tools/Programs/torture"),
         program(
-            "bench", "DaemonTools", "NetworkHosts", "Runners", "Drivers", "Linux", "Link", "Raft", "Planning",
+            "bench", "DaemonTools", "NetworkHosts", "Runners", "Node", "Managing", "NodeAgent", "Linux", "Link", "Raft",
+            "Planning",
             "Segments", "Store", "Text", "Seams", "Model", "Primitives", "Wire", "Bytes",
             path: "Tools/Programs/bench"),
         program(
-            "simulate", "Simulator", "Drivers", "Raft", "Seams", "Model", "Wire", "Bytes",
+            "simulate", "Simulator", "Node", "Managing", "NodeAgent", "Raft", "Seams", "Model", "Wire", "Bytes",
             path: "Tools/Programs/simulate"),
         .target(name: "Mutants", path: "Tools/Library/Mutants", swiftSettings: strict),
         program("mutants", "Mutants", path: "Tools/Programs/mutants"),
@@ -162,21 +174,25 @@ let package = Package(
         tests("CommandLine", "CommandLine"),
         tests("Compose", "TestSupport", "Compose", "WireTools", "Model", "Wire", "Bytes"),
         tests("conclave", "TestSupport", "conclave", "Linux", "CommandLine", "Text", "Model", "Wire", "Bytes"),
-        tests("conclaved", "conclaved", "Drivers", "Storage", "CommandLine", "Primitives", "Model"),
+        tests(
+            "conclaved", "conclaved", "Node", "Managing", "NodeAgent", "Storage", "CommandLine", "Primitives", "Model"),
         tests("Linux", "TestSupport", "Linux", "Seams", "Model", "Wire", "Bytes"),
         tests("Runners", "TestSupport", "Runners", "Linux", "Seams", "Text", "Primitives", "Model", "Wire", "Bytes"),
         tests(
-            "Drivers", "TestSupport", "Drivers", "Simulator", "Worker", "Linux", "Runners", "Link", "Identity",
+            "Drivers", "TestSupport", "Node", "Managing", "NodeAgent", "Simulator", "Worker", "Linux", "Runners",
+            "Link", "Identity",
             "Sealing", "Segments", "Store", "Primitives", "Logging", "Seams", "Model", "Wire", "Bytes"),
         tests(
-            "Simulation", "TestSupport", "Simulator", "Disks", "Drivers", "Raft", "Segments", "Store", "Planning",
+            "Simulation", "TestSupport", "Simulator", "Disks", "Node", "Managing", "NodeAgent", "Raft", "Segments",
+            "Store", "Planning",
             "Dispatching", "Worker", "Primitives", "Compression", "Seams", "Model", "Wire", "Bytes"),
         tests(
             "Fuzz", "TestSupport", "Conformance", "Adversaries", "ClientAPI", "Planning", "Dispatching", "Worker",
             "Disks", "Link", "Identity", "Sealing", "Noise", "Raft",
             "Segments", "Store", "Storage", "Compose", "Text", "Primitives", "Compression", "Model", "Wire", "Bytes"),
         tests(
-            "Integration", "TestSupport", "NetworkHosts", "WireTools", "Drivers", "Link", "Identity", "Sealing",
+            "Integration", "TestSupport", "NetworkHosts", "WireTools", "Node", "Managing", "NodeAgent", "Link",
+            "Identity", "Sealing",
             "Primitives", "Linux", "Text", "Seams", "Model", "Wire", "Bytes"),
     ]
 )

@@ -78,23 +78,13 @@ extension Request {
 
 // MARK: - Changes
 
-extension Proposal {
-    /// A proposal without a command: the actor, and the fields that bind the request's ID to the request.
-    package init(of request: Request) {
-        self.init()
-        actor = request.actor
-        via = request.via
-        self.request = request.id
-        digest = request.digest
-        known = request.known
-    }
-}
-
 extension Gateway {
     /// The answer to a request that was executed before, whatever the current state; `nil`: it must be planned.
     ///
     /// Called before any lookup: planning again would miss the names that the request itself removed.
-    package func rememberedOutcome(_ request: Request) -> Outcome? { store.rememberedOutcome(Proposal(of: request)) }
+    package func rememberedOutcome(_ request: Request) -> Outcome? {
+        store.rememberedOutcome(Proposal(nil, for: request, at: .zero))
+    }
 
     /// The command that a request asks for; IDs are drawn from `generator`.
     ///

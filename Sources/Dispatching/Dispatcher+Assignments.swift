@@ -66,6 +66,8 @@ extension Dispatcher {
         _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore, _ effects: inout [Effect]
     ) {
         guard let channel = session.channel, session.outgoing != nil else { return }
+        precondition(!fenced.contains(node) && !isDown(node, store), "D2: node \(node) is down and is sent tasks")
+        precondition(!session.isWaiting, "D3: node \(node) has values being sealed, which would be opened twice")
         let requests = session.unsealed(within: Self.partBytes)
         guard requests.isEmpty else {
             session.isWaiting = true
@@ -97,11 +99,16 @@ extension Dispatcher {
             case .value(let request):
                 guard let outcome = session.sealed[request.key] else { return changes }
                 // The store may have moved on since the plan: only what the task still needs is sent (D1).
-                if store.task(request.task)?.needsValues == true {
+                if let task = store.task(request.task), task.needsValues {
+                    precondition(task.nodeID == node, "D1: node \(node) is sent a value of task \(task.id)")
+                    precondition(
+                        task.spec?.secrets.contains { $0.secretID == request.secret } == true,
+                        "D1: task \(task.id) does not name secret \(request.secret)")
                     change = outcome.map { AssignmentChange(.value($0)) }
                 }
             case .task(var task):
                 guard let current = store.task(task.id), !current.hasEnded else { break }
+                precondition(current.nodeID == node, "D1: node \(node) is sent task \(task.id) of another node")
                 task.desired = current.desired
                 change = AssignmentChange(.task(task))
             }

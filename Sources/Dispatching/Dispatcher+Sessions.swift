@@ -10,13 +10,13 @@ extension Dispatcher {
         _ node: NodeID, _ channel: ChannelID, _ address: String, _ register: Register, _ store: ReplicatedStore,
         _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]
     ) {
-        let restedAt = max(sessions[node]?.restedAt ?? resting[node] ?? now, now) + Self.registrationPause
-        guard let row = store.node(node), register.sealKey.count == 32 else {
+        let restedAt = max(sessions[node]?.restedAt ?? now, now) + Self.registrationPause
+        guard store.node(node) != nil, register.sealKey.count == 32 else {
             return closeChannel(channel, of: node, nil, &effects)
         }
         // The node's tasks are about to move to other nodes, which may start them at once: it must not start them too
         // (D2).
-        guard !falling.contains(node) else { return closeChannel(channel, of: node, nil, &effects) }
+        guard !fenced.contains(node) else { return closeChannel(channel, of: node, nil, &effects) }
         if let failure = registrationRefusal(register, restedAt - now) {
             return closeChannel(channel, of: node, failure, &effects)
         }
@@ -27,12 +27,9 @@ extension Dispatcher {
         session.lapse = now + lease + Self.leaseMargin
         session.restedAt = restedAt
         session.claims = (address, register.description)
-        // The last registration's claims may not be committed to the row yet.
-        let isChanged = sessions[node].map { $0.claims != session.claims } ?? false
         if sessions[node] == nil { order.append(node) }
         sessions[node] = session
         awaited[node] = nil
-        resting[node] = nil
 
         var answer = Registered()
         answer.session = session.id
@@ -40,21 +37,7 @@ extension Dispatcher {
         answer.managers = store.managerAddresses
         effects.append(.send(channel, .registered(answer)))
 
-        var observation = NodeObservation()
-        observation.id = node
-        var status = NodeStatus()
-        status.state = .ready
-        status.address = address
-        status.since = time
-        observation.status = status
-        observation.description = register.description
-        // The description from joining is kept before a claim replaces it. A founder has none, so its first claim is
-        // kept.
-        if row.accepted == nil { observation.accepted = row.description ?? register.description }
-        let isNews =
-            row.status?.state != .ready || row.status?.address != address || row.description != register.description
-        if isNews || isChanged { effects.append(.observe([observation])) }
-
+        effects.append(.presenceChanged([node]))
         recordTaskReports(register.tasks, of: node, session.id, report: 0, store, time, &effects)
         recordHeldVersions(register.held, of: node, store)
         effects.append(.replan)
@@ -116,17 +99,20 @@ extension Dispatcher {
         return nil
     }
 
-    /// Gives all nodes two leases from `now`, as after a change of leader, because the leader was not listening until
-    /// then.
-    package mutating func extendAllLeases(at now: Moment) {
+    /// The longest gap between two calls of `excusePause` on a machine that is merely busy.
+    private static let longestPause = Duration.seconds(2)
+
+    /// Called several times a second, and before `wake`. After a longer gap the process was stopped, and has not read what
+    /// nodes sent meanwhile: all get two leases from `now`, as after a change of leader.
+    package mutating func excusePause(at now: Moment) {
+        defer { seenAt = now }
+        guard now > seenAt + Self.longestPause else { return }
         let end = now + lease * 2
         for node in order { sessions[node]?.lapse = end }
         awaited = awaited.mapValues { max($0, end) }
     }
 
-    mutating func expireSessions(
-        _ store: ReplicatedStore, _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]
-    ) {
+    mutating func expireSessions(_ store: ReplicatedStore, _ now: Moment, _ effects: inout [Effect]) {
         var down: [NodeID] = []
         for node in order {
             guard let session = sessions[node], session.lapse <= now else { continue }
@@ -139,24 +125,16 @@ extension Dispatcher {
         down += awaited.filter { $0.value <= now }.keys.sorted()
         for node in down {
             awaited[node] = nil
-            // Other nodes' observations are dropped once the store lists them as down; any earlier, the planner would
-            // conclude that their tasks never started.
-            if store.node(node) == nil { forgetObserved(of: node, store) }
+            // A ready node's observations are dropped once the store lists it as down. Any earlier, the planner would
+            // conclude that its tasks never started.
+            if store.node(node)?.status?.state != .ready { forgetObserved(of: node, store) }
         }
-        var observations = down.filter { store.node($0) != nil }.map { node in
-            var observation = NodeObservation()
-            observation.id = node
-            var status = NodeStatus()
-            status.state = .down
-            status.message = "heartbeat failure"
-            status.since = time
-            observation.status = status
-            return observation
-        }
-        falling.formUnion(observations.map(\.id))
-        while !observations.isEmpty {
-            effects += [.observe(observations.takeFirst(fitting: Self.commitBytes)), .replan]
-        }
+        if !down.isEmpty { effects.append(.presenceChanged(down)) }
+    }
+
+    package func presence(of node: NodeID) -> Presence {
+        if let claims = sessions[node]?.claims { return .registered(address: claims.address, claims.description) }
+        return awaited[node] == nil ? .absent : .awaited
     }
 
     /// - Parameter told: tasks that the node is just reporting again.

@@ -34,10 +34,10 @@ package struct Dispatcher {
         case committed(NodeID, SessionID, report: UInt64)
         /// The changes of a `commit` are not applied, and never will be.
         case notCommitted(NodeID, SessionID)
-        /// The observations of an `observe` are applied.
-        case observed([NodeID])
-        /// The observations of an `observe` are not applied, and never will be.
-        case notObserved([NodeID])
+        /// These absent nodes are being marked down: their tasks are about to be given to others.
+        case fenced([NodeID])
+        /// The change of these nodes' statuses was applied, or refused.
+        case unfenced([NodeID])
         /// The turn ends: changed assignments go out.
         case flush
         case wake
@@ -58,8 +58,8 @@ package struct Dispatcher {
         case seal(NodeID, SessionID, [SealRequest])
         /// Answers `drained`, in a later turn, once the session's connection has taken what it was sent.
         case drain(NodeID, SessionID)
-        /// Commits observations of nodes.
-        case observe([NodeObservation])
+        /// The sessions of these nodes began or ended; `presence(of:)` has the details.
+        case presenceChanged([NodeID])
         /// Commits terminal states; `report` is answered once they are applied (0: no report awaits an answer).
         case commit(NodeID, SessionID, report: UInt64, [TaskChange])
         /// Observed states of tasks changed: the planner should run.
@@ -91,9 +91,9 @@ package struct Dispatcher {
     /// Nodes that were ready under the last leader and have not registered yet, with the time when they count as down.
     var awaited: [NodeID: Moment] = [:]
     /// Nodes whose down status is being committed.
-    var falling: Set<NodeID> = []
-    /// The `restedAt` of nodes whose session was dropped, so that the rate limit on registrations still applies.
-    var resting: [NodeID: Moment] = [:]
+    var fenced: Set<NodeID> = []
+    /// When the leader's process was last known to run.
+    var seenAt: Moment
     /// The statuses that agents reported for tasks that have not ended.
     package internal(set) var observed: [TaskID: TaskStatus] = [:]
     /// Tasks whose observation changed since the planner last asked.
@@ -111,6 +111,7 @@ package struct Dispatcher {
     ) {
         self.caution = caution
         self.lease = lease
+        seenAt = now
         self.generator = generator
         let patience = store.hasJustBegunAnew ? max(lease * 2, .seconds(60)) : lease * 2
         for node in store.allNodes where node.status?.state == .ready { awaited[node.id] = now + patience }
@@ -123,7 +124,7 @@ package struct Dispatcher {
     /// of the node's values again, and may commit its description.
     static let registrationsAtOnce = 8
     static let registrationPause = Duration.seconds(1)
-    /// The size of the changes or observations in one commit: a third of an entry.
+    /// The size of the changes in one commit: a third of an entry.
     static let commitBytes = 512 * 1024
 
     /// Takes one event; `time` is the wall clock, for timestamps.
@@ -160,23 +161,15 @@ package struct Dispatcher {
             // The agent awaits an answer to its report; in a new session it reports everything again.
             guard let session = sessions[node], session.id == id, let channel = session.channel else { break }
             closeChannel(channel, of: node, nil, &effects)
-        case .observed(let nodes):
-            for node in nodes where falling.remove(node) != nil { forgetObserved(of: node, store) }
-        case .notObserved(let nodes):
-            for node in nodes {
-                if falling.remove(node) != nil {
-                    // If the node does not come back, it is declared down again.
-                    awaited[node] = now + lease
-                } else if sessions[node] != nil, isDown(node, store) {
-                    // The node must register again.
-                    resting[node] = sessions[node]?.restedAt
-                    if let channel = sessions[node]?.channel { effects.append(.close(channel)) }
-                    sessions[node] = nil
-                    order.removeAll { $0 == node }
-                }
+        case .fenced(let nodes):
+            for node in nodes { precondition(presence(of: node) == .absent, "D2: node \(node) may still hold a lease") }
+            fenced.formUnion(nodes)
+        case .unfenced(let nodes):
+            for node in nodes where fenced.remove(node) != nil && isDown(node, store) {
+                forgetObserved(of: node, store)
             }
         case .flush: break
-        case .wake: expireSessions(store, now, time, &effects)
+        case .wake: expireSessions(store, now, &effects)
         }
         flushAll(store, now, time, &effects)
         if let next = nextWake() { effects.append(.wakeAt(next)) }

@@ -70,7 +70,7 @@ package struct Multiplexer: Sendable {
     ///   - lane: which connection of a link this is; `nil`: the only one, as on a unix socket.
     ///   - frameBytes: the largest frame body accepted: `Limits.workerFrameBytes` from a worker.
     package init(
-        _ side: Side, lane: FrameType.Lane? = nil, frameBytes: Int, window: Int = Self.initialCredit, at now: Moment
+        _ side: Side, lane: FrameType.Lane? = nil, frameBytes: Int, window: Int = Limits.initialCredit, at now: Moment
     ) {
         self.lane = lane
         reader = FrameReader(limit: frameBytes, wiping: true)
@@ -80,8 +80,6 @@ package struct Multiplexer: Sendable {
         heardAt = now
     }
 
-    /// The bytes that a stream of data may send before the other end grants more.
-    package static let initialCredit = 256 * 1024
     /// Beyond this many queued bytes a well-behaved sender waits, and the peer's new requests are answered "busy";
     /// heartbeats and consensus continue.
     package static let fullBytes = 4 * 1024 * 1024

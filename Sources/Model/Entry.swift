@@ -160,3 +160,11 @@ public struct Configuration: Message {
         try coder.unknown(&unknown)
     }
 }
+
+extension Configuration {
+    /// Whether `member` votes, in either half.
+    package func isVoter(_ member: MemberID) -> Bool { voters.contains(member) || outgoing.contains(member) }
+
+    /// Whether `member` is sent the log, as a voter or a learner.
+    package func contains(_ member: MemberID) -> Bool { isVoter(member) || learners.contains(member) }
+}

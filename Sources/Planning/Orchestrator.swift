@@ -255,6 +255,7 @@ extension Orchestrator {
             place.position.slot > 0 || view.store.node(place.position.node)?.spec?.availability != .pause
         }
         let decision = supervisor.decideUpdate(places)
+        precondition(!supervisor.isPaused || decision.replace.isEmpty, "P2: a paused update replaces tasks")
         if decision.awaitsTasks { awaitsTasks = true }
         if let wake = decision.wakeAt { plan.wake(at: wake) }
         if let progress = decision.progress { plan.updates.append(progress) }
@@ -299,6 +300,7 @@ extension Orchestrator {
     private mutating func createTask(
         _ service: Service, _ place: inout Occupied, _ failures: UInt32 = 0, after start: Timestamp = .zero
     ) {
+        precondition(place.isVacant || place.hasRoomBeside, "P1: \(service.name) gets a third task at one position")
         var task = StoredTask()
         task.id = TaskID(random: &generator)
         task.serviceID = service.id

@@ -57,6 +57,8 @@ package struct Planner: Sendable {
         var plan = orchestrator.plan
         scheduleWaitingTasks(orchestrator, view, &plan)
         for wake in wakes.values { plan.wake(at: wake) }
+        precondition(
+            !plan.isEmpty || plan.isPartial || due.isEmpty, "P3: the planner rests while \(due.count) services are due")
         return plan
     }
 

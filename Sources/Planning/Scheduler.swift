@@ -39,6 +39,7 @@ struct Scheduler {
         case .success(let choice):
             group.countPlacement(choice)
             let node = group.node(choice)
+            checkPlacement(of: task, on: node)
             taken[node].addTask(task)
             placed[task.serviceID, default: [:]][nodes[node].id, default: 0] += 1
             plan.editChange(task.id) { $0.nodeID = nodes[node].id }
@@ -46,6 +47,15 @@ struct Scheduler {
             explainPending(refusals.explanation, task, &plan)
         }
         groups[key] = group
+    }
+
+    /// Holds a choice against the node itself, not against the group's cached view of it.
+    private func checkPlacement(of task: StoredTask, on place: Int) {
+        let node = nodes[place]
+        precondition(node.status?.state == .ready, "P2: node \(node.id) is not ready for task \(task.id)")
+        precondition(node.spec?.availability == .active, "P2: node \(node.id) takes no tasks")
+        precondition(task.boundNode == .none || task.boundNode == node.id, "P2: task \(task.id) is another node's")
+        precondition(taken[place].leavesRoom(for: task, on: node), "P2: node \(node.id) has no room for \(task.id)")
     }
 
     /// Whether no node takes a task, for the same reason that its status already gives.

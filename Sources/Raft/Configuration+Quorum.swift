@@ -8,13 +8,8 @@ package enum VoteResult: Equatable, Sendable {
 extension Configuration {
     package var isJoint: Bool { !outgoing.isEmpty }
 
-    /// Whether `member` votes, in either half.
-    package func isVoter(_ member: MemberID) -> Bool { voters.contains(member) || outgoing.contains(member) }
-
     /// Whether `member` alone decides, now and in the configuration that is being left.
     package func isOnlyVoter(_ member: MemberID) -> Bool { voters == [member] && !isJoint }
-
-    package func contains(_ member: MemberID) -> Bool { isVoter(member) || learners.contains(member) }
 
     /// All members that the log is sent to, ascending.
     package var members: [MemberID] {

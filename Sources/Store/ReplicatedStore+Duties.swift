@@ -34,3 +34,12 @@ extension ReplicatedStore {
         caution.omitted.filter { $0.kind == .saving && hasWork(for: $0) }
     }
 }
+
+extension Caution {
+    /// A sentence for each duty that is omitted and, as far as `store` shows, still has work. A worker has no store.
+    package func notices(of daemon: String, _ store: ReplicatedStore?) -> [String] {
+        omitted.filter { store?.hasWork(for: $0) ?? true }.map { duty in
+            duty.notice(of: daemon, naming: store?.service(duty.service)?.name ?? store?.node(duty.node)?.name)
+        }
+    }
+}

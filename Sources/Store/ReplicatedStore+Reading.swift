@@ -9,7 +9,8 @@ extension ReplicatedStore {
     package func config(_ id: ConfigID) -> Config? { configs[id] }
     package func service(_ id: ServiceID) -> Service? { services[id] }
     package func task(_ id: TaskID) -> StoredTask? { tasks[id] }
-    package func node(of member: MemberID) -> Node? { indexes.nodesByMember[member].flatMap { nodes[$0] } }
+    package func nodeID(of member: MemberID) -> NodeID? { indexes.nodesByMember[member] }
+    package func node(of member: MemberID) -> Node? { nodeID(of: member).flatMap { nodes[$0] } }
 
     /// All nodes, ordered by ID.
     package var allNodes: [Node] { nodes.values }
@@ -18,11 +19,12 @@ extension ReplicatedStore {
     package var allServices: [Service] { services.values }
     package var allTasks: [StoredTask] { tasks.values }
 
+    /// The rows that have a member ID, ordered by node ID. Cheap, however many workers there are.
+    package var memberRows: [Node] { indexes.nodesByMember.values.sorted().compactMap { nodes[$0] } }
+
     /// The managers' addresses, ordered by node ID.
     package var managerAddresses: [ManagerAddress] {
-        // Uses the index: every heartbeat is answered with these addresses, and there may be thousands of workers.
-        let members = indexes.nodesByMember.values.sorted().compactMap { nodes[$0] }
-        return members.filter { $0.role == .manager && !$0.address.isEmpty }.map { node in
+        memberRows.filter { $0.role == .manager && !$0.address.isEmpty }.map { node in
             var address = ManagerAddress()
             address.nodeID = node.id
             address.address = node.address

@@ -1,5 +1,7 @@
 /// The bounds of the wire, each with its reason.
 public enum Limits {
+    /// The data that a stream may send before its receiver gives more credit.
+    public static let initialCredit = 256 * 1024
     /// A frame's payload from a manager or a client; we send at most `sentFrameBytes`.
     public static let frameBytes = 1 << 20
     /// A frame's payload from a worker, which has nothing large to say and may be hostile.

@@ -1,10 +1,10 @@
 import Bytes
 import CommandLine
-import Drivers
 import Glibc
 import Linux
 import Logging
 import Model
+import Node
 import Primitives
 import Runners
 import Seams

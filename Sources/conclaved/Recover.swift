@@ -1,7 +1,7 @@
 import CommandLine
-import Drivers
 import Glibc
 import Linux
+import Node
 
 import struct Model.Failure
 

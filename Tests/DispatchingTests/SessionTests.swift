@@ -210,7 +210,7 @@ import Testing
         var bench = Bench(ready: true)
         _ = bench.register(bench.one, 1)
         bench.now = bench.now + .seconds(100)
-        bench.dispatcher.extendAllLeases(at: bench.now)
+        bench.dispatcher.excusePause(at: bench.now)
         #expect(bench.step(.wake).observations.isEmpty)
         bench.now = bench.now + .seconds(7)
         #expect(bench.step(.wake).observations.count == 2)

@@ -17,7 +17,7 @@ import Testing
 
     init() throws {
         var generator = linux.makeGenerator()
-        let (identity, keyring) = Joining.found(
+        let (identity, keyring) = Founding.foundCluster(
             name: "m1", address: "192.0.2.1:7377", at: linux.time.wallClock, from: &generator)
         old = identity
         var next = identity

@@ -61,7 +61,7 @@ private struct World {
     init() throws {
         now = host.time.wallClock
         var generator = host.makeGenerator()
-        (identity, keyring) = Joining.found(
+        (identity, keyring) = Founding.foundCluster(
             name: "first", address: "192.0.2.1:7377", at: now, from: &generator)
         links = try Links(
             environment: host, logger: Logger(level: .error) { _ in }, identity: identity, keyring: keyring)

@@ -74,7 +74,7 @@ final class ManagerBench {
     init() throws {
         let logger = Logger(level: .error) { _ in }
         var generator = linux.makeGenerator()
-        let (identity, keyring) = Joining.found(
+        let (identity, keyring) = Founding.foundCluster(
             name: "m1", address: "192.0.2.1:7377", at: linux.time.wallClock, from: &generator)
         state = StateDirectory(linux, folder["state"])
         try state.openAndLock()

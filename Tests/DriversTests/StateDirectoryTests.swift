@@ -27,7 +27,7 @@ import Testing
     /// Creates a node's state directory at `path`.
     private func begin(_ path: String) throws {
         var generator = linux.makeGenerator()
-        let (identity, keyring) = Joining.found(
+        let (identity, keyring) = Founding.foundCluster(
             name: "m1", address: "192.0.2.1:7377", at: linux.time.wallClock, from: &generator)
         let state = StateDirectory(linux, path)
         try state.openAndLock()

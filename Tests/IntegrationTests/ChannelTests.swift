@@ -1,8 +1,8 @@
 import Bytes
-import Drivers
 import Foundation
 import Identity
 import Model
+import Node
 import Primitives
 import Sealing
 import Testing

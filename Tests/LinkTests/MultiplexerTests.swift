@@ -141,7 +141,7 @@ private struct Pair {
     let stream = pair.dialler.openStream()
     pair.dialler.queueMessage(.execStart, stream: stream, filled(1))
     _ = try pair.forth()
-    let most = Multiplexer.initialCredit / 65_536
+    let most = Limits.initialCredit / 65_536
     for _ in 0..<most {
         _ = try pair.acceptor.receiveBytes(frame(.execInput, stream: stream, body: filled(65_536)), at: .zero)
     }

@@ -86,7 +86,7 @@ import Wire
         let (one, other, third) = (end.openStream(), end.openStream(), end.openStream())
         for _ in 0..<20 { end.queueMessage(.snapshotChunk, stream: one, filled(100_000)) }
         let left = joined(end.takeFrames(.max)).count
-        #expect(left >= Multiplexer.initialCredit && left < Multiplexer.initialCredit + 100_000 + 12 * 12)
+        #expect(left >= Limits.initialCredit && left < Limits.initialCredit + 100_000 + 12 * 12)
         // A peer that stalls one stream does not count as one that does not read.
         for _ in 0..<40 { end.queueMessage(.snapshotChunk, stream: third, filled(100_000)) }
         _ = end.takeFrames(.max)

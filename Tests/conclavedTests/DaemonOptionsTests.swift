@@ -1,5 +1,5 @@
 import CommandLine
-import Drivers
+import Node
 import Primitives
 import Storage
 import Testing

@@ -62,3 +62,11 @@ extension StoredTask {
         return leftMade == rightMade ? left.id > right.id : leftMade > rightMade
     }
 }
+
+extension Reply {
+    /// A reply that refuses the request.
+    package init(failure: Failure) {
+        self.init()
+        self.failure = failure.bounded
+    }
+}

@@ -94,3 +94,15 @@ public struct Failure: Message, Error {
         try coder.unknown(&unknown)
     }
 }
+
+// MARK: - Failures that several modules report
+
+extension Failure {
+    package static let notLeader = Failure(.notLeader, "this manager is not the leader")
+    package static let managerStops = Failure(.unavailable, "the manager is stopping")
+    package static let keysAreMissing = Failure(
+        .unavailable, "this manager has not received the cluster's keys yet", try: "again in a second")
+    /// The daemon's reply does not match the request.
+    package static let unexpected = Failure(
+        .integrity, "the daemon sent an unexpected answer", try: "compare the versions with: conclave version")
+}

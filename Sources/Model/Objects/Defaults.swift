@@ -38,6 +38,9 @@ extension HealthCheck {
 }
 
 extension Request {
+    /// The size of `digest`.
+    package static let digestBytes = 16
+
     /// How long the daemon tries to answer: 30 s unless the client says otherwise, and 10 minutes at most.
     package var effectiveTimeout: Duration { .milliseconds(min(timeoutMilliseconds.orDefault(30_000), 600_000)) }
 }

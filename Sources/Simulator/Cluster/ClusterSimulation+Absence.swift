@@ -1,5 +1,5 @@
-import Drivers
 import Model
+import Node
 import Raft
 
 // MARK: - A manager that is away while all others are replaced

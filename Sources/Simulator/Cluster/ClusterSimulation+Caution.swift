@@ -1,6 +1,6 @@
 import Adversaries
-import Drivers
 import Model
+import Node
 import Store
 
 // MARK: - An undiscovered bug

@@ -1,7 +1,7 @@
 import Adversaries
 import Dispatching
-import Drivers
 import Model
+import Node
 import Raft
 import Seams
 import Store

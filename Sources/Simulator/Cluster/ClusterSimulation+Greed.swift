@@ -1,7 +1,7 @@
 import Adversaries
 import Bytes
-import Drivers
 import Model
+import Node
 import Store
 import Wire
 import Worker

@@ -1,6 +1,6 @@
 import Dispatching
-import Drivers
 import Model
+import Node
 import Seams
 
 /// How a node is lost.

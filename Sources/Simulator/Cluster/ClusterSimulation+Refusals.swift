@@ -1,6 +1,6 @@
 import Bytes
-import Drivers
 import Model
+import Node
 import Primitives
 import Raft
 import Store

@@ -1,4 +1,4 @@
-import Drivers
+import Node
 import Raft
 import Store
 

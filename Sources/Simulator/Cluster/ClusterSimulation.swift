@@ -1,9 +1,9 @@
 import Bytes
 import Disks
-import Drivers
 import Histories
 import Logging
 import Model
+import Node
 import Raft
 import Seams
 import Store

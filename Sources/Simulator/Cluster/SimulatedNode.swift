@@ -1,6 +1,6 @@
-import Drivers
 import Logging
 import Model
+import Node
 import Seams
 
 /// A host with its daemon, which starts and stops.

@@ -1,5 +1,5 @@
-import Drivers
 import Model
+import Node
 import Raft
 import Segments
 import Storage

@@ -1,6 +1,6 @@
 import Disks
-import Drivers
 import Model
+import Node
 import Primitives
 import Raft
 

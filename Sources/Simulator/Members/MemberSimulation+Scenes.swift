@@ -1,6 +1,6 @@
 import Disks
-import Drivers
 import Model
+import Node
 import Raft
 import Segments
 import Storage

@@ -1,8 +1,8 @@
 import Bytes
 import Disks
-import Drivers
 import Logging
 import Model
+import Node
 import Raft
 import Seams
 import Segments

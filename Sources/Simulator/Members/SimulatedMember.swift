@@ -1,7 +1,7 @@
 import Bytes
 import Disks
-import Drivers
 import Model
+import Node
 import Primitives
 import Raft
 import Seams

@@ -97,7 +97,7 @@ extension Client {
             input.data = data
             input.end = isEnd
             sendFrame(.execInput, stream: stream, input.encoded())
-            return multiplexer.heldBytes(of: stream) > Multiplexer.initialCredit
+            return multiplexer.heldBytes(of: stream) > Limits.initialCredit
         }
         pump.connection = connection
         connection.startEvents(pump)

@@ -3,22 +3,6 @@ import CommandLine
 import Model
 import Wire
 
-extension Failure {
-    /// The daemon's reply does not match the request.
-    static var unexpected: Failure {
-        Failure(
-            .integrity, "the daemon sent an unexpected answer",
-            try: "compare the versions with: conclave version")
-    }
-
-    /// This failure with `advice`, if it has that code and no advice of its own.
-    func advising(_ advice: String, on code: FailureCode) -> Failure {
-        var failure = self
-        if self.code == code, failure.advice.isEmpty { failure.advice = advice }
-        return failure
-    }
-}
-
 extension DeleteObject {
     static func named(_ reference: String) -> DeleteObject {
         var delete = DeleteObject()

@@ -90,7 +90,7 @@ private struct Channel {
         let isWorker = kind & 2 == 2
         end = Multiplexer(
             kind & 1 == 0 ? .acceptor : .dialler, frameBytes: isWorker ? Limits.workerFrameBytes : Limits.frameBytes,
-            window: kind & 4 == 4 ? 64 : Multiplexer.initialCredit, at: now)
+            window: kind & 4 == 4 ? 64 : Limits.initialCredit, at: now)
         if kind & 8 == 8 { end.sentFrameBytes = 16 }
         if kind & 16 == 16 { end.mostRequests = 2 }
     }

@@ -8,7 +8,7 @@ import Primitives
 import Sealing
 import Wire
 
-@testable import Drivers
+@testable import Node
 
 /// A blocking socket, from a local address that the test chooses.
 final class WaitingSocket {

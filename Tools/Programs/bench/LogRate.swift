@@ -1,7 +1,7 @@
 import Bytes
-import Drivers
 import Linux
 import Model
+import Node
 import Primitives
 import Seams
 import Segments

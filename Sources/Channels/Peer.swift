@@ -1,0 +1,291 @@
+import Bytes
+import Link
+import Model
+import Primitives
+import Seams
+import Wire
+
+/// What a link asks of the node that it belongs to: keys, and whether the peer may come in. On the loop, at once.
+package protocol LinkAuthority: AnyObject {
+    var localKey: AgreementKey { get }
+    /// Whether this end is a worker, of whom only small frames are taken.
+    var isWorker: Bool { get }
+    /// The pre-shared key that a hello names, with what this end says of itself; `nil`: refused.
+    func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)?
+    /// Whether the one that was dialled is who it must be.
+    func judgeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload
+    /// Whether the one that dialled may come in.
+    func judgeInitiator(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError)
+    /// Whether this ephemeral key opens a link for the first time; remembered.
+    func isFreshOpening(_ ephemeral: Bytes) -> Bool
+    /// A link's bulk connection is wanted, which this end must dial.
+    func dialBulk(beside control: Peer)
+    /// Once a second: what the channel holds may have changed.
+    func weighChannel(_ peer: Peer)
+}
+
+/// A channel over a connection: handshake, records and frames, carried out.
+///
+/// Over a unix socket there are neither handshake nor records, and the peer is known by its credentials.
+package final class Peer: Port, ConnectionEvents {
+    let environment: any Environment
+    let connection: any Connection
+    var multiplexer: Multiplexer
+    var records: Records?
+    var handshake: LinkHandshake?
+    var hello: LinkHello?
+    private(set) weak var authority: (any LinkAuthority)?
+    /// While a step of the handshake runs nothing is read, so that a stranger fills no memory.
+    var isComputing = false {
+        didSet { if isComputing { connection.pause() } else { connection.resume() } }
+    }
+    var inbox: [Bytes] = []
+    private var isFlushing = false
+    private(set) var isClosed = false
+    var keepalive: (any Timer)?
+    /// What it held when it was last weighed, in bytes.
+    var weight = 0
+    /// A bulk connection without a stream for so long is closed by its dialler.
+    var idleLimit = Duration.seconds(30)
+    /// On a bulk connection without a stream for so long the other end begins none before it has asked the dialler.
+    var staleLimit = Duration.seconds(20)
+    /// The bulk connection beside this one.
+    var beside = BulkConnection()
+    /// Whether this end dialled.
+    let isDialler: Bool
+    /// Called once, when the handshake is done.
+    var onOpen: (() -> Void)?
+    /// Why it ended, if by this end's judgement or before it opened.
+    private(set) var failure: LinkError?
+    /// Why the other end said goodbye, if it told.
+    private(set) var goodbye: Failure?
+    /// Whose certificate it showed, let in or not.
+    var certified = NodeID.none
+    /// What the handshake said of an enrolling joiner.
+    var enrol: Enrol?
+    var enrolledBy: LinkHello?
+    /// What the peer said of itself.
+    package var parameters = LinkParameters()
+    package override var credentials: Credentials? { connection.credentials }
+    package override var claimedMember: MemberID? { parameters.member }
+    package var remoteAddress: SocketAddress { connection.peer }
+
+    /// How long a handshake may take in all, and its first 32 bytes, which a stranger needs nothing for.
+    static let handshakeLimit = Duration.seconds(10)
+    static let helloLimit = Duration.seconds(2)
+
+    /// The accepting end of a TCP link.
+    package init(accept connection: any Connection, environment: any Environment, authority: any LinkAuthority) {
+        self.environment = environment
+        self.connection = connection
+        self.authority = authority
+        isDialler = false
+        multiplexer = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: environment.time.now)
+        handshake = LinkHandshake(accept: authority.localKey)
+        super.init()
+        startHandshakeTimers()
+    }
+
+    /// The dialling end of a TCP link.
+    package init(
+        dial connection: any Connection, hello: LinkHello, key: SecretBox, environment: any Environment,
+        authority: any LinkAuthority
+    ) {
+        self.environment = environment
+        self.connection = connection
+        self.authority = authority
+        self.hello = hello
+        isDialler = true
+        multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: environment.time.now)
+        super.init()
+        let local = authority.localKey
+        isComputing = true
+        let generator = environment.makeGenerator()
+        environment.work.job(
+            { () -> LinkHandshake? in
+                var generator = generator
+                return try? LinkHandshake(dial: hello, key: key, local: local, generator: &generator)
+            },
+            done: { [self] handshake in
+                isComputing = false
+                self.handshake = handshake
+                guard !isClosed else { return }
+                guard self.handshake != nil else { return failChannel(.damaged) }
+                writeHandshake()
+                feedHandshake()
+            })
+        startHandshakeTimers()
+    }
+
+    /// The accepting end of the control socket.
+    package init(control connection: any Connection, environment: any Environment, parameters: LinkParameters) {
+        self.environment = environment
+        self.connection = connection
+        isDialler = false
+        multiplexer = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: environment.time.now)
+        super.init()
+        isOpen = true
+        connection.startEvents(self)
+        var welcome = Welcome()
+        welcome.parameters = parameters
+        sendFrame(.welcome, welcome.encoded())
+    }
+
+    private func startHandshakeTimers() {
+        connection.startEvents(self)
+        environment.time.after(Self.helloLimit) { [weak self] in
+            if let self, hello == nil { failChannel(.silent) }
+        }
+        environment.time.after(Self.handshakeLimit) { [weak self] in
+            if let self, !isOpen { failChannel(.silent) }
+        }
+    }
+
+    /// Ends it without a word: somebody else needs its place.
+    func evict() { failChannel(.refused) }
+
+    package override var address: String { "\(connection.peer)" }
+    package override var host: String { connection.peer.host ?? address }
+    var heldBytes: Int { isClosed ? 0 : multiplexer.heldBytes }
+    package override var isFull: Bool { multiplexer.isFull }
+    package override var queuedBytes: Int { multiplexer.queuedBytes }
+    package override var isBulk: Bool { hello?.wantsBulk == true }
+    package override func openBulkPort(_ done: @escaping (Port?) -> Void) {
+        // A control socket has one connection for all.
+        if hello == nil { done(self) } else { wantBulk(done) }
+    }
+    package override func openStream() -> UInt32 { multiplexer.openStream() }
+    package override func heldBytes(of stream: UInt32) -> Int { multiplexer.heldBytes(of: stream) }
+    package override func closeStream(_ stream: UInt32) { multiplexer.closeStream(stream) }
+
+    package override func sendFrame(_ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], _ body: Bytes) {
+        guard isOpen, !isClosed else { return }
+        multiplexer.queueMessage(type, stream: stream, flags: flags, body)
+        flushSoon()
+    }
+
+    package override func returnCredit(_ bytes: Int, of stream: UInt32) {
+        guard isOpen, !isClosed else { return }
+        multiplexer.returnCredit(bytes, of: stream)
+        flushSoon()
+    }
+
+    package override func closeChannel(_ failure: Failure? = nil) {
+        guard !isClosed else { return }
+        if isOpen {
+            var goodbye = Goodbye()
+            goodbye.failure = failure
+            sendFrame(.goodbye, goodbye.encoded())
+            flushFrames()
+        }
+        connection.close()
+        finishClosing()
+    }
+}
+
+// MARK: - Bytes
+
+extension Peer {
+    package func received(_ bytes: Bytes) {
+        guard !isClosed else { return }
+        guard isOpen else {
+            let waiting = inbox.reduce(bytes.count) { $0 + $1.count }
+            guard waiting <= handshake?.mostBytes ?? 0 else { return failChannel(.tooLarge) }
+            inbox.append(bytes)
+            return feedHandshake()
+        }
+        do throws(LinkError) {
+            var plain = bytes
+            if let opened = try records?.open(bytes) { plain = opened }
+            guard !plain.isEmpty else { return }
+            for message in try multiplexer.receiveBytes(plain, at: environment.time.now) {
+                switch message.type {
+                case _ where isClosed: message.wipeSecret()
+                case .goodbye:
+                    goodbye = (try? Goodbye.decode(message.body))?.failure
+                    connection.close()
+                    finishClosing()
+                case .welcome: break
+                case .dialBulk: receivedDialBulk()
+                default: onMessage?(message)
+                }
+            }
+            // A pong or a credit may have been queued.
+            if multiplexer.queuedBytes > 0 { flushSoon() }
+        } catch {
+            failChannel(error)
+        }
+    }
+
+    package func receivedEnd() { failChannel(.cut) }
+
+    package func drained() { flushFrames() }
+
+    package func closed(_ reason: CloseReason) {
+        if failure == nil, !isClosed { failure = .cut }
+        finishClosing()
+    }
+
+    func flushSoon() {
+        guard !isFlushing else { return }
+        isFlushing = true
+        environment.time.atEndOfTurn { [weak self] in
+            self?.isFlushing = false
+            self?.flushFrames()
+        }
+    }
+
+    private func flushFrames() {
+        guard !isClosed else { return }
+        do throws(LinkError) {
+            if let failure = multiplexer.failure { throw failure }
+            // What waits here consensus can pass; what was handed over it can't.
+            while connection.pendingBytes < Multiplexer.aheadBytes {
+                let pieces = multiplexer.takeFrames(Multiplexer.aheadBytes - connection.pendingBytes)
+                guard !pieces.isEmpty else { return }
+                if let sealed = try records?.seal(pieces) {
+                    connection.write([sealed])
+                } else {
+                    for piece in pieces { writePiece(piece) }
+                }
+            }
+        } catch {
+            failChannel(error)
+        }
+    }
+
+    private func writePiece(_ piece: Multiplexer.Piece) {
+        if piece.isSecret { connection.write(wiping: [piece.bytes]) } else { connection.write([piece.bytes]) }
+    }
+
+    func failChannel(_ error: LinkError) {
+        guard !isClosed else { return }
+        failure = error
+        // A stranger learns nothing; one that was let in may be told that it broke the framing.
+        if isOpen {
+            switch error {
+            case .malformed, .tooLarge:
+                return closeChannel(Failure(.invalid, "an invalid frame was received"))
+            default: break
+            }
+        }
+        connection.abort()
+        finishClosing()
+    }
+
+    private func finishClosing() {
+        guard !isClosed else { return }
+        isClosed = true
+        isOpen = false
+        keepalive?.cancel()
+        handshake = nil
+        multiplexer.discardBuffers()
+        closeBulk()
+        let closed = onClosed
+        onClosed = nil
+        onMessage = nil
+        onOpen = nil
+        // Never inside the call that found it out; until then it is kept, also if whoever had it has let it go.
+        environment.time.atEndOfTurn { [self] in withExtendedLifetime(self) { closed?() } }
+    }
+}

@@ -1,0 +1,148 @@
+import Bytes
+import Link
+import Model
+import Primitives
+import Seams
+import Wire
+
+/// One end of a channel that carries frames: over a connection (`Peer`), or inside this process (`LocalPort`).
+package class Port {
+    /// Numbered in this process, never again.
+    package let number: UInt64
+    /// Who is at the other end; none on the control socket.
+    package var node = NodeID.none
+    package var role = Role.unspecified
+    /// Whether it carries snapshots and programs alone, beside another one to the same node.
+    package var isBulk: Bool { false }
+    package var onMessage: ((FramedMessage) -> Void)?
+    /// The port is of no more use; called once.
+    package var onClosed: (() -> Void)?
+    package var isOpen = false
+
+    private static nonisolated(unsafe) var last: UInt64 = 0
+
+    init() {
+        // The loop's thread alone makes ports.
+        unsafe Self.last += 1
+        number = unsafe Self.last
+    }
+
+    /// Where the other end is, for people.
+    package var address: String { "" }
+    /// The same without a port, which is another one at each connection.
+    package var host: String { address }
+
+    /// The user at the other end of a control socket.
+    package var credentials: Credentials? { nil }
+    /// The key that the handshake authenticated.
+    package internal(set) var remoteKey: PublicKey?
+    /// The member that the peer named in its handshake.
+    package var claimedMember: MemberID? { nil }
+
+    package func openStream() -> UInt32 { preconditionFailure("a port without streams") }
+    package func sendFrame(_ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], _ body: Bytes) {}
+    /// Data of a stream was taken: its sender may go on.
+    package func returnCredit(_ bytes: Int, of stream: UInt32) {}
+    /// Data that waits for credit, in bytes.
+    package func heldBytes(of stream: UInt32) -> Int { 0 }
+    package var isFull: Bool { false }
+    /// Bytes of all streams that the connection has not taken yet.
+    package var queuedBytes: Int { 0 }
+    /// Whether large messages must wait: many at once would pass what a peer may leave unread, and end the channel.
+    package var isCongested: Bool { queuedBytes >= Multiplexer.mostQueuedBytes / 4 }
+    package func closeStream(_ stream: UInt32) {}
+    /// The port for snapshots and programs to the same node: this one, unless it has one for them or can get it.
+    /// `done` is called once, perhaps at once; `nil`: there is none to be had now.
+    package func openBulkPort(_ done: @escaping (Port?) -> Void) { done(self) }
+    /// Says goodbye and closes.
+    package func closeChannel(_ failure: Failure? = nil) {}
+}
+
+extension Port {
+    /// The kind of peer, for `FrameType.senders`.
+    package var sender: FrameType.Senders { node == .none ? .client : role == .manager ? .managers : .workers }
+
+    package func streamAddress(_ stream: UInt32) -> StreamAddress { StreamAddress(channel: number, stream: stream) }
+
+    package func sendMessage(_ message: FramedMessage) {
+        sendFrame(message.type, stream: message.stream, flags: message.flags, message.body)
+    }
+
+    /// Ends a stream with an error.
+    package func failStream(_ failure: Failure, stream: UInt32) { sendMessage(FramedMessage(failure, stream: stream)) }
+
+    /// Answers a request. A reply with a token leaves no second copy of it behind.
+    package func sendReply(_ reply: Reply, stream: UInt32, isLast: Bool = true) {
+        guard isOpen else { return }
+        let body =
+            switch reply.result {
+            case .token?, .joined?: reply.encodedForWiping()
+            default: reply.encoded()
+            }
+        sendFrame(.reply, stream: stream, flags: isLast ? [.end, .response] : .response, body)
+    }
+}
+
+/// Two ends in one process: a manager's own agent and its own dispatcher.
+package final class LocalPort: Port {
+    private let environment: any Environment
+    private let advertised: String
+    private weak var other: LocalPort?
+    private var nextStream: UInt32
+    /// Data that the other end was given and has not taken, by stream.
+    private var lent: [UInt32: Int] = [:]
+
+    private init(_ environment: any Environment, isFirst: Bool, node: NodeID, address: String) {
+        self.environment = environment
+        advertised = address
+        nextStream = isFirst ? 1 : 2
+        super.init()
+        self.node = node
+        role = .manager
+        isOpen = true
+    }
+
+    /// - Parameter address: where other nodes reach this one.
+    package static func pair(_ environment: any Environment, node: NodeID, address: String) -> (LocalPort, LocalPort) {
+        let first = LocalPort(environment, isFirst: true, node: node, address: address)
+        let second = LocalPort(environment, isFirst: false, node: node, address: address)
+        first.other = second
+        second.other = first
+        return (first, second)
+    }
+
+    package override var address: String { advertised }
+    package override var host: String { SocketAddress(advertised)?.host ?? advertised }
+
+    package override func openStream() -> UInt32 {
+        defer { nextStream &+= 2 }
+        return nextStream
+    }
+
+    package override func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
+        guard isOpen else { return }
+        if type.isStreamed { lent[stream, default: 0] += body.count }
+        // Never inside the sender's own step.
+        environment.time.atEndOfTurn { [weak other] in
+            guard let other, other.isOpen else { return }
+            other.onMessage?(FramedMessage(type: type, stream: stream, flags: flags, body: body))
+        }
+    }
+
+    package override func returnCredit(_ bytes: Int, of stream: UInt32) { other?.lent[stream]? -= bytes }
+    package override func heldBytes(of stream: UInt32) -> Int { max(0, (lent[stream] ?? 0) - Limits.initialCredit) }
+    package override func closeStream(_ stream: UInt32) { lent[stream] = nil }
+
+    package override func closeChannel(_ failure: Failure?) {
+        guard isOpen else { return }
+        isOpen = false
+        let other = other
+        environment.time.atEndOfTurn { [self] in
+            onClosed?()
+            if let other, other.isOpen {
+                other.isOpen = false
+                other.onClosed?()
+            }
+        }
+    }
+}

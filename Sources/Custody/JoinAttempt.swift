@@ -1,0 +1,157 @@
+import Model
+
+/// One `swarm join`: dials the managers in turn until the leader enrols this node, or none is left to try.
+///
+///     resting ──wake──▶ dialling ──connected──▶ talking ──enrolled or refused──▶ finished
+///        ▲               ⟲ failed ◀──closed, or "not the leader"──┘                 ▲
+///        └──all tried, and a leader is missing        all tried, or timed out───────┘
+package struct JoinAttempt {
+    package enum Event {
+        /// The first event, and the answer to `wakeAfter`.
+        case wake
+        /// - Parameter isReset: the other end hung up at once, as a node does that is no manager.
+        case dialFailed(String, isReset: Bool)
+        case connected
+        /// The other end has proved that it is a manager of the token's cluster.
+        case proven
+        case answered(EnrolAnswer)
+        case closed
+        case timedOut
+    }
+
+    package enum Effect: Equatable {
+        case dial(SocketAddress)
+        /// Begins the handshake on the new connection. Without this effect the driver drops the connection.
+        case greet
+        /// Closes the connection, if there is one; `closed` follows.
+        case hangUp
+        case wakeAfter(Duration)
+        case finish(Result<EnrolAnswer, Failure>)
+    }
+
+    /// An address as the user or a manager gave it, and its meaning.
+    private typealias Target = (text: String, address: SocketAddress)
+
+    private enum State {
+        case resting
+        case dialling(Target)
+        case talking(Target, isProven: Bool)
+        case finished
+    }
+
+    private static let defaultPort: UInt16 = 7377
+    private static let checkPort =
+        "check the address, that conclaved runs there, and that no firewall blocks the TCP port"
+
+    private let role: Role
+    /// The addresses that the user named.
+    private let managers: [String]
+    private var state = State.resting
+    private var untried: [String] = []
+    private var tried: [String] = []
+    /// Whether a leader was missing, or vanished without an answer: the next one finishes what it began.
+    private var awaitsLeader = false
+    private var lastFailure: Failure?
+    /// Why addresses could not be dialled; a follower may go on naming one of them as its leader's.
+    private var dialErrors: [String: String] = [:]
+
+    package init(managers: [String], role: Role) {
+        self.managers = managers
+        self.role = role
+    }
+
+    /// Takes one event and returns what the driver must do, in order.
+    package mutating func step(_ event: Event) -> [Effect] {
+        switch (state, event) {
+        // A late connection stays unused: the user was told of a failure, and a row would only block the node's name.
+        case (.finished, _): return []
+        case (_, .timedOut): return finishAttempt(.failure(lastFailure ?? timeoutFailure))
+        case (.resting, .wake):
+            (untried, tried, awaitsLeader) = (managers, [], false)
+            return dialNext()
+        case (.dialling(let target), .dialFailed(let detail, let isReset)):
+            if !isReset { dialErrors[target.text] = detail }
+            lastFailure = isReset ? tokenRefusal(by: target.address) : Self.dialFailure(target, detail)
+            return dialNext()
+        case (.dialling(let target), .connected):
+            (state, lastFailure) = (.talking(target, isProven: false), nil)
+            return [.greet]
+        case (.talking(let target, _), .proven):
+            state = .talking(target, isProven: true)
+            return []
+        case (.talking, .answered(let answer)): return answerReceived(answer)
+        case (.talking(let target, let isProven), .closed):
+            if lastFailure == nil, isProven {
+                awaitsLeader = true
+                lastFailure = Failure(.unavailable, "the connection to \(target.text) was lost")
+            }
+            lastFailure = lastFailure ?? tokenRefusal(by: target.address)
+            return dialNext()
+        case (.resting, _), (.dialling, _), (.talking, _): preconditionFailure("a join's driver is out of step")
+        }
+    }
+
+    private mutating func dialNext() -> [Effect] {
+        while !untried.isEmpty {
+            let text = untried.removeFirst()
+            tried.append(text)
+            if let address = SocketAddress(text, defaultPort: Self.defaultPort) {
+                state = .dialling((text, address))
+                return [.dial(address)]
+            }
+            lastFailure = Failure(.invalid, "\(text) is not a valid address", try: "HOST:PORT, such as 10.0.0.1:7377")
+        }
+        guard awaitsLeader else {
+            let unreached = Failure(.unavailable, "no manager could be reached", try: "check the address")
+            return finishAttempt(.failure(lastFailure ?? unreached))
+        }
+        state = .resting
+        return [.wakeAfter(.milliseconds(500))]
+    }
+
+    private mutating func answerReceived(_ answer: EnrolAnswer) -> [Effect] {
+        guard let failure = answer.failure else { return finishAttempt(.success(answer)) }
+        guard failure.code == .notLeader else { return finishAttempt(.failure(failure)) }
+        awaitsLeader = true
+        guard !answer.leader.isEmpty else {
+            lastFailure = Failure(.unavailable, "The swarm does not have a leader")
+            return [.hangUp]
+        }
+        lastFailure = Failure(
+            .unavailable, "the leader, \(answer.leader), can't be reached from here",
+            why: dialErrors[answer.leader] ?? "", try: Self.checkPort)
+        if !tried.contains(answer.leader) { untried.insert(answer.leader, at: 0) }
+        return [.hangUp]
+    }
+
+    private mutating func finishAttempt(_ result: Result<EnrolAnswer, Failure>) -> [Effect] {
+        state = .finished
+        return [.hangUp, .finish(result)]
+    }
+
+    // MARK: - Failures
+
+    private var timeoutFailure: Failure {
+        Failure(
+            .timedOut, "Timeout was reached before node joined.",
+            why: "\(tried.last ?? "") did not answer as a manager",
+            try: "check that the manager runs and that its port can be reached from here")
+    }
+
+    private static func dialFailure(_ target: Target, _ detail: String) -> Failure {
+        Failure(
+            .unavailable, "\(target.text) can't be reached", why: detail,
+            try: target.address.isLoopback
+                ? "the manager's own address: a loopback address always means this host" : checkPort)
+    }
+
+    /// The other end hung up before it proved its identity; it gives a stranger no reason.
+    private func tokenRefusal(by target: SocketAddress) -> Failure {
+        Failure(
+            .denied, "A valid join token is necessary to join this cluster",
+            why: target.isLoopback
+                ? "\(target) is this host, and no manager here accepts this token"
+                : "\(target) is not a manager or has just stopped, or the token was rotated or is another cluster's",
+            try: "on a manager: conclave swarm join-token " + (role == .manager ? "manager" : "worker"))
+    }
+}

@@ -1,0 +1,162 @@
+import Bytes
+import Channels
+import Custody
+import Link
+import Model
+import Primitives
+import Sealing
+import Seams
+import Storage
+import Store
+import Wire
+
+/// What a backup is made from: the store at one index, taken at once, and the cluster's keys.
+struct BackupSource: Sendable {
+    let head: BackupHead
+    /// What a careful manager leaves out of it; empty: nothing.
+    let warning: String
+    private let saved: SavedStore
+    private let keys: ClusterKeyring
+
+    /// - Throws: `Failure`: without a cluster, or without its keys yet.
+    init(_ manager: Manager) throws(Failure) {
+        guard manager.store.cluster != nil, let keys = manager.keys.cluster else {
+            throw Failure(
+                .unavailable, "this manager has not received the cluster's state yet", try: "again in a second")
+        }
+        guard manager.store.canBeginAnew else {
+            throw Failure(
+                .integrity, "a backup of this cluster could not be restored",
+                why: "its counters are near their limits, which only a forged backup can cause")
+        }
+        var head = BackupHead()
+        head.clusterID = manager.identity.clusterID
+        head.taken = manager.environment.time.wallClock
+        head.index = manager.store.index
+        head.version = manager.version
+        self.head = head
+        self.keys = keys
+        saved = manager.store.snapshot(manager.environment.caution)
+        let names = saved.omitted.compactMap { manager.store.service($0)?.name }.joined(separator: ", ")
+        warning = names.isEmpty ? "" : "this backup lacks the services that the manager crashed on: \(names)"
+    }
+
+    /// Off the loop.
+    func makeWriter(for recipient: BackupRecipient, _ generator: SecureGenerator) throws(BackupError) -> BackupWriter {
+        var generator = generator
+        return try BackupWriter(saved, head: head, keys: keys, for: recipient, random: &generator)
+    }
+}
+
+extension Manager {
+    /// Backups that are sent at once: each holds what the store has changed since it began.
+    private static let mostBackups = 4
+
+    /// Sends a client the cluster's state as it is now.
+    func sendBackup(_ create: CreateBackup, on stream: UInt32, to port: Port) {
+        do throws(Failure) {
+            guard let recipient = create.recipient else {
+                throw Failure(.invalid, "a backup needs a key or a passphrase", try: "--to KEY, or a passphrase")
+            }
+            guard backupsUnderWay < Self.mostBackups else {
+                throw Failure(.unavailable, "too many backups are under way", try: "again in a minute")
+            }
+            let source = try BackupSource(self)
+            backupsUnderWay += 1
+            BackupSender(source, recipient, stream, port, environment) { [weak self] in self?.backupsUnderWay -= 1 }
+                .beginBackup()
+        } catch {
+            port.sendReply(Reply(failure: error), stream: stream)
+        }
+    }
+}
+
+/// Streams one backup to the client that asked for it, a few portions ahead of its credit.
+private final class BackupSender {
+    private let source: BackupSource
+    private let recipient: BackupRecipient
+    private let stream: UInt32
+    private let port: Port
+    private let environment: any Environment
+    private let done: () -> Void
+
+    /// Bytes that may wait for the client's credit.
+    private static let ahead = 512 * 1024
+    /// A client that takes nothing for so long no longer keeps others from theirs.
+    private static let patience = Duration.seconds(600)
+    /// How much waited when the client last took something, and when that was; `nil`: nothing has to wait.
+    private var stalled: (bytes: Int, since: Moment)?
+
+    init(
+        _ source: BackupSource, _ recipient: BackupRecipient, _ stream: UInt32, _ port: Port,
+        _ environment: any Environment, done: @escaping () -> Void
+    ) {
+        self.source = source
+        self.recipient = recipient
+        self.stream = stream
+        self.port = port
+        self.environment = environment
+        self.done = done
+    }
+
+    func beginBackup() {
+        let (source, recipient, generator) = (source, recipient, environment.makeGenerator())
+        environment.work.job(
+            { () -> Result<BackupWriter, BackupError> in
+                do throws(BackupError) { return .success(try source.makeWriter(for: recipient, generator)) } catch {
+                    return .failure(error)
+                }
+            },
+            done: { [self] result in
+                switch result {
+                case .success(let writer): sendNextPortion(writer)
+                case .failure(let error):
+                    port.sendReply(Reply(failure: Failure(error, "that")), stream: stream)
+                    done()
+                }
+            })
+    }
+
+    private func sendNextPortion(_ writer: BackupWriter) {
+        guard port.isOpen else {
+            // What the store has changed since is let go where that holds up nobody.
+            return environment.work.job({ writer.abandonBackup() }, done: done)
+        }
+        let held = port.heldBytes(of: stream)
+        guard held < Self.ahead, !port.isFull else {
+            let now = environment.time.now
+            let since = stalled.flatMap { $0.bytes == held ? $0.since : nil } ?? now
+            stalled = (held, since)
+            guard now < since + Self.patience else {
+                return abandonBackup(
+                    writer, Failure(.timedOut, "the client has not read any of the backup for ten minutes"))
+            }
+            environment.time.after(.milliseconds(5)) { self.sendNextPortion(writer) }
+            return
+        }
+        stalled = nil
+        environment.work.job(
+            { Result { () throws(Failure) in try writer.nextPortion() } },
+            done: { [self] result in
+                switch result {
+                case .success(let portion?):
+                    port.sendFrame(
+                        .backupChunk, stream: stream, flags: .response, BackupChunk(portion).encoded())
+                    sendNextPortion(writer)
+                case .success(nil):
+                    var reply = Reply()
+                    reply.index = source.head.index
+                    reply.warning = source.warning
+                    port.sendReply(reply, stream: stream)
+                    done()
+                case .failure(let failure): abandonBackup(writer, failure)
+                }
+            })
+    }
+
+    private func abandonBackup(_ writer: BackupWriter, _ failure: Failure) {
+        port.closeStream(stream)
+        port.sendReply(Reply(failure: failure), stream: stream)
+        environment.work.job({ writer.abandonBackup() }, done: done)
+    }
+}

@@ -1,0 +1,130 @@
+import Bytes
+import Channels
+import Custody
+import Dispatching
+import Model
+import Planning
+import Seams
+import Store
+import Wire
+
+/// The cores that only a leader runs, for one term: dispatcher, planner and reconciler.
+package final class Leading {
+    package private(set) var dispatcher: Dispatcher
+    unowned let manager: Manager
+    let environment: any Environment
+    var reconciler = Reconciler()
+    let reconcilerEffects = EffectQueue<Reconciler.Effect>()
+    private var planner: Planner
+    private var pacer = PlanPacer()
+    /// The channels on which agents have spoken in this term.
+    var sessionPorts: [ChannelID: Port] = [:]
+    private(set) var isStopped = false
+    /// Whether a failure to found the cluster was logged; it is tried again twice a second.
+    var hasLoggedBootstrap = false
+
+    private(set) lazy var dispatcherAlarm = Alarm(environment.time, wake: { [unowned self] in stepDispatcher(.wake) })
+    private lazy var plannerAlarm = Alarm(
+        environment.time, wake: { [unowned self] in stepPacer(.wake) },
+        endTurn: { [unowned self] in stepPacer(.turnEnded) })
+
+    init(_ manager: Manager) {
+        self.manager = manager
+        environment = manager.environment
+        dispatcher = Dispatcher(
+            lease: (manager.store.cluster?.spec ?? ClusterSpec()).effectiveLease, store: manager.store, at: manager.now,
+            generator: SplitMix(seed: environment.time.random()), caution: environment.caution)
+        planner = Self.makePlanner(environment)
+    }
+
+    func startLeading() {
+        stepDispatcher(.flush)
+        stepPacer(.changed)
+        tickDuties()
+    }
+
+    func stopLeading() {
+        isStopped = true
+        // Every agent with a session here must look for the next leader.
+        let redirect = Redirect { $0.managers = manager.store.managerAddresses }
+        for channel in sessionPorts.keys.sorted() { sessionPorts[channel]?.sendFrame(.redirect, redirect.encoded()) }
+        sessionPorts = [:]
+    }
+
+    func tickDuties() {
+        dispatcher.excusePause(at: manager.now)
+        stepReconciler(.tick)
+    }
+
+    /// Tells dispatcher and planner of one entry's changes.
+    func storeChanged(_ changes: [Change]) {
+        var nodes: [NodeID] = []
+        var concernsPlanner = false
+        for change in changes {
+            switch change.object {
+            case .secret(let secret): stepDispatcher(.secretChanged(secret))
+            // Sent with the entry's other changes, so that a task sees them together.
+            case .config(let config): nodes += manager.store.tasks(using: config).map(\.nodeID)
+            case .task:
+                if change.node != .none { nodes.append(change.node) }
+                concernsPlanner = true
+            case .node(let node):
+                // A node that is back is sent its tasks now.
+                nodes.append(node)
+                concernsPlanner = true
+            case .service: concernsPlanner = true
+            case .cluster: break
+            }
+        }
+        if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
+        if concernsPlanner { stepPacer(.changed) }
+    }
+
+    func stepDispatcher(_ event: Dispatcher.Event) {
+        guard !isStopped else { return }
+        if case .wake = event { dispatcher.excusePause(at: manager.now) }
+        let effects = dispatcher.step(event, store: manager.store, at: manager.now, time: manager.wallClock)
+        for effect in effects { carryOut(effect) }
+    }
+
+    /// Proposes a command of the cluster itself.
+    ///
+    /// - Parameter done: gets the refusal of the log or of the store, or `nil`; not called after this term.
+    func proposeCommand(_ command: Command, done: @escaping (Leading, Failure?) -> Void) {
+        manager.member.proposeEntry(Proposal(command, at: manager.wallClock)) { [weak self] result in
+            guard let self, !isStopped else { return }
+            done(self, result.failure ?? (try? result.get())?.outcome.failure)
+        }
+    }
+}
+
+// MARK: - Planning
+
+extension Leading {
+    private static func makePlanner(_ environment: any Environment) -> Planner {
+        Planner(generator: SplitMix(seed: environment.time.random()), caution: environment.caution)
+    }
+
+    func stepPacer(_ event: PlanPacer.Event) {
+        guard !isStopped else { return }
+        for effect in pacer.step(event, at: manager.now, time: manager.wallClock) {
+            switch effect {
+            case .awaitEndOfTurn: plannerAlarm.awaitEndOfTurn()
+            case .wakeAt(let moment): plannerAlarm.wakeAt(moment)
+            case .plan(let isAfterClockJump):
+                if isAfterClockJump { planner = Self.makePlanner(environment) }
+                environment.caution.performUnlessOmitted(Duty(.planning), makePlan)
+            }
+        }
+    }
+
+    private func makePlan() {
+        guard manager.store.cluster != nil, !dispatcher.awaitsNode(manager.store) else { return stepPacer(.postponed) }
+        let plan = planner.plan(
+            manager.store, observed: dispatcher.observed, news: dispatcher.takeChangedTasks(), at: manager.wallClock)
+        stepPacer(.planned(plan))
+        guard !plan.isEmpty else { return }
+        let command = ChangeTasks { ($0.changes, $0.updates, $0.pins) = (plan.changes, plan.updates, plan.pins) }
+        proposeCommand(.changeTasks(command)) { $0.stepPacer(.proposalEnded(isApplied: $1 == nil)) }
+    }
+}

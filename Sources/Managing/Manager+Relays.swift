@@ -1,0 +1,41 @@
+import Channels
+import Model
+import Relaying
+
+// MARK: - Streams through this manager
+
+extension Manager {
+    package func openRelay(_ opening: StreamOpening, on stream: UInt32, from port: Port) {
+        guard port.isOpen else { return }
+        registerPort(port)
+        stepRelays(.opened(opening, on: port.streamAddress(stream), byClient: port.sender == .client))
+    }
+
+    package func isRelaying(_ stream: UInt32, of port: Port) -> Bool { relays.carries(port.streamAddress(stream)) }
+
+    package func relayFrame(_ frame: FramedMessage, from port: Port) { stepRelays(.received(frame, from: port.number)) }
+
+    func stepRelays(_ event: Relays.Event) { relayEffects.runEffects(relays.step(event, self), by: carryOut) }
+
+    private func carryOut(_ effect: Relays.Effect) {
+        switch effect {
+        case .send(let message, let channel):
+            guard let port = ports[channel], port.isOpen else { return message.wipeSecret() }
+            port.sendMessage(message)
+        case .connect(let dial, let channel):
+            guard let control = ports[channel] else { return stepRelays(.connected(dial, nil)) }
+            control.openBulkPort { [weak self] bulk in
+                guard let bulk, bulk.isOpen else { return self?.stepRelays(.connected(dial, nil)) ?? () }
+                self?.registerPort(bulk)
+                self?.stepRelays(.connected(dial, bulk.streamAddress(bulk.openStream())))
+            }
+        case .returnCredit(let bytes, let stream): ports[stream.channel]?.returnCredit(bytes, of: stream.stream)
+        case .closeStream(let stream): ports[stream.channel]?.closeStream(stream.stream)
+        case .finishStream(let stream):
+            if heldBytes(of: stream) == 0 { ports[stream.channel]?.closeStream(stream.stream) }
+        case .discard(let message): message.wipeSecret()
+        case .awaitEndOfTurn: relayAlarm.awaitEndOfTurn()
+        case .wakeAt(let moment): relayAlarm.wakeAt(moment)
+        }
+    }
+}

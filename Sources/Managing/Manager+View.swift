@@ -1,0 +1,49 @@
+import Bytes
+import Channels
+import ClientAPI
+import Custody
+import Dispatching
+import Model
+import Raft
+import Seams
+import Store
+
+extension Manager: RequestView {
+    package var store: ReplicatedStore { member.store }
+    package var now: Moment { environment.time.now }
+    package var wallClock: Timestamp { environment.time.wallClock }
+
+    package var isLeading: Bool { leading != nil }
+    package var leader: NodeID? { member.store.nodeID(of: member.leader) }
+    /// A manager that may not stand for election remembers a leader that is long gone.
+    package var isLed: Bool { leader != nil && member.consensus.hearsLeader }
+    package var members: Configuration { member.consensus.configuration }
+    package var hasRoom: Bool { member.consensus.hasRoom }
+    package func isCaughtUp(_ other: MemberID) -> Bool { member.consensus.isCaughtUp(other) }
+
+    package var linkedManagers: [NodeID] { links.managerPeers.filter(\.isOpen).map(\.node) }
+
+    package func link(to node: NodeID) -> ChannelID? { links.peers[node].flatMap { $0.isOpen ? $0.number : nil } }
+
+    package func backlog(of channel: ChannelID) -> Backlog? {
+        guard let port = ports[channel], port.isOpen else { return nil }
+        return Backlog(isFull: port.isFull, isCongested: port.isCongested)
+    }
+
+    package func heldBytes(of stream: StreamAddress) -> Int { ports[stream.channel]?.heldBytes(of: stream.stream) ?? 0 }
+
+    package func presence(of node: NodeID) -> Presence { leading?.dispatcher.presence(of: node) ?? .awaited }
+    package func sessionChannel(of node: NodeID) -> ChannelID? { leading?.dispatcher.channel(of: node) }
+    package func observedStatus(of task: TaskID) -> TaskStatus? { leading?.dispatcher.observed[task] }
+
+    package func digest(of request: Request) -> Bytes { keys.digest(of: request) }
+
+    package var observations: Observations {
+        var observed = Observations()
+        observed.leader = leader ?? .none
+        observed.tasks = leading?.dispatcher.observed ?? [:]
+        observed.held = leading?.dispatcher.held ?? [:]
+        observed.reachable = Set(links.peers.filter(\.value.isOpen).keys).union([identity.nodeID])
+        return observed
+    }
+}

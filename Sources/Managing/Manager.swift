@@ -1,0 +1,248 @@
+import Channels
+import ClientAPI
+import Custody
+import Identity
+import Logging
+import Model
+import Raft
+import Relaying
+import Sealing
+import Seams
+import Segments
+import Store
+import Wire
+
+/// The node that a manager is part of.
+package protocol ManagerHost: AnyObject {
+    /// The managers that this node last heard of, also through its agent while its own table was behind.
+    var knownManagers: [ManagerAddress] { get }
+    func rememberManagers(_ managers: [ManagerAddress])
+    /// Writes the keyring to the state directory, durably.
+    func saveKeyring(_ keyring: Keyring) throws(SystemError)
+    /// Ends the process, which can't go on.
+    func haltProcess(_ failure: Failure)
+}
+
+/// A manager: carries out the effects of its cores, and is the `ManagerView` that they read.
+///
+/// Each core has an extension with one function that steps it and one `switch` over its effects.
+package final class Manager {
+    package let identity: NodeIdentity
+    package let keys: ManagerKeys
+    package let member: Member
+    package weak var host: (any ManagerHost)?
+    /// The availability that a founder's first row gets.
+    package var foundingAvailability = Availability.active
+    /// Exists while this manager leads and has applied everything that was committed before.
+    package private(set) var leading: Leading?
+    let environment: any Environment
+    let logger: Logger
+    let links: Links
+    let stateDirectory: String
+    let sizes: LogSizes
+    /// The program's version, for people.
+    let version: String
+
+    var requests: RequestBook
+    var relays = Relays()
+    var watchers = EventWatchers()
+    var enrolment: Enrolment
+    private var dialler = ManagerDialler()
+
+    let requestEffects = EffectQueue<RequestBook.Effect>()
+    let relayEffects = EffectQueue<Relays.Effect>()
+    private(set) lazy var requestAlarm = Alarm(
+        environment.time, wake: { [unowned self] in stepRequests(.tick) }, endTurn: { [unowned self] in sealValues() })
+    private(set) lazy var relayAlarm = Alarm(
+        environment.time, wake: { [unowned self] in stepRelays(.wake) },
+        endTurn: { [unowned self] in stepRelays(.turnEnded) })
+    private(set) lazy var watcherAlarm = Alarm(environment.time, wake: { [unowned self] in stepWatchers(.wake) })
+    private lazy var tickAlarm = Alarm(environment.time, wake: { [unowned self] in tickCores() })
+
+    /// The open channels that cores may name.
+    private(set) var ports: [ChannelID: Port] = [:]
+    /// The values of this turn that wait to be sealed.
+    var unsealed: [(number: RequestBook.Number, plan: Gateway.Planned)] = []
+    /// Backups that clients are being sent.
+    var backupsUnderWay = 0
+    private var schedule: BackupSchedule?
+    /// Whether the keys in memory are also on disk.
+    var isKeyringStored = true
+    private var isStopped = false
+    /// The store's time and last member when this manager began to lead; `nil`: it has had other members since.
+    private var knownAlone: (time: Timestamp, lastMember: MemberID)?
+
+    /// How often duties are held against the state, and waiting requests are tried again.
+    private static let tickInterval = Duration.milliseconds(100)
+
+    /// Recovers the member from the state directory.
+    ///
+    /// - Parameter backups: `nil`: this manager stores none by itself.
+    /// - Throws: `Failure` of code `integrity` for a keyring or a log that can't be used.
+    package init(
+        environment: any Environment, logger: Logger, identity: NodeIdentity, keyring: Keyring, stateDirectory: String,
+        links: Links, version: String = "", sizes: LogSizes = LogSizes(), backups: BackupPlan? = nil
+    ) throws(Failure) {
+        self.environment = environment
+        self.logger = logger
+        self.identity = identity
+        self.stateDirectory = stateDirectory
+        self.links = links
+        self.version = version
+        self.sizes = sizes
+        requests = RequestBook(generator: environment.makeGenerator())
+        enrolment = Enrolment(generator: environment.makeGenerator())
+        keys = try ManagerKeys(identity: identity, keyring: keyring)
+        guard keyring.logKeys.contains(where: { $0.key != nil }) else {
+            throw Failure(.integrity, "the keyring has no log key")
+        }
+        // A manager that knows no other one has nobody to wait for, also when its log no longer says so.
+        let knowsOthers = identity.managers.contains { $0.nodeID != identity.nodeID }
+        member = try Member.open(
+            environment: environment, logger: logger, identity: LogIdentity(identity), keys: LogKeys(keyring),
+            stateDirectory: stateDirectory, founding: knowsOthers ? nil : Configuration(voters: [identity.member]),
+            hasBegun: identity.hasLog, segmentBytes: sizes.segmentBytes)
+        member.events = self
+        schedule = backups.map { BackupSchedule(self, $0) }
+    }
+
+    package func startManager() {
+        member.startTicking()
+        if isLastManager { member.campaign() }
+        tickCores()
+        schedule?.scheduleBackup()
+    }
+
+    /// - Parameter done: called when the log's thread has finished.
+    package func stopManager(_ done: @escaping () -> Void) {
+        isStopped = true
+        schedule?.stopSchedule()
+        stopLeading()
+        member.stopMember(done)
+        stepRequests(.stopping)
+    }
+
+    private func tickCores() {
+        guard !isStopped else { return }
+        tickAlarm.wakeAt(now + Self.tickInterval)
+        let linked = links.managerPeers.map(\.address)
+        for manager in dialler.dueManagers(remembered: host?.knownManagers ?? [], linkedAddresses: linked, self) {
+            links.dialNode(manager.nodeID, manager.address)
+        }
+        // A snapshot changes rows without an entry for each.
+        if isLed { links.recheckAll() }
+        if members.members.count > 1 { knownAlone = nil }
+        leadIfReady()
+        leading?.tickDuties()
+        stepRequests(.tick)
+    }
+
+    /// The leader's duties begin once an entry of its term is committed and applied: then the store is up to date.
+    private func leadIfReady() {
+        guard leading == nil, !isStopped, member.consensus.hasCommittedOwnTerm, store.term == member.consensus.term
+        else { return }
+        // A manager that was started from an old copy of its state gets the keys from another leader.
+        guard keys.cluster != nil else { return member.transferLeadership(to: nil) }
+        knownAlone = store.cluster.map { (store.time, $0.lastMember) }
+        leading = Leading(self)
+        leading?.startLeading()
+    }
+
+    private func stopLeading() {
+        leading?.stopLeading()
+        leading = nil
+    }
+}
+
+// MARK: - Channels
+
+extension Manager {
+    /// Lets the cores name a port until it closes.
+    func registerPort(_ port: Port) {
+        if port.isOpen, ports[port.number] == nil { ports[port.number] = port }
+    }
+
+    package func linkOpened(_ peer: Peer) {
+        guard peer.role == .manager else { return }
+        registerPort(peer)
+        // The other manager first learns how far its log once went: that exposes a start from an old copy.
+        if peer.parameters.member != .none { member.memberReached(peer.parameters.member) }
+    }
+
+    package func portClosed(_ port: Port) {
+        ports[port.number] = nil
+        stepRelays(.channelClosed(port.number))
+        member.transfers.streamsClosed(port)
+        if port.isBulk { return }
+        leading?.portClosed(port)
+        stepRequests(.channelClosed(port.number))
+        if let row = store.node(port.node), row.member != .none { member.memberUnreachable(row.member) }
+    }
+
+    /// A manager of this cluster that has no row here was refused.
+    ///
+    /// If it joined after everything that this manager knew when it began to lead alone, this manager was started from
+    /// an old copy of its state. It would lead a second cluster, and lose every change made there. Member numbers only
+    /// grow, and the certificate's time is signed.
+    package func managerTurnedAway(_ other: CertifiedNode, member: MemberID) {
+        guard let knownAlone, member > knownAlone.lastMember, other.issuedAt > knownAlone.time.seconds,
+            ReplicatedStore.areOfSameFounding(member, identity.member)
+        else { return }
+        haltProcess(Failure(missing: other.nodeID, fromCopy: stateDirectory))
+    }
+
+    /// A member's link: by the node table, or, before that has the member, by the peer's own claim.
+    private func peer(of member: MemberID) -> Peer? {
+        if let row = store.node(of: member) { return links.peers[row.id] }
+        return links.managerPeers.first { $0.parameters.member == member }
+    }
+}
+
+// MARK: - The member's events
+
+extension Manager: MemberEvents {
+    package func sendRaftMessage(_ message: RaftMessage) {
+        guard let peer = peer(of: message.to) else { return member.memberUnreachable(message.to) }
+        peer.sendFrame(.raft, message.encoded())
+    }
+
+    package func openSnapshotChannel(to member: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
+        guard let peer = peer(of: member) else { return done(nil) }
+        peer.openBulkPort { done($0) }
+    }
+
+    package func entryApplied(_ applied: Applied) {
+        for change in applied.changes {
+            guard case .node(let node) = change.object else { continue }
+            links.recheck(node)
+            rememberManagers()
+        }
+        leading?.storeChanged(applied.changes)
+        leadIfReady()
+        stepWatchers(.storeChanged)
+    }
+
+    package func storeRestored() {
+        rememberManagers()
+        stepWatchers(.storeChanged)
+    }
+
+    /// Entries that are applied again after a start, or are from before this node joined, are older than its own list.
+    private func rememberManagers() {
+        guard member.leader != .none, store.node(identity.nodeID) != nil else { return }
+        host?.rememberManagers(store.managerAddresses)
+    }
+
+    package func roleChanged(_ role: Consensus.Role, _ term: Term, leader: MemberID) {
+        if role == .leader {
+            logger.info("member \(identity.member) leads term \(term)", ["term": "\(term)"])
+        } else if leading != nil {
+            logger.info("member \(identity.member) no longer leads", ["term": "\(term)"])
+            stopLeading()
+        }
+        stepRequests(.leaderChanged)
+        leadIfReady()
+    }
+
+    package func haltProcess(_ failure: Failure) { host?.haltProcess(failure) }
+}

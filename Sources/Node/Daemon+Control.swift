@@ -1,0 +1,89 @@
+import Bytes
+import Channels
+import Link
+import Managing
+import Model
+import Seams
+import Store
+import Wire
+
+// MARK: - The control socket
+
+extension Daemon {
+    func acceptClient(_ connection: any Connection) {
+        var parameters = LinkParameters()
+        parameters.version = 1
+        parameters.maxFrame = UInt32(Limits.frameBytes)
+        parameters.window = UInt32(Limits.initialCredit)
+        parameters.software = "conclaved \(version)"
+        let peer = Peer(control: connection, environment: environment, parameters: parameters)
+        clients[peer.number] = peer
+        peer.onMessage = { [weak self, weak peer] message in
+            guard let self, let peer else { return }
+            FrameRouter(daemon: self, manager: currentManager).routeFrame(message, from: peer)
+        }
+        peer.onClosed = { [weak self, weak peer] in
+            guard let self, let peer else { return }
+            clients[peer.number] = nil
+            restoring?.senderClosed(peer)
+            currentManager?.portClosed(peer)
+        }
+    }
+
+    var notManager: Failure {
+        guard case .inside = phase else {
+            return Failure(
+                .denied, "This node is not a swarm manager.",
+                try: "\"conclave swarm init\" or \"conclave swarm join\" to connect this node to a swarm")
+        }
+        return Failure(
+            .denied,
+            "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. Please run "
+                + "this command on a manager node.")
+    }
+
+    /// Answers the requests that concern this process, and passes all others to its manager.
+    func receiveRequest(_ request: Request, on stream: UInt32, from port: Port) {
+        func answer(_ result: Result<Reply, Failure>) {
+            do throws(Failure) { port.sendReply(try result.get(), stream: stream) } catch {
+                port.sendReply(Reply(failure: error), stream: stream)
+            }
+        }
+        switch request.operation {
+        case .initCluster(let wish): foundCluster(wish, answer)
+        case .joinCluster(let wish): joinCluster(wish, within: request.effectiveTimeout, answer)
+        case .leaveCluster(let wish): leaveCluster(wish, answer)
+        case .restoreCluster(let wish): restoreCluster(wish, from: port, stream: stream, answer)
+        case .getStatus(let get) where get.local || currentManager == nil:
+            answer(.success(Reply { $0.result = .status(localStatus()) }))
+        default:
+            guard let manager = currentManager else { return answer(.failure(notManager)) }
+            manager.receiveRequest(request, on: stream, from: port)
+        }
+    }
+
+    private func localStatus() -> ClusterStatus {
+        var status = ClusterStatus()
+        if case .inside(let node) = phase {
+            status.nodeID = node.identity.nodeID
+            status.clusterID = node.identity.clusterID
+            status.role = node.manager == nil ? .worker : .manager
+            status.state = node.agentStatus
+            status.address = node.identity.address
+            status.certificateEnd = node.certificateEnd
+            if let manager = node.manager {
+                status = manager.addingOwnStatus(to: status)
+            } else {
+                status.careful = environment.caution.notices(of: node.identity.name, nil)
+            }
+        } else if case .entering = phase {
+            status.state = joining == nil ? "being restored from a backup" : "joining a swarm"
+        } else if case .leaving = phase {
+            status.state = "leaving its swarm; its tasks are being stopped"
+        }
+        status.name = settings.name
+        status.version = version
+        status.memoryLocked = SecretArena.shared.isLocked
+        return status
+    }
+}

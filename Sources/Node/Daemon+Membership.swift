@@ -1,0 +1,357 @@
+import Bytes
+import Channels
+import Custody
+import Identity
+import Logging
+import Managing
+import Model
+import NodeAgent
+import Sealing
+import Seams
+import Store
+import Wire
+
+// MARK: - Coming in and going out
+
+extension Daemon {
+    /// Why this node can't enter a cluster; it is not outside of one.
+    private var obstacle: Failure {
+        if case .entering = phase {
+            return Failure(
+                .conflict, "This node is already entering a swarm.",
+                why: "it is joining one, or a backup is being restored here", try: "again in a minute")
+        }
+        if case .leaving = phase { return alreadyLeaving }
+        return Failure(
+            .conflict, "This node is already part of a swarm.",
+            try: currentManager == nil
+                ? "\"conclave swarm leave\" to leave this swarm and join another one"
+                : "\"conclave status\". Leaving would erase this manager's copy of the cluster's state")
+    }
+
+    /// How this manager goes on alone; the lock of its state directory must be free for it.
+    private var recovery: String {
+        "stop conclaved, then conclaved recover --force-new-cluster --state-dir \(state.path)"
+    }
+
+    private var alreadyLeaving: Failure {
+        Failure(
+            .conflict, "This node is leaving its swarm already", why: "its tasks are being stopped",
+            try: "wait until \"conclave status\" shows that it has left")
+    }
+
+    /// What this node is called: as asked, or as flagged.
+    private func nodeName(_ wish: String) throws(Failure) -> String {
+        let name = wish.isEmpty ? settings.name : wish
+        try Admission.checkNodeName(name: name)
+        return name
+    }
+
+    /// Where others reach this node: as asked, as flagged, or by `Advertising`.
+    ///
+    /// - Parameter manager: the address that the node joins at; its route decides between several addresses.
+    func advertised(_ wish: String, toward manager: String? = nil) throws(Failure) -> Advertising.Choice {
+        guard case .tcp(let listenHost, let listenPort)? = port?.address else {
+            throw Failure(.unspecified, "this daemon has no TCP port")
+        }
+        let target = manager.flatMap { SocketAddress($0, defaultPort: listenPort) }.flatMap { $0.isLoopback ? nil : $0 }
+        // Addresses that are reserved for documentation have no route but the default one.
+        let places = [target?.host, "203.0.113.1", "2001:db8::1"].compactMap(\.self)
+        let advertising = Advertising(
+            listenHost: listenHost, listenPort: listenPort, own: environment.network.addresses(),
+            routed: places.compactMap(environment.network.source).first)
+        var choice = try advertising.chooseAddress(wish.isEmpty ? settings.advertise : wish)
+        if !settings.advertise.isEmpty, (try? advertising.chooseAddress(settings.advertise))?.address != choice.address
+        {
+            choice.warning =
+                "conclaved runs with --advertise \(settings.advertise), and the only manager of a cluster moves to that "
+                + "address at its next start; remove that option to stay at \(choice.address)"
+        }
+        return choice
+    }
+
+    /// The identity with the address of `--advertise`, if this node is the only manager: no other manager has to be told.
+    func readdressed(_ identity: NodeIdentity) throws(Failure) -> NodeIdentity {
+        guard !settings.advertise.isEmpty, let flagged = try? advertised(""), flagged.address != identity.address else {
+            return identity
+        }
+        guard identity.member != .none, identity.managers.allSatisfy({ $0.nodeID == identity.nodeID }) else {
+            logger.warning(
+                "--advertise is not used: the cluster keeps the address that this node joined with",
+                ["address": identity.address])
+            return identity
+        }
+        var moved = identity
+        moved.address = flagged.address
+        moved.managers = []
+        do throws(SystemError) { try state.save(moved) } catch {
+            throw StateDirectory.unwritable(error)
+        }
+        logger.info("this manager has a new address", ["address": moved.address, "before": identity.address])
+        if !flagged.warning.isEmpty { logger.warning(flagged.warning) }
+        return moved
+    }
+
+    func foundCluster(_ wish: InitCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        guard case .outside = phase else { return done(.failure(obstacle)) }
+        do throws(Failure) {
+            let choice = try advertised(wish.advertise)
+            var generator = environment.makeGenerator()
+            let (identity, keyring) = Founding.foundCluster(
+                name: try nodeName(wish.name), address: choice.address, at: environment.time.wallClock,
+                from: &generator)
+            try state.createNode(identity, keyring)
+            try enterCluster(identity, keyring)
+            currentManager?.foundingAvailability = wish.availability.effective
+            awaitCluster(until: environment.time.now + .seconds(10), Self.addingWarning(choice.warning, to: done))
+        } catch {
+            stayOutside(error, done)
+        }
+    }
+
+    private static func addingWarning(
+        _ warning: String, to done: @escaping (Result<Reply, Failure>) -> Void
+    ) -> (Result<Reply, Failure>) -> Void {
+        { result in
+            guard case .success(var reply) = result else { return done(result) }
+            reply.warning = warning
+            done(.success(reply))
+        }
+    }
+
+    /// The reply waits for the first command to be applied: only then is the cluster there.
+    private func awaitCluster(until deadline: Moment, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        guard let manager = currentManager else {
+            return done(.failure(Failure(.unspecified, "the node stopped while the cluster was being created")))
+        }
+        if manager.store.cluster != nil, manager.leading != nil {
+            do throws(Failure) {
+                var joined = Joined()
+                joined.nodeID = manager.identity.nodeID
+                joined.role = .manager
+                joined.workerToken = try manager.shownToken(.worker)
+                var reply = Reply()
+                reply.result = .joined(joined)
+                done(.success(reply))
+            } catch {
+                done(.failure(error))
+            }
+            return
+        }
+        guard environment.time.now < deadline else {
+            return done(.failure(Failure(.timedOut, "the cluster was not created in time", try: "conclave status")))
+        }
+        environment.time.after(.milliseconds(5)) { [weak self] in self?.awaitCluster(until: deadline, done) }
+    }
+
+    /// Begins a cluster from the backup that follows on the same stream.
+    func restoreCluster(
+        _ wish: RestoreCluster, from port: Port, stream: UInt32, _ done: @escaping (Result<Reply, Failure>) -> Void
+    ) {
+        guard case .outside = phase else {
+            var failure = obstacle
+            if case .inside = phase {
+                failure.why = "a restore creates a new cluster, so it needs a node that is not part of one"
+                failure.advice =
+                    currentManager == nil
+                    ? "conclave swarm leave, or another host"
+                    : "another host. To continue with this manager's own state: \(recovery). \"conclave swarm leave --force\" "
+                        + "erases it"
+            }
+            return done(.failure(failure))
+        }
+        do throws(Failure) {
+            guard let key = wish.key, key.count == 32 else { throw Failure(.invalid, "a key of 32 bytes is needed") }
+            let choice = try advertised(wish.advertise)
+            let place = Restoring.Place(
+                name: try nodeName(wish.name), address: choice.address,
+                availability: wish.availability.effective, state: state.path)
+            phase = .entering
+            restoring = Restoring(key, place, from: port, stream: stream, environment: environment) {
+                [weak self] outcome in self?.restoreEnded(outcome, Self.addingWarning(choice.warning, to: done))
+            }
+        } catch {
+            done(.failure(error))
+        }
+    }
+
+    private func restoreEnded(_ outcome: Restoring.Outcome, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        restoring = nil
+        do throws(Failure) {
+            let (identity, keyring) = try outcome.get()
+            try state.createNode(identity, keyring)
+            try enterCluster(identity, keyring)
+            logger.info("the cluster was restored from a backup", ["cluster": identity.clusterID.description])
+            awaitCluster(until: environment.time.now + .seconds(30), done)
+        } catch {
+            stayOutside(error, done)
+        }
+    }
+
+    /// Whoever was told that it failed must not find the node in a cluster after its next start.
+    private func stayOutside(_ failure: Failure, _ done: (Result<Reply, Failure>) -> Void) {
+        phase = .outside
+        try? state.discardNode()
+        done(.failure(failure))
+    }
+
+    func joinCluster(_ wish: JoinCluster, within timeout: Duration, _ done: @escaping (Result<Reply, Failure>) -> Void)
+    {
+        guard case .outside = phase else { return done(.failure(obstacle)) }
+        do throws(Failure) {
+            guard let text = wish.token else { throw Failure(.invalid, "a join token is needed", try: "--token") }
+            let token: JoinSecret
+            do throws(IdentityError) {
+                token = try text.lend { (text) throws(IdentityError) in try JoinSecret(parsing: text) }
+            } catch {
+                throw Failure(.invalid, "invalid join token", why: "\(error)")
+            }
+            guard !wish.managers.isEmpty else {
+                throw Failure(
+                    .invalid, "the address of a manager is needed", try: "conclave swarm join --token … HOST:PORT")
+            }
+            let choice = try advertised(wish.advertise, toward: wish.managers[0])
+            // Nobody dials a worker, so its address can't be wrong.
+            let done = Self.addingWarning(token.role == .manager ? choice.warning : "", to: done)
+            let deadline = environment.time.now + timeout
+            let name = try nodeName(wish.name)
+            let parts = makeParts()
+            // A row that the cluster has made for nothing would keep this name from the next attempt.
+            try state.checkRoom(logBytes: token.role == .manager ? 2 * parts.logSizes.segmentBytes : 0)
+            phase = .entering
+            var enrol = Enrol { ($0.name, $0.address, $0.availability) = (name, choice.address, wish.availability) }
+            enrol.description = NodeFacts.describe(
+                files: environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: version)
+            var generator = environment.makeGenerator()
+            let applicant = Applicant(enrol, token: token, from: &generator)
+            let joining = Joining(applicant, managers: wish.managers, environment: environment) { [weak self] outcome in
+                self?.joinEnded(outcome, until: deadline, done)
+            }
+            self.joining = joining
+            joining.startJoining(within: timeout)
+        } catch {
+            done(.failure(error))
+        }
+    }
+
+    private func joinEnded(
+        _ outcome: Joining.Outcome, until deadline: Moment, _ done: @escaping (Result<Reply, Failure>) -> Void
+    ) {
+        joining = nil
+        do throws(Failure) {
+            let (identity, keyring) = try outcome.get()
+            try state.createNode(identity, keyring)
+            try enterCluster(identity, keyring)
+            awaitSession(since: environment.time.now, until: deadline, done)
+        } catch {
+            stayOutside(error, done)
+        }
+    }
+
+    /// How long a joiner goes on dialling a manager that it can't reach before it says so.
+    private static let dialPatience = Duration.seconds(10)
+
+    /// A joiner dials the addresses that the managers advertise, not the one that it joined at: only a session shows that
+    /// it is of use. Without one it stays a member, since the cluster has its row and may be about to answer.
+    private func awaitSession(since: Moment, until deadline: Moment, _ done: @escaping (Result<Reply, Failure>) -> Void)
+    {
+        guard let node else { return done(.failure(Failure(.unspecified, "the node stopped while it was joining"))) }
+        if node.hasSession, node.manager?.isLed != false {
+            var joined = Joined()
+            joined.nodeID = node.identity.nodeID
+            joined.role = node.manager == nil ? .worker : .manager
+            var reply = Reply()
+            reply.result = .joined(joined)
+            return done(.success(reply))
+        }
+        let (now, isCutOff) = (environment.time.now, !node.dialFailures.isEmpty)
+        guard now < deadline, !isCutOff || now - since < Self.dialPatience else {
+            return done(
+                .failure(
+                    Failure(
+                        isCutOff ? .unavailable : .timedOut,
+                        "the cluster accepted this node, but the node has not heard from the leader",
+                        why: node.whyLeaderless,
+                        try: (isCutOff
+                            ? "make the address that each manager advertises reachable from this host; " : "")
+                            + "the node keeps trying, and \"conclave status\" shows its state")))
+        }
+        environment.time.after(.milliseconds(10)) { [weak self] in
+            self?.awaitSession(since: since, until: deadline, done)
+        }
+    }
+
+    func leaveCluster(_ wish: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        if case .leaving = phase { return done(.failure(alreadyLeaving)) }
+        guard case .inside(let node) = phase else {
+            return done(.failure(Failure(.denied, "This node is not part of a swarm")))
+        }
+        guard let manager = node.manager else { return stopAndDiscard(node, done) }
+        guard !node.isResigning else {
+            return done(.failure(Failure(.conflict, "This node is leaving its swarm already")))
+        }
+        if manager.isLastManager {
+            guard wish.force else {
+                return done(
+                    .failure(attemptsToLeave("Removing the last manager erases all current state of the swarm.")))
+            }
+            return stopAndDiscard(node, done)
+        }
+        node.isResigning = true
+        let limit = wish.force ? Self.resignForced : Self.resign
+        manager.submitRequest(.leaveCluster(LeaveCluster()), within: limit) { [weak self] failure in
+            self?.node?.isResigning = false
+            guard let self, case .inside(let node) = phase else { return }
+            if let failure {
+                guard wish.force else {
+                    var refusal = failure
+                    refusal.code = .conflict
+                    refusal.message = "this manager can't leave safely: \(failure.message)"
+                    if failure.code == .unavailable {
+                        refusal.why =
+                            "too few managers answer, though they may still act on the request later. If they have removed this "
+                            + "manager already, \"conclave swarm leave --force\" is right"
+                        refusal.advice =
+                            "again when more than half of the managers are online. If they are lost for good, continue "
+                            + "with this manager's state: \(recovery). \"conclave swarm leave --force\" erases that state"
+                    }
+                    return done(.failure(refusal))
+                }
+                logger.warning(
+                    "this manager leaves while the others still count it in the quorum", ["why": failure.message])
+            }
+            stopAndDiscard(node, done)
+        }
+    }
+
+    /// How long the others are asked to count this manager no more.
+    private static let resign = Duration.seconds(10)
+    private static let resignForced = Duration.seconds(3)
+
+    private func attemptsToLeave(_ consequence: String) -> Failure {
+        Failure(
+            .conflict,
+            "You are attempting to leave the swarm on a node that is participating as a manager. \(consequence) "
+                + "Use `--force` to ignore this message.")
+    }
+
+    private func stopAndDiscard(_ node: LocalNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        phase = .leaving
+        node.leaveCluster { [weak self] in
+            guard let self else { return }
+            phase = .outside
+            do throws(SystemError) {
+                try state.discardNode()
+            } catch {
+                logger.error("the node's state can't be removed: \(error)")
+                return done(
+                    .failure(
+                        Failure(
+                            .unspecified, "the node left its cluster, but its state can't be removed", why: "\(error)",
+                            try: "remove \(state.path) before the daemon starts again, or it is back in that cluster")))
+            }
+            logger.info("node \(settings.name) left its cluster")
+            done(.success(Reply()))
+        }
+    }
+}

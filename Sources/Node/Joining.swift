@@ -1,0 +1,105 @@
+import Bytes
+import Channels
+import Custody
+import Glibc
+import Identity
+import Link
+import Model
+import Primitives
+import Sealing
+import Seams
+import Wire
+
+/// Carries out a `JoinAttempt`: dials, runs the handshake as its `Applicant`, and passes the answer on.
+final class Joining {
+    /// The first contents of the node's state directory.
+    typealias Outcome = Result<(NodeIdentity, Keyring), Failure>
+
+    private let environment: any Environment
+    private let applicant: Applicant
+    private var attempt: JoinAttempt
+    private let done: (Outcome) -> Void
+    private var peer: Peer?
+    /// A connection that was just made and has no handshake yet.
+    private var fresh: (any Connection)?
+    /// The root key that the last manager proved.
+    private var rootKey = Bytes()
+
+    init(_ applicant: Applicant, managers: [String], environment: any Environment, done: @escaping (Outcome) -> Void) {
+        self.environment = environment
+        self.applicant = applicant
+        self.done = done
+        attempt = JoinAttempt(managers: managers, role: applicant.token.role)
+    }
+
+    func startJoining(within timeout: Duration) {
+        stepAttempt(.timedOut, after: timeout)
+        stepAttempt(.wake)
+    }
+
+    private func stepAttempt(_ event: JoinAttempt.Event, after delay: Duration) {
+        environment.time.after(delay) { [weak self] in self?.stepAttempt(event) }
+    }
+
+    private func stepAttempt(_ event: JoinAttempt.Event) {
+        for effect in attempt.step(event) {
+            switch effect {
+            case .dial(let address):
+                environment.network.connect(address, timeout: Links.dialTimeout, done: dialEnded)
+            case .greet: if let connection = fresh.take() { greetManager(over: connection) }
+            case .hangUp: peer?.closeChannel()
+            case .wakeAfter(let delay): stepAttempt(.wake, after: delay)
+            case .finish(let answer):
+                done(answer.map { applicant.makeNode(from: $0, rootKey: rootKey, at: environment.time.wallClock) })
+            }
+        }
+    }
+
+    private func dialEnded(_ result: Result<any Connection, SystemError>) {
+        switch result {
+        case .failure(let error): stepAttempt(.dialFailed(error.detail, isReset: error.code == ECONNRESET))
+        case .success(let connection):
+            fresh = connection
+            stepAttempt(.connected)
+            fresh.take()?.abort()
+        }
+    }
+
+    private func greetManager(over connection: any Connection) {
+        let hello = LinkHello(purpose: .join, epoch: 0, handle: applicant.token.handle)
+        let peer = Peer(
+            dial: connection, hello: hello, key: applicant.token.sharedKey, environment: environment, authority: self)
+        self.peer = peer
+        peer.onClosed = { [self] in stepAttempt(.closed) }
+        peer.onMessage = { [self] frame in
+            guard frame.type == .enrolAnswer, let answer = try? EnrolAnswer.decode(wiping: frame.body) else { return }
+            stepAttempt(.answered(answer))
+        }
+    }
+}
+
+extension Joining: LinkAuthority {
+    var localKey: AgreementKey { applicant.nodeKey }
+    var isWorker: Bool { false }
+
+    func judgeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload {
+        do throws(IdentityError) {
+            let own = try applicant.judgeManager(payload, key: key, at: environment.time.wallClock)
+            rootKey = payload.rootKey
+            stepAttempt(.proven)
+            return own
+        } catch {
+            throw .unauthorised("\(error)")
+        }
+    }
+
+    // A joiner only dials, and only once per manager.
+    func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)? { nil }
+    func isFreshOpening(_ ephemeral: Bytes) -> Bool { false }
+    func dialBulk(beside control: Peer) {}
+    func weighChannel(_ peer: Peer) {}
+
+    func judgeInitiator(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError) {
+        throw .refused
+    }
+}

@@ -1,0 +1,359 @@
+import Bytes
+import Channels
+import Custody
+import Identity
+import Link
+import Logging
+import Managing
+import Model
+import NodeAgent
+import Primitives
+import Sealing
+import Seams
+import Store
+import Wire
+import Worker
+
+/// What a node is started with, beside its identity: the daemon's flags and the world's parts.
+package struct NodeParts {
+    package var environment: any Environment
+    package var runners: [any Runner]
+    package var taskFiles: any TaskFiles
+    package var logger: Logger
+    package var agentOptions: AgentDriver.Options
+    package var version: String
+    /// `nil`: this node stores no backups by itself.
+    package var backups: BackupPlan?
+    package var logSizes = LogSizes()
+
+    package init(
+        environment: any Environment, runners: [any Runner], taskFiles: any TaskFiles, logger: Logger,
+        agentOptions: AgentDriver.Options, version: String, backups: BackupPlan? = nil
+    ) {
+        self.environment = environment
+        self.runners = runners
+        self.taskFiles = taskFiles
+        self.logger = logger
+        self.agentOptions = agentOptions
+        self.version = version
+        self.backups = backups
+    }
+}
+
+/// A node of a cluster, running: its links, its agent, and its manager if it is one.
+final class LocalNode {
+    let parts: NodeParts
+    let state: StateDirectory
+    private(set) var identity: NodeIdentity
+    let links: Links
+    private(set) var manager: Manager?
+    private var agent: AgentDriver?
+    private let sealKey: AgreementKey
+    /// The agent's way to the leader's dispatcher.
+    private var port: Port?
+    /// The connection over which the leader runs programs in tasks: what it last asked for one on.
+    private var programs: Port?
+    /// A manager whose link the agent waits for.
+    private var awaited: NodeID?
+    private var leaderWatch = LeaderWatch()
+    private var onFatal: (Failure) -> Void
+    private var isStopped = false
+    /// Whether this manager is asking the leader to take its vote away, so that its leaving costs the quorum nothing.
+    var isResigning = false
+    /// The list of managers is being written; `stopNode` waits for that, since the state directory may be discarded next.
+    private var isSavingManagers = false
+    private var afterSaving: (() -> Void)?
+
+    /// How long an agent waits for the link to a manager that is being dialled anyway.
+    static let linkTimeout = Duration.seconds(2)
+
+    init(
+        _ parts: NodeParts, identity: NodeIdentity, keyring: Keyring, state: StateDirectory,
+        fatal: @escaping (Failure) -> Void
+    ) throws(Failure) {
+        self.parts = parts
+        self.identity = identity
+        self.state = state
+        onFatal = fatal
+        var generator = parts.environment.makeGenerator()
+        // Drawn at each start and never kept: what was sealed to it dies with this process.
+        sealKey = AgreementKey(random: &generator)
+        links = try Links(
+            environment: parts.environment, logger: parts.logger, identity: identity, keyring: keyring)
+        if identity.member != .none {
+            manager = try Manager(
+                environment: parts.environment, logger: parts.logger, identity: identity, keyring: keyring,
+                stateDirectory: state.path, links: links, version: parts.version, sizes: parts.logSizes,
+                backups: parts.backups)
+            try recordLogExists()
+        }
+        links.events = self
+        manager?.host = self
+        // A node's name is what people see and write in constraints; several nodes may share a host.
+        var description = NodeFacts.describe(
+            files: parts.environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: parts.version)
+        description.hostname = identity.name
+        let agent = AgentDriver(
+            environment: parts.environment, runners: parts.runners, taskFiles: parts.taskFiles,
+            nodeName: identity.name, options: parts.agentOptions, description: description,
+            sealKey: sealKey.publicKey.bytes, link: self)
+        agent.inform = { [logger = parts.logger] in logger.info($0) }
+        agent.notice = { [logger = parts.logger] in logger.warning($0) }
+        self.agent = agent
+    }
+
+    /// Before anything is promised on the strength of the log: from now on it can't be taken for a new one.
+    private func recordLogExists() throws(Failure) {
+        guard !identity.hasLog else { return }
+        identity.hasLog = true
+        do throws(SystemError) { try state.save(identity) } catch {
+            throw StateDirectory.unwritable(error)
+        }
+    }
+
+    func startNode() {
+        manager?.startManager()
+        var managers = identity.managers
+        if manager != nil, !managers.contains(where: { $0.nodeID == identity.nodeID }) {
+            var own = ManagerAddress()
+            own.nodeID = identity.nodeID
+            own.address = identity.address
+            managers.insert(own, at: 0)
+        }
+        agent?.startAgent(managers: managers)
+        watchLeader()
+    }
+
+    private func watchLeader() {
+        guard !isStopped else { return }
+        switch leaderWatch.observeSession(hasSession: hasSession, at: parts.environment.time.now) {
+        case .missing(let time)?:
+            parts.logger.warning(
+                "this node has had no leader for \(time.components.seconds) s, and keeps trying", ["why": whyLeaderless]
+            )
+        case .back(let time)?: parts.logger.info("this node has a leader again, after \(time.components.seconds) s")
+        case nil: break
+        }
+        parts.environment.time.after(.seconds(1)) { [weak self] in self?.watchLeader() }
+    }
+
+    /// The daemon ends: tasks go on.
+    func stopNode(_ done: @escaping () -> Void) {
+        isStopped = true
+        agent?.shutDown()
+        links.closeAllLinks()
+        port = nil
+        programs = nil
+        let finish = { [self] in if isSavingManagers { afterSaving = done } else { done() } }
+        if let manager { manager.stopManager(finish) } else { finish() }
+    }
+
+    /// The node leaves the cluster: its tasks are stopped and wiped, then it stops.
+    func leaveCluster(_ done: @escaping () -> Void) {
+        guard let agent else { return stopNode(done) }
+        agent.leaveCluster { [self] in stopNode(done) }
+    }
+
+    /// Zero: it can't be read.
+    var certificateEnd: Timestamp {
+        let body = (try? Certificate.decode(identity.certificate)).flatMap { try? CertificateBody.decode($0.body) }
+        return Timestamp(seconds: body?.notAfter ?? 0)
+    }
+
+    /// Whether the leader has registered this node, and answers it.
+    var hasSession: Bool { agent?.isActive == true }
+
+    /// Each manager that this node could not dial, with the reason.
+    var dialFailures: [String] { identity.managers.compactMap { links.dialFailures[$0.nodeID] } }
+
+    /// Why this node has no session, as far as it can tell.
+    var whyLeaderless: String {
+        dialFailures.isEmpty ? "no manager has answered as the leader yet" : dialFailures.joined(separator: "; ")
+    }
+
+    var agentStatus: String { (agent?.status ?? "") + (hasSession ? "" : "; \(whyLeaderless)") }
+    /// `nil` before the tasks of an earlier agent are known.
+    var inspectedAgent: AgentDriver? { agent?.hasBegun == true ? agent : nil }
+}
+
+// MARK: - Links
+
+extension LocalNode: LinksEvents {
+    var isManager: Bool { manager != nil }
+    func row(of node: NodeID) -> Node? { manager?.store.node(node) }
+    var managersKnownAt: Timestamp { manager?.store.time ?? identity.managersKnownAt }
+    var isLed: Bool { manager?.isLed == true }
+    func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer) {
+        self.manager?.managerTurnedAway(manager, member: peer.parameters.member)
+    }
+    func joinToken(_ handle: Handle) -> JoinSecret? { manager?.keys.joinToken(handle, in: manager?.store.cluster) }
+    func linkKey(_ epoch: UInt32) -> SecretBox? { manager?.keys.linkKey(epoch) }
+
+    func linkOpened(_ peer: Peer) {
+        manager?.linkOpened(peer)
+        // A worker dials for its agent alone, and may find another manager than it expected.
+        if peer.node == awaited || manager == nil && awaited != nil { attachSession(peer) }
+    }
+
+    func linkClosed(_ peer: Peer) {
+        manager?.portClosed(peer)
+        if programs === peer { forgetPrograms() }
+        if port === peer {
+            port = nil
+            agent?.linkLost()
+        }
+    }
+
+    private func forgetPrograms() {
+        programs = nil
+        agent?.lostStreams()
+    }
+
+    func frameReceived(_ message: FramedMessage, from peer: Peer) {
+        guard peer.role == .worker else { return router.routeFrame(message, from: peer) }
+        let (caution, duty) = (parts.environment.caution, Duty(.listening, peer.node))
+        guard !caution.omits(duty) else {
+            return peer.closeChannel(Failure(.unavailable, "the manager crashed on this node's messages"))
+        }
+        caution.during(duty) { router.routeFrame(message, from: peer) }
+    }
+
+    func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer) {
+        manager?.joinerArrived(enrol, token: token, peer: peer)
+    }
+
+    private var router: FrameRouter { FrameRouter(manager: manager, agent: agentOfSession) }
+
+    /// The agent, if a frame for it comes from the manager of its session. An opening chooses the bulk connection in use.
+    private func agentOfSession(for frame: FramedMessage, from port: Port) -> AgentDriver? {
+        guard port.isBulk else { return port === self.port ? agent : nil }
+        guard port.node == self.port?.node else {
+            // The agent is between two sessions; the asker may try again.
+            if frame.type.isOpening {
+                port.failStream(Failure(.notLeader, "the task's node has no leader yet"), stream: frame.stream)
+            }
+            return nil
+        }
+        if frame.type.isOpening, port !== programs {
+            forgetPrograms()
+            programs = port
+        }
+        return port === programs ? agent : nil
+    }
+}
+
+// MARK: - The manager's host
+
+extension LocalNode: ManagerHost {
+    func haltProcess(_ failure: Failure) { onFatal(failure) }
+
+    func saveKeyring(_ keyring: Keyring) throws(SystemError) { try state.save(keyring) }
+    var knownManagers: [ManagerAddress] { identity.managers }
+}
+
+// MARK: - The agent's link
+
+extension LocalNode: AgentLink {
+    func dialManager(_ manager: ManagerAddress) {
+        port = nil
+        programs = nil
+        if manager.nodeID == identity.nodeID, let own = self.manager {
+            let (near, far) = LocalPort.pair(parts.environment, node: identity.nodeID, address: identity.address)
+            near.onMessage = { [weak self, weak near] message in
+                guard let self, let near else { return }
+                FrameRouter(agent: agentOfSession).routeFrame(message, from: near)
+            }
+            far.onMessage = { [weak own, weak far] message in
+                guard let own, let far else { return }
+                FrameRouter(manager: own).routeFrame(message, from: far)
+            }
+            far.onClosed = { [weak own] in own?.portClosed(far) }
+            attachSession(near)
+            return
+        }
+        if let peer = links.peers[manager.nodeID], peer.isOpen { return attachSession(peer) }
+        awaited = manager.nodeID
+        if self.manager == nil {
+            links.dialNode(manager.nodeID, manager.address) { [weak self] in self?.dialTimedOut(manager.nodeID) }
+        }
+        parts.environment.time.after(Self.linkTimeout) { [weak self] in self?.dialTimedOut(manager.nodeID) }
+    }
+
+    private func attachSession(_ port: Port) {
+        awaited = nil
+        self.port = port
+        // Within a process there is one port for all.
+        programs = port is LocalPort ? port : nil
+        // Never inside the agent's own step.
+        parts.environment.time.atEndOfTurn { [weak self, weak port] in
+            guard let self, let port, port === self.port else { return }
+            agent?.linkConnected(stream: 0)
+        }
+    }
+
+    private func dialTimedOut(_ node: NodeID) {
+        guard awaited == node, !isStopped else { return }
+        awaited = nil
+        agent?.linkLost()
+    }
+
+    func hangUp() {
+        awaited = nil
+        let old = port
+        port = nil
+        programs = nil
+        // A link between managers carries more than the agent's session.
+        if let old, manager == nil || old is LocalPort { old.closeChannel() }
+    }
+
+    func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
+        (type.lane == .bulk ? programs : port)?.sendFrame(type, stream: stream, flags: flags, body)
+    }
+
+    func returnCredit(_ bytes: Int, of stream: UInt32) { programs?.returnCredit(bytes, of: stream) }
+    func heldBytes(of stream: UInt32) -> Int { programs?.heldBytes(of: stream) ?? 0 }
+    func closeStream(_ stream: UInt32) { programs?.closeStream(stream) }
+
+    func rememberManagers(_ managers: [ManagerAddress]) {
+        guard !managers.isEmpty, managers != identity.managers else { return }
+        identity.managers = managers
+        identity.managersKnownAt = parts.environment.time.wallClock
+        if !isStopped { saveManagers() }
+    }
+
+    /// Tries until the disk takes them: a node that starts again, and a recovery, would go by older ones.
+    ///
+    /// Off the loop: a leader that waited for a slow disk here would lose its term to every manager that joins.
+    private func saveManagers(isTold: Bool = false) {
+        guard !isSavingManagers else { return }
+        isSavingManagers = true
+        let saved = identity.managers
+        state.save(identity) { [self] error in
+            isSavingManagers = false
+            if saved != identity.managers { return saveManagers(isTold: isTold) }
+            afterSaving.take()?()
+            guard let error else { return }
+            if !isTold { parts.logger.warning("the list of managers can't be written: \(error)") }
+            parts.environment.time.after(.seconds(10)) { [weak self] in
+                if let self, !isStopped { saveManagers(isTold: true) }
+            }
+        }
+    }
+
+    func openDelivery(_ value: AssignedValue, done: @escaping (SecretBox?) -> Void) {
+        guard let delivery = try? SealedDelivery.decode(value.sealed) else { return done(nil) }
+        let destination = Destination(
+            clusterID: identity.clusterID, secretID: value.secretID, version: value.version, taskID: value.taskID,
+            nodeID: identity.nodeID)
+        let key = sealKey
+        // Only the manager at the other end of this very link may have sealed it.
+        let sender = port?.remoteKey ?? manager?.keys.nodeKey.publicKey
+        parts.environment.work.job(
+            { () -> SecretBox? in
+                guard let opened = try? delivery.open(by: key, destination: destination), opened.sender == sender else {
+                    return nil
+                }
+                return opened.value
+            }, done: done)
+    }
+}

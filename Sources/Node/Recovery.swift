@@ -1,0 +1,131 @@
+import Bytes
+import Custody
+import Logging
+import Managing
+import Model
+import Primitives
+import Raft
+import Sealing
+import Seams
+import Segments
+import Storage
+import Store
+import Wire
+
+/// What can be done with the state of a manager whose daemon does not run, when its cluster can't help it any more.
+///
+/// Holds the state directory's lock from its beginning to its end, so that no daemon starts meanwhile.
+package final class Recovery {
+    /// What the manager's log and snapshots still hold.
+    package struct Found {
+        fileprivate var store: ReplicatedStore
+        /// The last entry that counts.
+        package let last: LogPosition
+        /// Where something is damaged first, in words; `nil`: all is whole.
+        package let damage: String?
+        /// The last entry that there is a trace of; what is behind `last` is lost.
+        package let reached: Index
+        /// Whether the cluster itself is among it: else only a backup helps.
+        package var hasCluster: Bool { store.cluster != nil }
+        package var services: Int { store.services.count }
+        package var secrets: Int { store.secrets.count }
+        /// The names of the other managers, as far as there is a trace of them.
+        package let others: [String]
+        /// Whether this manager knew of no other when it last ran, whatever the rest of its log says.
+        package let isAlone: Bool
+    }
+
+    private let environment: any Environment
+    private let state: StateDirectory
+    private let identity: NodeIdentity
+    private let keyring: Keyring
+
+    /// Takes the lock of the state directory `path`, in which a manager lives.
+    ///
+    /// - Throws: `Failure`: `conflict` while a daemon runs on it.
+    package init(_ environment: any Environment, state path: String) throws(Failure) {
+        self.environment = environment
+        var isThere = false
+        do throws(SystemError) {
+            for name in ["identity", "identity.copy"] where !isThere {
+                isThere = try environment.files.status("\(path)/\(name)") != nil
+            }
+        } catch {
+            throw Failure(.unspecified, "the state directory can't be used", why: "\(error)")
+        }
+        guard isThere else {
+            throw Failure(.notFound, "there is no node state in \(path)", try: "--state-dir")
+        }
+        state = StateDirectory(environment, path)
+        do throws(Failure) { try state.openAndLock() } catch {
+            guard error.code == .conflict else { throw error }
+            throw Failure(.conflict, error.message, why: error.why, try: "stop it first")
+        }
+        guard let (identity, keyring) = try state.loadNode() else {
+            throw Failure(.notFound, "there is no node state in \(path)", try: "--state-dir")
+        }
+        guard identity.member != .none else {
+            throw Failure(
+                .conflict, "node \(identity.name) is a worker", why: "only managers hold the cluster's state",
+                try: "run this command on a manager")
+        }
+        self.identity = identity
+        self.keyring = keyring
+    }
+
+    package var clusterID: ClusterID { identity.clusterID }
+    package var name: String { identity.name }
+    package var path: String { state.path }
+
+    /// All that is there, as a leader with this log would have it. Changes nothing.
+    package func salvageState() throws(Failure) -> Found {
+        let (log, snapshots) = (
+            LogFolder(environment.files, "\(state.path)/log"), LogFolder(environment.files, "\(state.path)/snapshots")
+        )
+        let salvage: Salvage
+        do throws(LogError) {
+            salvage = try Salvage(
+                log: log, snapshots: snapshots, identity: LogIdentity(identity), keys: LogKeys(keyring))
+        } catch {
+            throw Failure(logError: error, stateDirectory: state.path)
+        }
+        let store = salvage.store
+        let rows = store.allNodes.filter { $0.member != .none && $0.id != identity.nodeID }
+        // The part of the log that brought them in may be lost.
+        let known = identity.managers.filter { manager in
+            manager.nodeID != identity.nodeID && !rows.contains { $0.id == manager.nodeID }
+        }
+        let others = (rows.map(\.name) + known.map(\.address)).sorted()
+        return Found(
+            store: store, last: LogPosition(term: store.term, index: store.index),
+            damage: salvage.damage.map { "\($0.file) is damaged or missing at byte \($0.offset)" },
+            reached: salvage.reached, others: others,
+            isAlone: !identity.managers.contains { $0.nodeID != identity.nodeID })
+    }
+
+    /// Makes this manager a cluster of one, with what it has. A crash in between leaves the old state or the new one.
+    package func forceNewCluster(_ found: consuming Found) throws(Failure) {
+        var store = found.store
+        guard store.canBeginAnew, keyring.cluster?.canFound == true else {
+            throw Failure(
+                .conflict, "this manager can't recover the cluster",
+                why: "it never received the cluster's keys or state",
+                try: "another manager, or conclave backup restore")
+        }
+        var generator = environment.makeGenerator()
+        let now = environment.time.wallClock
+        var next = identity
+        next.member = store.drawFounder(from: &generator)
+        next.founder = false
+        next.managers = []
+        next.certify(by: keyring, epoch: store.nextCertificateEpoch, at: now, from: &generator)
+        store.beginAnew(with: next.row(keyring, availability: .active), issuingKey: next.ownIssuer, at: now)
+        try next.writeLog(store, keyring, environment.files, state.path, generator)
+        do throws(SystemError) {
+            try state.save(next)
+            try state.adoptPreparedLog(next.incarnation)
+        } catch {
+            throw StateDirectory.unwritable(error)
+        }
+    }
+}

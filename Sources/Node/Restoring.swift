@@ -1,0 +1,158 @@
+import Bytes
+import Channels
+import Custody
+import Link
+import Logging
+import Managing
+import Model
+import Primitives
+import Sealing
+import Seams
+import Segments
+import Storage
+import Store
+import Wire
+
+/// A cluster that begins anew from a backup, which a client of the control socket streams in.
+///
+/// The backup is read as it comes, and written as the new member's log, on a thread of its own; nothing of the node is
+/// there before all of it opened and is durable.
+final class Restoring {
+    typealias Outcome = Result<(NodeIdentity, Keyring), Failure>
+
+    /// What the node will be called, and where it is reached.
+    struct Place: Sendable {
+        var name: String
+        var address: String
+        var availability: Availability
+        var state: String
+    }
+
+    private let port: Port
+    private let stream: UInt32
+    private let reader: BackupReader
+    private let place: Place
+    private let environment: any Environment
+    private let worker: any SerialWorker
+    private var done: ((Outcome) -> Void)?
+    /// When something of the backup last came; `nil`: all of it has.
+    private var heardAt: Moment?
+
+    /// Portions that may wait: all that their sender has credit for, unless it cuts them into crumbs.
+    private static let mostPortions = 512
+    /// A sender that is silent for so long no longer keeps the node from entering another cluster.
+    private static let patience = Duration.seconds(60)
+
+    init(
+        _ key: SecretBox, _ place: Place, from port: Port, stream: UInt32, environment: any Environment,
+        done: @escaping (Outcome) -> Void
+    ) {
+        self.port = port
+        self.stream = stream
+        self.place = place
+        self.environment = environment
+        self.done = done
+        reader = BackupReader(opening: AgreementKey(secret: key))
+        worker = environment.work.makeSerial("restore", bound: Self.mostPortions + 1)
+        heardAt = environment.time.now
+        watchSilence()
+    }
+
+    private func watchSilence() {
+        guard done != nil, let heardAt else { return }
+        guard environment.time.now < heardAt + Self.patience || worker.pending > 0 else {
+            return finishRestore(.failure(Failure(.timedOut, "the rest of the backup did not arrive", try: "again")))
+        }
+        environment.time.after(.seconds(5)) { [weak self] in self?.watchSilence() }
+    }
+
+    /// The next bytes of the backup, if they are of its stream.
+    func receiveBackupChunk(_ message: FramedMessage, from port: Port) {
+        guard done != nil, port === self.port, message.stream == stream else { return }
+        guard worker.pending < Self.mostPortions, let chunk = try? BackupChunk.decode(message.body) else {
+            return finishRestore(
+                .failure(Failure(.invalid, "the backup can't be read, or arrives in too many small chunks")))
+        }
+        heardAt = message.isLast ? nil : environment.time.now
+        let (reader, count) = (reader, message.body.count)
+        worker.submit(
+            { () -> BackupError? in
+                do throws(BackupError) {
+                    try reader.addPortion(chunk.data)
+                    return nil
+                } catch {
+                    return error
+                }
+            },
+            done: { [weak self] error in
+                guard let self else { return }
+                port.returnCredit(count, of: message.stream)
+                if let error { finishRestore(.failure(Failure(error, "the backup"))) }
+            })
+        if message.isLast { finishReading() }
+    }
+
+    /// Whoever sent it is gone.
+    func senderClosed(_ port: Port) {
+        if port === self.port { finishRestore(.failure(Failure(.unavailable, "the connection was lost"))) }
+    }
+
+    private func finishReading() {
+        let (reader, place, files) = (reader, place, environment.files)
+        let (now, generator) = (environment.time.wallClock, environment.makeGenerator())
+        worker.submit(
+            { () -> Outcome in
+                do throws(Failure) {
+                    let backup: Backup
+                    do throws(BackupError) { backup = try reader.finish() } catch { throw Failure(error, "the backup") }
+                    return .success(try Self.foundCluster(backup, place, files, now, generator))
+                } catch {
+                    return .failure(error)
+                }
+            },
+            done: { [weak self] in self?.finishRestore($0) })
+    }
+
+    /// Draws the new manager and writes its log; all of it is void until the state directory names its identity.
+    private static func foundCluster(
+        _ backup: consuming Backup, _ place: Place, _ files: any Files, _ now: Timestamp, _ generator: SecureGenerator
+    ) throws(Failure) -> (NodeIdentity, Keyring) {
+        guard backup.keys.canFound else { throw Failure(.integrity, "the backup lacks some of the cluster's keys") }
+        var generator = generator
+        let (identity, keyring) = Founding.foundAnew(
+            backup.store, cluster: backup.keys, name: place.name, address: place.address, at: now, from: &generator)
+        var store = backup.store
+        _ = consume backup
+        store.beginAnew(
+            with: identity.row(keyring, availability: place.availability), issuingKey: identity.ownIssuer, at: now)
+        try identity.writeLog(store, keyring, files, place.state, generator)
+        return (identity, keyring)
+    }
+
+    private func finishRestore(_ outcome: Outcome) {
+        guard let done else { return }
+        self.done = nil
+        worker.finishThread {}
+        done(outcome)
+    }
+}
+
+extension NodeIdentity {
+    /// Writes the log that this member begins with, beside whatever the state directory `state` holds now.
+    func writeLog(
+        _ store: consuming ReplicatedStore, _ keyring: Keyring, _ files: any Files, _ state: String,
+        _ generator: SecureGenerator
+    ) throws(Failure) {
+        let folders: (log: String, snapshots: String)
+        do throws(SystemError) { folders = try StateDirectory.prepareLogFolders(files, state, incarnation) } catch {
+            throw StateDirectory.unwritable(error)
+        }
+        do throws(LogError) {
+            try Beginning.write(
+                store, log: LogFolder(files, folders.log), snapshots: LogFolder(files, folders.snapshots),
+                identity: LogIdentity(self), keys: LogKeys(keyring), random: generator)
+        } catch {
+            throw Failure(logError: error, stateDirectory: state)
+        }
+    }
+}

@@ -1,0 +1,16 @@
+import Model
+
+// MARK: - State for simulations and tests
+
+extension AgentDriver {
+    /// Whether a task that the core never heard of is still being ended and wiped.
+    package func isDiscarding(_ task: TaskID) -> Bool { discarding[task] != nil }
+
+    /// The streams that wait for this agent's answer, each with the type of its first frame.
+    package var openStreams: [(stream: UInt32, type: FrameType)] {
+        let all: [(UInt32, FrameType)] =
+            execs.keys.map { ($0, .execStart) } + logs.keys.map { ($0, .logsStart) }
+            + usages.keys.map { ($0, .getUsage) }
+        return all.sorted { $0.0 < $1.0 }
+    }
+}

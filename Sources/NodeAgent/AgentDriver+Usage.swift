@@ -1,0 +1,55 @@
+import Model
+import Seams
+import Wire
+import Worker
+
+// MARK: - What tasks use
+
+extension AgentDriver {
+    /// More questions at once than these are refused: each may be one to the container engine.
+    private static let mostUsages = 256
+
+    package func receiveGetUsage(_ frame: FramedMessage) {
+        guard let start: GetUsage = decodeFrame(frame) else { return }
+        let stream = frame.stream
+        guard usages[stream] == nil else { return endUsage(stream) }
+        let task = start.taskID
+        usages[stream] = task
+        guard usages.count <= Self.mostUsages else {
+            return concludeUsage(
+                stream, task, Failure(.unavailable, "too many requests for this node's resource usage"))
+        }
+        guard agent.task(task)?.phase == .running else {
+            return concludeUsage(
+                stream, task, Failure(.notFound, "the task is not running on node \(nodeName)"))
+        }
+        runner(of: task).usage(task) { [weak self] result in
+            guard let self else { return }
+            switch result {
+            case .success(var usage):
+                usage.clockMilliseconds = environment.time.now.rawValue
+                concludeUsage(stream, task, usage)
+            case .failure(let error): concludeUsage(stream, task, Failure(.unavailable, "\(error)"))
+            }
+        }
+    }
+
+    /// Who asked is gone.
+    func endUsage(_ stream: UInt32) {
+        if usages.removeValue(forKey: stream) != nil { link.closeStream(stream) }
+    }
+
+    private func concludeUsage(_ stream: UInt32, _ task: TaskID, _ failure: Failure) {
+        var usage = TaskUsage()
+        usage.failure = failure.bounded
+        concludeUsage(stream, task, usage)
+    }
+
+    private func concludeUsage(_ stream: UInt32, _ task: TaskID, _ usage: TaskUsage) {
+        // The stream may be another one's by now, of another link.
+        guard isLinked, usages[stream] == task else { return }
+        usages[stream] = nil
+        link.sendFrame(.taskUsage, stream: stream, flags: [.response, .end], usage.encoded())
+        link.closeStream(stream)
+    }
+}

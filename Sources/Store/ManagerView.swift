@@ -1,0 +1,70 @@
+import Model
+
+/// A manager at one moment, as its cores may read it while they take an event. Reading changes nothing.
+///
+/// A core keeps none of this between events, so it has no copy that could go stale.
+package protocol ManagerView {
+    var identity: NodeIdentity { get }
+    /// The applied state.
+    var store: ReplicatedStore { get }
+    var now: Moment { get }
+    var wallClock: Timestamp { get }
+
+    // MARK: Consensus
+
+    /// Whether this manager leads and has applied everything that earlier leaders committed.
+    var isLeading: Bool { get }
+    /// The node that leads, as far as this manager knows; it may be long gone.
+    var leader: NodeID? { get }
+    /// Whether this manager knows a leader and hears from it.
+    var isLed: Bool { get }
+    /// The configuration in force; the applied one may be older.
+    var members: Configuration { get }
+    /// Whether this manager's log takes entries.
+    var hasRoom: Bool { get }
+    /// At the leader: whether a member has nearly the whole log.
+    func isCaughtUp(_ member: MemberID) -> Bool
+
+    // MARK: Channels
+
+    /// The managers with an open link, oldest link first.
+    var linkedManagers: [NodeID] { get }
+    /// The open link to a node.
+    func link(to node: NodeID) -> ChannelID?
+    /// The unsent data of a channel; `nil`: it is closed.
+    func backlog(of channel: ChannelID) -> Backlog?
+    /// Bytes of a stream that wait for its receiver's credit.
+    func heldBytes(of stream: StreamAddress) -> Int
+
+    // MARK: Sessions, at the leader
+
+    func presence(of node: NodeID) -> Presence
+    /// The channel of a node's session.
+    func sessionChannel(of node: NodeID) -> ChannelID?
+    /// The status that a task's agent last reported, until the task ends.
+    func observedStatus(of task: TaskID) -> TaskStatus?
+}
+
+extension ManagerView {
+    /// The link to the leader; `nil`: there is none, or this manager leads.
+    package var leaderLink: (node: NodeID, channel: ChannelID)? {
+        guard let leader, leader != identity.nodeID, let channel = link(to: leader) else { return nil }
+        return (leader, channel)
+    }
+
+    /// Whether the cluster would end with this manager.
+    package var isLastManager: Bool { members.voters == [identity.member] }
+}
+
+/// How much a channel's other end has left unread.
+package struct Backlog: Equatable, Sendable {
+    /// Whether streams that can wait, such as pages and events, should wait.
+    package var isFull: Bool
+    /// Whether large messages must wait: several more would end the channel.
+    package var isCongested: Bool
+
+    package init(isFull: Bool = false, isCongested: Bool = false) {
+        self.isFull = isFull
+        self.isCongested = isCongested
+    }
+}
