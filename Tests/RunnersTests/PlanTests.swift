@@ -70,6 +70,10 @@ struct PlanTests {
         #expect(TaskRecord(parsing: "user x y\n\nmonitor 1\n") == TaskRecord())
     }
 
+    @Test func `a line of only spaces in a record is skipped`() {
+        #expect(TaskRecord(parsing: "  \nboot a-b\n").boot == "a-b")
+    }
+
     @Test func `daemons of a host know each other's folders`() throws {
         let scratch = Scratch()
         let registry = DaemonRegistry("\(scratch.path)/registry")

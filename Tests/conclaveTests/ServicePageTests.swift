@@ -1,3 +1,4 @@
+import DockerJSON
 import Model
 import Testing
 import Text
@@ -28,7 +29,7 @@ private func service() throws -> Service {
 }
 
 @Test func `a service's page matches Docker's`() throws {
-    let page = ServicePage.text(ServiceShowing.json(try service()), now: 0)
+    let page = ServicePage.text(try service().dockerJSON, now: 0)
     let expected = """
 
         ID:\t\t\(ServiceID(high: 1, low: 2))
@@ -74,7 +75,7 @@ private func service() throws -> Service {
     service.updateStatus?.started = Timestamp(seconds: 1000)
     service.updateStatus?.completed = Timestamp(seconds: 1017)
     service.updateStatus?.message = "update completed"
-    let page = ServicePage.text(ServiceShowing.json(service), now: 1_019_000_000_000)
+    let page = ServicePage.text(service.dockerJSON, now: 1_019_000_000_000)
     #expect(
         page.contains(
             """
@@ -108,7 +109,7 @@ private func service() throws -> Service {
     service.spec?.task?.program?.stopGraceMilliseconds = 30_000
     service.spec?.task?.program?.terminal = true
     service.spec?.task?.program?.ulimits = [try ProgramInputs.ulimit("nofile=1:2")]
-    let page = ServicePage.text(ServiceShowing.json(service), now: 0)
+    let page = ServicePage.text(service.dockerJSON, now: 0)
     for line in [
         "RestartPolicy:\n Condition:\ton-failure\n Delay:\t\t5s\n Max attempts:\t3\nUpdateConfig:",
         " Groups:\tadm \n Hostname:\t{{.Node.Hostname}}\n Stop signal:\tSIGRTMIN+3\n Stop grace period: 30s\n TTY:\t\ttrue",

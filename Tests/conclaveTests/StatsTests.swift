@@ -41,34 +41,3 @@ private func usage(at milliseconds: UInt64, processor: UInt64?, memory: UInt64? 
     #expect(cells(first, usage(at: 5000, processor: 200_000_000))[2] == "-")
     #expect(cells(first, usage(at: 6000, processor: 1))[2] == "-")
 }
-
-@Test func `a task is shown with its secrets' versions and their memory protection`() {
-    var shown = shown()
-    shown.task?.spec?.program = ProgramSpec()
-    var reference = SecretReference()
-    reference.secretID = SecretID(high: 1, low: 2)
-    reference.secretName = "db"
-    shown.task?.spec?.program?.secrets = [reference]
-    shown.task?.status = TaskStatus()
-    shown.task?.status?.state = .running
-    shown.task?.status?.containerID = "abc"
-    #expect(TaskShowing.json(shown)["Protection"] == "")
-    var held = HeldVersion()
-    held.secretID = reference.secretID
-    held.version = 3
-    held.stage = .swapped
-    held.protection = .weak
-    shown.held = [held]
-    let json = TaskShowing.json(shown)
-    #expect(json["Protection"] == "weak")
-    #expect(
-        json["Secrets"] == [
-            [
-                "SecretID": .string(reference.secretID.description), "SecretName": "db", "Version": 3,
-                "Stage": "swapped",
-                "Err": "",
-            ]
-        ])
-    #expect(json["Status"]?["State"] == "running")
-    #expect(json["Status"]?["ContainerStatus"]?["ContainerID"] == "abc")
-}

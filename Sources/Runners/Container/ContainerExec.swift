@@ -1,5 +1,6 @@
 import Bytes
 import Glibc
+import HTTP
 import Model
 import Seams
 import Text

@@ -1,3 +1,4 @@
+import DockerJSON
 import Model
 import Seams
 import Text
@@ -59,7 +60,7 @@ final class ContainerNetworks {
     }
 
     private func make(_ name: String, _ engine: Engine, done: @escaping Engine.Answer<Void>) {
-        let labels: JSON = .object([ContainerPlan.Label.network: JSON(name), ContainerPlan.Label.node: JSON(node)])
+        let labels: JSON = .object([EngineLabel.network: JSON(name), EngineLabel.node: JSON(node)])
         engine.createNetwork(name, labels: labels) { [self] result in
             switch result {
             case .success(let id):
@@ -139,7 +140,7 @@ final class ContainerNetworks {
     /// Removes unused networks that this daemon created: an agent may die between removing a task and its network.
     func sweepNetworks(_ engine: Engine) {
         takeTurn { [self] over in
-            engine.networks((name: "label", value: "\(ContainerPlan.Label.node)=\(node)")) { [self] result in
+            engine.networks((name: "label", value: "\(EngineLabel.node)=\(node)")) { [self] result in
                 let names = ((try? result.get()) ?? []).map(\.name)
                 removeUnusedNetworks(names[...], engine, done: over)
             }

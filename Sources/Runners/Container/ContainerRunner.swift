@@ -1,4 +1,5 @@
 import Bytes
+import DockerJSON
 import Glibc
 import Model
 import Seams
@@ -157,7 +158,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     /// between creating and recording one, when its records are lost, or when the engine creates one after a timeout.
     private func sweepOrphans() {
         guard let engine, unavailable == nil else { return }
-        let label = "\(ContainerPlan.Label.node)=\(options.stateDirectory)"
+        let label = "\(EngineLabel.node)=\(options.stateDirectory)"
         engine.containers(labels: [label]) { [weak self] result in
             guard let self, case .success(let found) = result else { return }
             removeOrphans(found.filter(isOrphan).compactMap { $0["Id"]?.string }[...], engine)
@@ -165,7 +166,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
     }
 
     private func isOrphan(_ container: JSON) -> Bool {
-        let task = container["Labels"]?[ContainerPlan.Label.task]?.string.flatMap { TaskID($0) }
+        let task = container["Labels"]?[EngineLabel.task]?.string.flatMap { TaskID($0) }
         return task.map { tasks[$0] == nil && !kept.contains($0) } ?? true
     }
 

@@ -1,4 +1,5 @@
 import Bytes
+import DockerJSON
 import Glibc
 import Model
 import Seams
@@ -162,7 +163,7 @@ final class ContainerTask: KeptTask {
     private func describeImage(
         _ image: JSON, _ name: ImageName, _ engine: Engine, isFetched: Bool, done: @escaping Engine.Answer<PreparedTask>
     ) {
-        var prepared = PreparedTask(image, name)
+        var prepared = PreparedTask(dockerJSON: image, name: name)
         prepared.imageFetched = isFetched && name.digest == nil
         guard name.digest == nil, image["RepoDigests"]?.array?.count ?? 0 > 1 else { return done(.success(prepared)) }
         engine.digest(name) { digest in
@@ -206,7 +207,7 @@ final class ContainerTask: KeptTask {
         _ networks: ArraySlice<NetworkAttachment>, _ id: String, _ engine: Engine, done: @escaping Engine.Answer<Void>
     ) {
         guard let next = networks.first else { return done(.success(())) }
-        engine.connectContainer(id, to: next.network, ContainerPlan.endpoint(next)) { result in
+        engine.connectContainer(id, to: next.network, next.engineEndpointJSON) { result in
             guard case .success = result else { return done(result) }
             self.joinNetworks(networks.dropFirst(), id, engine, done: done)
         }
@@ -385,7 +386,7 @@ final class ContainerTask: KeptTask {
     private func findContainer(done: @escaping Engine.Answer<ContainerState>) {
         guard let engine = runner.engine else { return done(.failure(.unreachable(runner.unavailable ?? ""))) }
         if let id { return engine.inspectContainer(id, done: done) }
-        engine.containers(labels: ["\(ContainerPlan.Label.task)=\(launch.task)"]) { result in
+        engine.containers(labels: ["\(EngineLabel.task)=\(launch.task)"]) { result in
             switch result {
             case .success(let found):
                 guard let id = found.first?["Id"]?.string else { return done(.failure(.refused(status: 404, "gone"))) }

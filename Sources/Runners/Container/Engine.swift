@@ -1,4 +1,6 @@
 import Bytes
+import DockerJSON
+import HTTP
 import Model
 import Seams
 import Text
@@ -206,14 +208,14 @@ extension Engine {
     }
 
     func inspectContainer(_ id: String, done: @escaping Answer<ContainerState>) {
-        requestJSON(HTTPRequest(.get, "containers", id, "json")) { done($0.map { ContainerState($0) }) }
+        requestJSON(HTTPRequest(.get, "containers", id, "json")) { done($0.map { ContainerState(dockerJSON: $0) }) }
     }
 
     /// A container's current resource usage.
     func usage(of id: String, done: @escaping Answer<TaskUsage>) {
         let query = [(name: "stream", value: "false"), (name: "one-shot", value: "true")]
         requestJSON(HTTPRequest(.get, "containers", id, "stats", query: query)) {
-            done($0.map { TaskUsage(engine: $0) })
+            done($0.map { TaskUsage(dockerJSON: $0) })
         }
     }
 
@@ -278,14 +280,14 @@ extension Engine {
 extension Engine {
     /// Looks up a network by name or ID; refused if several networks have the name.
     func network(_ name: String, done: @escaping Answer<EngineNetwork>) {
-        requestJSON(HTTPRequest(.get, "networks", name)) { done($0.map { EngineNetwork($0) }) }
+        requestJSON(HTTPRequest(.get, "networks", name)) { done($0.map { EngineNetwork(dockerJSON: $0) }) }
     }
 
     /// All networks with a name (engines allow duplicates) or with a label, oldest first.
     func networks(_ filter: (name: String, value: String), done: @escaping Answer<[EngineNetwork]>) {
         let filters: JSON = .object([filter.name: [JSON(filter.value)]])
         requestJSON(HTTPRequest(.get, "networks", query: [("filters", filters.text)])) {
-            done($0.map { ($0.array ?? []).map { EngineNetwork($0) }.sorted() })
+            done($0.map { ($0.array ?? []).map { EngineNetwork(dockerJSON: $0) }.sorted() })
         }
     }
 

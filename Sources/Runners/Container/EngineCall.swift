@@ -1,4 +1,5 @@
 import Bytes
+import HTTP
 import Model
 import Seams
 
@@ -62,7 +63,7 @@ final class EngineCall: ConnectionEvents {
         self.connection = connection
         connection.startEvents(self)
         if isPaused { connection.pause() }
-        let (head, rest) = request.pieces(prefix: prefix)
+        let (head, rest) = request.pieces(host: "engine", prefix: prefix)
         connection.write([head])
         if let credentials {
             connection.write([Bytes(utf8: "X-Registry-Auth: ")])

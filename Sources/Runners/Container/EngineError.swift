@@ -1,5 +1,3 @@
-import Text
-
 /// The reason why a request to the engine failed.
 package enum EngineError: Error, Equatable {
     /// The engine does not answer, or has stopped answering: the request may have been carried out.
@@ -29,13 +27,5 @@ extension EngineError: CustomStringConvertible {
         case .refused(_, let why): why
         case .garbled(let why): "the container engine's answer is invalid: \(why)"
         }
-    }
-}
-
-extension String {
-    /// An engine's message, cleaned up for display on one line.
-    var asReason: String {
-        let end = lastIndex { !$0.isWhitespace }
-        return String(end.map { self[...$0] } ?? "").printable.truncated(to: 500)
     }
 }

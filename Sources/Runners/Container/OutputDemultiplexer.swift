@@ -1,4 +1,5 @@
 import Bytes
+import HTTP
 
 /// Splits the stream in which the engine multiplexes standard output and error when there is no terminal. Each frame is
 /// an eight-byte header (1 or 2 for the stream, three zeros, a big-endian length), then that many bytes.

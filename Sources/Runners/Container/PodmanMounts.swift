@@ -1,6 +1,6 @@
+import DockerJSON
 import Model
 import Seams
-import Text
 
 /// Makes up for the parts of Docker's API that Podman silently ignores in a container's mounts.
 ///
@@ -42,11 +42,7 @@ struct PodmanMounts {
     private static func createVolumes(_ rest: ArraySlice<Mount>, _ engine: Engine, done: @escaping Engine.Answer<Void>)
     {
         guard let mount = rest.first else { return done(.success(())) }
-        let volume: JSON = [
-            "Name": JSON(mount.source), "Driver": JSON(mount.driver), "DriverOpts": JSON(mount.volumeOptions),
-            "Labels": JSON(mount.volumeLabels),
-        ]
-        engine.createVolume(volume) { result in
+        engine.createVolume(mount.engineVolumeJSON) { result in
             guard case .failure(let error) = result else { return createVolumes(rest.dropFirst(), engine, done: done) }
             done(.failure(error.prefixed("the volume \(mount.source) can't be created")))
         }

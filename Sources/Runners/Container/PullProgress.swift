@@ -1,4 +1,6 @@
 import Bytes
+import DockerJSON
+import HTTP
 import Text
 
 /// The engine's progress reports during a pull: one JSON object per line. An `error` in any of them fails the pull.

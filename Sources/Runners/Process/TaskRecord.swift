@@ -43,7 +43,7 @@ struct TaskRecord: Equatable {
         for line in text.split(separator: "\n") {
             let words = line.split(separator: " ").map { String($0) }
             if words.count == 2, words[0] == "boot" { boot = words[1] }
-            if words[0] == "groups" { groups = words.dropFirst().compactMap { UInt32($0) } }
+            if words.first == "groups" { groups = words.dropFirst().compactMap { UInt32($0) } }
             guard words.count == 3, let second = UInt64(words[2]) else { continue }
             if words[0] == "user", let first = UInt32(words[1]), let group = UInt32(exactly: second) {
                 uid = first

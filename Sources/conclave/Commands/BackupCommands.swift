@@ -1,5 +1,6 @@
 import Bytes
 import CommandLine
+import DockerJSON
 import Model
 import Primitives
 import Storage
@@ -334,7 +335,7 @@ extension BackupCommands {
     private static func json(_ backup: Backup, _ values: Int) -> JSON {
         let store = backup.store
         return [
-            "Cluster": .string(backup.head.clusterID.description), "TakenAt": Showing.time(backup.head.taken),
+            "Cluster": .string(backup.head.clusterID.description), "TakenAt": backup.head.taken.dockerJSON,
             "Index": JSON(backup.head.index.rawValue), "Version": .string(backup.head.version),
             "StateHash": .string(hash(store)), "Nodes": JSON(UInt64(store.nodes.count)),
             "Secrets": JSON(UInt64(store.secrets.count)), "Values": JSON(UInt64(values)),

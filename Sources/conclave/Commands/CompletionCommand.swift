@@ -69,7 +69,7 @@ enum ObjectKind: String {
         case .task:
             let tasks = try TaskListing.current(TaskCommands.listTasks(ListTasks(), session)).compactMap(\.task)
             // Two tasks may have the same name.
-            return Set(tasks.map(TaskListing.name)).sorted()
+            return Set(tasks.map(\.name)).sorted()
         case .secret:
             guard case .secrets(let list)? = try session.askDaemon(.listSecrets(all)).result else { throw .unexpected }
             return list.secrets.compactMap(\.secret?.spec?.name)

@@ -1,5 +1,6 @@
 import Bytes
 import CommandLine
+import DockerJSON
 import Model
 import Text
 import Wire
@@ -70,7 +71,7 @@ enum ConfigCommands {
             let shown = try findConfig(reference, session)
             let data = shown.config?.data ?? Bytes()
             texts[shown.config?.id.description ?? ""] = data.text ?? "(\(data.count) bytes that are not text)"
-            return json(shown)
+            return shown.dockerJSON
         }
     }
 
@@ -92,17 +93,6 @@ enum ConfigCommands {
     }
 
     // MARK: - Showing
-
-    static func json(_ shown: ShownConfig) -> JSON {
-        let config = shown.config ?? Config()
-        var object = Showing.head(config.id.description, config.meta)
-        object["Spec"] = [
-            "Name": .string(config.spec?.name ?? ""), "Labels": Showing.object(config.spec?.labels.pairs ?? []),
-            "Data": .string(Base64.text(config.data)),
-        ]
-        object["Services"] = Showing.strings(shown.services)
-        return .object(object)
-    }
 
     private static func pretty(_ object: JSON, _ data: String?) -> String {
         let head = Showing.block([

@@ -1,4 +1,5 @@
 import CommandLine
+import DockerJSON
 import Model
 import Text
 import Wire
@@ -53,11 +54,11 @@ enum DockerHabits {
 
     private static func json(of kind: ObjectKind, _ reference: String, _ session: Session) throws(Failure) -> JSON {
         switch kind {
-        case .service: ServiceShowing.json(try ServiceCommands.findService(reference, session))
-        case .task: TaskShowing.json(try TaskCommands.findTask(reference, session))
-        case .secret: SecretCommands.json(try SecretCommands.findSecret(reference, session))
-        case .config: ConfigCommands.json(try ConfigCommands.findConfig(reference, session))
-        case .node: NodeCommands.json(try NodeCommands.findNode(reference, session))
+        case .service: try ServiceCommands.findService(reference, session).dockerJSON
+        case .task: try TaskCommands.findTask(reference, session).dockerJSON
+        case .secret: try SecretCommands.findSecret(reference, session).dockerJSON
+        case .config: try ConfigCommands.findConfig(reference, session).dockerJSON
+        case .node: try NodeCommands.findNode(reference, session).dockerJSON
         case .stack: preconditionFailure("a stack is a label, not an object that is inspected")
         }
     }

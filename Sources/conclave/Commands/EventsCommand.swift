@@ -1,5 +1,5 @@
-import Bytes
 import CommandLine
+import DockerJSON
 import Model
 import Text
 
@@ -102,10 +102,10 @@ private struct EventFormat {
     func line(_ event: ClusterEvent) throws(Failure) -> String {
         switch kind {
         case .line: return Self.line(event)
-        case .json: return Self.object(event).text
+        case .json: return event.dockerJSON.text
         case .template(let template):
             do throws(TextError) {
-                return try template.fill(Self.object(event))
+                return try template.fill(event.dockerJSON)
             } catch {
                 throw Failure(.invalid, "\(error)")
             }
@@ -117,36 +117,11 @@ private struct EventFormat {
         var attributes = event.name.isEmpty ? [] : ["name=\(event.name)"]
         if !event.state.isEmpty { attributes.append("state=\(event.state)") }
         if !event.claims.isEmpty { attributes.append("claims=\(JSON.string(event.claims).text)") }
-        attributes.append("actor=\(actor(event))")
+        attributes.append("actor=\(event.shownActor)")
         attributes.append("index=\(event.index)")
-        let words = [time(event), event.type, event.event, event.shownID, "(\(attributes.joined(separator: ", ")))"]
+        let words = [
+            event.shownTime, event.type, event.event, event.shownID, "(\(attributes.joined(separator: ", ")))",
+        ]
         return words.filter { !$0.isEmpty }.joined(separator: " ").printable
     }
-
-    private static func object(_ event: ClusterEvent) -> JSON {
-        .object([
-            "Index": JSON(event.index.rawValue), "Time": .string(time(event)), "Type": .string(event.type),
-            "Event": .string(event.event), "ID": .string(event.shownID), "Name": .string(event.name),
-            "State": .string(event.state), "Actor": .string(actor(event)), "Claims": .string(event.claims),
-        ])
-    }
-
-    private static func time(_ event: ClusterEvent) -> String {
-        Moments.timestamp(Int64(clamping: event.time.rawValue))
-    }
-
-    /// `uid:0@m1` for a process on a manager's host.
-    private static func actor(_ event: ClusterEvent) -> String {
-        guard let actor = event.actor else { return "cluster" }
-        switch actor.kind {
-        case .local: return "uid:\(actor.uid)@\(actor.host)"
-        case .cluster: return "cluster"
-        default: return actor.name.isEmpty ? actor.host : "\(actor.name)@\(actor.host)"
-        }
-    }
-}
-
-extension ClusterEvent {
-    /// The object's ID; empty for the cluster itself.
-    fileprivate var shownID: String { id.count == 16 ? SecretID(bytes: id).description : "" }
 }

@@ -1,4 +1,5 @@
 import CommandLine
+import DockerJSON
 import Model
 import Text
 import Wire
@@ -41,14 +42,14 @@ enum NodeCommands {
                 id: node.id.description,
                 [
                     "ID": .string(node.id.description), "Self": .bool(isAsked), "Hostname": .string(node.name),
-                    "Status": .string(status(node)), "Availability": .string(word(node.spec?.availability)),
-                    "ManagerStatus": .string(managerStatus(shown)), "EngineVersion": .string(version(node)),
-                    "Role": .string(word(node.role)), "Address": .string(node.address),
+                    "Status": .string(node.stateWord), "Availability": .string(node.availabilityWord),
+                    "ManagerStatus": .string(managerStatus(shown)), "EngineVersion": .string(node.shownEngineVersion),
+                    "Role": .string(node.role.dockerWord), "Address": .string(node.address),
                     "Member": JSON(node.member.rawValue),
                     "Claims": .string(node.unacceptedClaims.joined(separator: ",")),
                     "Labels": .string(Showing.line(node.spec?.labels.pairs ?? [])),
-                    "Protection": .string(word(node.description?.protection)),
-                    "CertificateEnd": Showing.time(node.certificateEnd),
+                    "Protection": .string(node.description?.protection.dockerWord ?? ""),
+                    "CertificateEnd": node.certificateEnd.dockerJSON,
                 ], meta: node.meta, cells: ["ID": id + (isAsked ? " *" : "  ")])
         }
         try listing.showListing(session)
@@ -61,7 +62,7 @@ enum NodeCommands {
         arguments: [Argument("NODE|self", .several, offering: [.nodes, .words(["self"])])]
     ) { session throws(Failure) in
         try session.inspect(session.parsed.arguments, pretty: pretty) { (reference) throws(Failure) in
-            json(try findNode(reference, session))
+            try findNode(reference, session).dockerJSON
         }
     }
 
@@ -157,79 +158,13 @@ enum NodeCommands {
         return shown
     }
 
-    private static func status(_ node: Node) -> String {
-        switch node.status?.state ?? .unspecified {
-        case .ready: "Ready"
-        case .down: "Down"
-        default: "Unknown"
-        }
-    }
-
     private static func managerStatus(_ shown: ShownNode) -> String {
         guard shown.node?.role == .manager else { return "" }
         if shown.leader { return "Leader" }
         return shown.reachable ? "Reachable" : "Unreachable"
     }
 
-    private static func version(_ node: Node) -> String {
-        node.engineVersion.isEmpty ? node.description?.version ?? "" : node.engineVersion
-    }
-
-    private static func word(_ availability: Availability?) -> String {
-        switch availability ?? .unspecified {
-        case .pause: "Pause"
-        case .drain: "Drain"
-        default: "Active"
-        }
-    }
-
-    private static func word(_ role: Role) -> String { role == .manager ? "manager" : "worker" }
-
-    static func word(_ protection: Protection?) -> String {
-        switch protection ?? .unspecified {
-        case .secure: "secure"
-        case .weak: "weak"
-        case .insecure: "insecure"
-        default: ""
-        }
-    }
-
     // MARK: - Showing
-
-    static func json(_ shown: ShownNode) -> JSON {
-        let node = shown.node ?? Node()
-        let description = node.description ?? NodeDescription()
-        var object = Showing.head(node.id.description, node.meta)
-        object["Spec"] = [
-            "Labels": Showing.object(node.spec?.labels.pairs ?? []),
-            "Role": .string(word(node.spec?.role ?? node.role)),
-            "Availability": .string(word(node.spec?.availability).lowercased()),
-        ]
-        object["Role"] = .string(word(node.role))
-        object["Description"] = [
-            "Hostname": .string(node.name),
-            "Platform": ["Architecture": .string(node.facts.architecture), "OS": .string(node.facts.os)],
-            "Resources": ["NanoCPUs": JSON(description.cpuNano), "MemoryBytes": JSON(description.memoryBytes)],
-            "Engine": ["EngineVersion": .string(version(node)), "Labels": Showing.object(node.facts.attributes.pairs)],
-            "Runners": Showing.strings(description.runners),
-            "Protection": .string(word(description.protection)),
-            "Attributes": Showing.object(description.attributes.pairs),
-        ]
-        object["Claims"] = Showing.strings(node.unacceptedClaims)
-        object["Status"] = [
-            "State": .string(status(node).lowercased()), "Message": .string(node.status?.message ?? ""),
-            "Addr": .string(node.status?.address ?? ""),
-        ]
-        if node.role == .manager {
-            object["ManagerStatus"] = [
-                "Member": JSON(node.member.rawValue), "Leader": .bool(shown.leader),
-                "Reachability": .string(shown.leader || shown.reachable ? "reachable" : "unreachable"),
-                "Voter": .bool(node.memberState == .voter), "Addr": .string(node.address),
-            ]
-        }
-        object["CertificateEnd"] = Showing.time(node.certificateEnd)
-        return .object(object)
-    }
 
     private static func pretty(_ object: JSON) -> String {
         let description = object["Description"] ?? .null

@@ -1,4 +1,5 @@
 import CommandLine
+import DockerJSON
 import Glibc
 import Model
 import Text
@@ -142,7 +143,7 @@ enum SecretCommands {
         flags: [Flags.inspectFormat, Flags.pretty], arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
         try session.inspect(session.parsed.arguments, pretty: pretty) { (reference) throws(Failure) in
-            json(try findSecret(reference, session))
+            try findSecret(reference, session).dockerJSON
         }
     }
 
@@ -171,25 +172,6 @@ enum SecretCommands {
     }
 
     // MARK: - Showing
-
-    static func json(_ shown: ShownSecret) -> JSON {
-        let secret = shown.secret ?? Secret()
-        var object = Showing.head(secret.id.description, secret.meta)
-        var spec: JSONObject = [
-            "Name": .string(secret.spec?.name ?? ""), "Labels": Showing.object(secret.spec?.labels.pairs ?? []),
-        ]
-        if let driver = secret.spec?.driver {
-            spec["Driver"] = ["Name": .string(driver.name), "Options": Showing.object(driver.options.pairs)]
-        }
-        if let templating = secret.spec?.templating { spec["Templating"] = ["Name": .string(templating.name)] }
-        object["Spec"] = .object(spec)
-        object["CurrentVersion"] = JSON(shown.current)
-        object["Versions"] = .array(
-            secret.versions.map { ["Number": JSON($0.number), "CreatedAt": Showing.time($0.created)] })
-        object["HeldBy"] = ["Current": JSON(shown.holding), "Tasks": JSON(shown.using)]
-        object["Services"] = Showing.strings(shown.services)
-        return .object(object)
-    }
 
     private static func pretty(_ object: JSON) -> String {
         let spec = object["Spec"] ?? .null

@@ -1,4 +1,5 @@
 import CommandLine
+import DockerJSON
 import Model
 import Text
 import Wire
@@ -20,7 +21,7 @@ enum StatusCommands {
     ) { session throws(Failure) in
         let (answer, note) = try fetchStatus(session)
         if let format = session.parsed.text("format") {
-            let object = json(answer)
+            let object = answer.dockerJSON
             if format == "json" {
                 session.print(object.indentedText)
             } else {
@@ -99,64 +100,6 @@ enum StatusCommands {
 
     // MARK: - Showing
 
-    /// How many voters may fail before the cluster stops accepting changes; negative: it has stopped already.
-    static func survivable(_ status: ClusterStatus) -> Int {
-        let voters = status.members.filter(\.voter)
-        // A voter that is recovering or has a full disk stores nothing that the others could count on.
-        let sound = voters.filter { ($0.reachable || $0.leader) && !$0.recovering && !$0.full }
-        return sound.count - (voters.count / 2 + 1)
-    }
-
-    private static func word(_ role: Role) -> String {
-        switch role {
-        case .manager: "manager"
-        case .worker: "worker"
-        default: "none"
-        }
-    }
-
-    private static func lag(_ member: MemberStatus, _ status: ClusterStatus) -> UInt64 {
-        status.last > member.match && !member.leader ? status.last - member.match : 0
-    }
-
-    static func json(_ status: ClusterStatus) -> JSON {
-        [
-            "Node": .string(status.nodeID == .none ? "" : status.nodeID.description), "Name": .string(status.name),
-            "Role": .string(word(status.role)), "Address": .string(status.address),
-            "State": .string(status.state), "Version": .string(status.version),
-            "Cluster": .string(status.clusterID == .none ? "" : status.clusterID.description),
-            "Term": JSON(status.term.rawValue), "Commit": JSON(status.commit.rawValue),
-            "Applied": JSON(status.applied.rawValue), "Last": JSON(status.last.rawValue),
-            "Snapshot": JSON(status.snapshot.rawValue), "Leader": JSON(status.leader.rawValue),
-            "Members": .array(
-                status.members.map { member in
-                    [
-                        "Member": JSON(member.member.rawValue), "Node": .string(member.nodeID.description),
-                        "Name": .string(member.name), "Address": .string(member.address),
-                        "Voter": .bool(member.voter), "Leader": .bool(member.leader),
-                        "Reachable": .bool(member.reachable), "Match": JSON(member.match.rawValue),
-                        "Lag": JSON(lag(member, status)), "Full": .bool(member.full),
-                        "Recovering": .bool(member.recovering),
-                    ]
-                }),
-            "SurvivableFailures": JSON(max(0, survivable(status))), "LogBytes": JSON(status.logBytes),
-            "Nodes": JSON(status.nodes), "NodesReady": JSON(status.nodesReady), "Services": JSON(status.services),
-            "TasksRunning": JSON(status.tasksRunning), "Secrets": JSON(status.secrets),
-            "CertificateEnd": Showing.time(status.certificateEnd), "MemoryLocked": .bool(status.memoryLocked),
-            "RecoveringThrough": JSON(status.recoveringThrough.rawValue), "Full": .bool(status.full),
-            "Backups": json(status.backups ?? BackupRecord()), "Careful": .array(status.careful.map { .string($0) }),
-        ]
-    }
-
-    private static func json(_ record: BackupRecord) -> JSON {
-        [
-            "StoredAt": Showing.time(record.stored), "StoredIndex": JSON(record.storedIndex.rawValue),
-            "RehearsedAt": Showing.time(record.rehearsed), "RehearsedIndex": JSON(record.rehearsedIndex.rawValue),
-            "RestorableAsOf": Showing.time(record.restorable),
-            "FailedAt": Showing.time(record.failed), "Failure": .string(record.failure),
-        ]
-    }
-
     /// `3 hours ago, restorable as of 2 days ago`, and why the last one failed.
     static func backups(_ record: BackupRecord?, _ ago: (Timestamp) -> String) -> String {
         guard let record else { return "never: conclave backup create" }
@@ -172,7 +115,7 @@ enum StatusCommands {
             let state = status.state.isEmpty ? "not part of a swarm" : status.state
             return Showing.block(head + [("Cluster", "this node is \(state)"), ("Version", status.version)])
         }
-        head += [("Role", word(status.role)), ("Address", status.address)]
+        head += [("Role", status.roleWord), ("Address", status.address)]
         if !status.state.isEmpty { head.append(("State", status.state)) }
         head += status.careful.map { ("Careful", $0) }
         head.append(("Version", status.version))
@@ -208,7 +151,7 @@ enum StatusCommands {
         for member in status.members {
             table.append([
                 "\(member.member)", member.name, member.address, state(member),
-                member.reachable || member.leader ? "\(lag(member, status))" : "",
+                member.reachable || member.leader ? "\(status.lag(of: member))" : "",
             ])
         }
         return Showing.block(head) + "\n" + table.text
@@ -241,7 +184,7 @@ enum StatusCommands {
         if voters.isEmpty {
             return status.leader == .none ? "unknown while there is no leader" : "known only to the leader"
         }
-        let count = survivable(status)
+        let count = status.survivableFailures
         if count < 0 { return "none: too few of \(voters.count) managers are reachable and healthy to accept changes" }
         return "\(count) of \(voters.count) managers"
             + (voters.count == 2 ? "; add a third manager to survive the loss of one" : "")

@@ -1,6 +1,6 @@
 import CommandLine
+import DockerJSON
 import Model
-import Text
 import Wire
 
 /// `conclave task`.
@@ -32,7 +32,7 @@ enum TaskCommands {
         flags: [Flags.inspectFormat], arguments: [Argument("TASK", .several, offering: [.tasks])]
     ) { session throws(Failure) in
         try session.inspect(session.parsed.arguments) { (reference) throws(Failure) in
-            TaskShowing.json(try findTask(reference, session))
+            try findTask(reference, session).dockerJSON
         }
     }
 

@@ -1,4 +1,5 @@
 import CommandLine
+import DockerJSON
 import Glibc
 import Model
 import Text
@@ -127,7 +128,7 @@ struct ProgressDisplay {
     private static func line(_ line: ServiceProgress.Line, headWidth: Int, hasBar: Bool) -> String {
         let head = String(repeating: " ", count: headWidth - line.head.count) + line.head.printable
         guard line.reason.isEmpty else { return "\(head): \(line.text.printable)" }
-        let word = TaskListing.word(line.state).lowercased()
+        let word = line.state.dockerWord.lowercased()
         let padded = word + String(repeating: " ", count: max(0, stateWidth - word.count))
         guard hasBar else { return "\(head): \(word)" }
         let filled = barWidth * progressStep(line.state) / 9

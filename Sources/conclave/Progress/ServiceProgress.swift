@@ -1,3 +1,4 @@
+import DockerJSON
 import Model
 import Store
 
@@ -21,7 +22,7 @@ struct ServiceProgress {
 
         /// `failed on w1: task: non-zero exit (1); next try in 20s`.
         var text: String {
-            TaskListing.word(state).lowercased() + (node.isEmpty ? "" : " on \(node)")
+            state.dockerWord.lowercased() + (node.isEmpty ? "" : " on \(node)")
                 + (reason.isEmpty ? "" : ": \(reason)")
                 + (nextTry.isEmpty ? "" : "; \(nextTry)")
         }

@@ -1,4 +1,5 @@
 import CommandLine
+import DockerJSON
 import Model
 import Text
 import Wire
@@ -87,7 +88,7 @@ enum ServiceCommands {
         return try session.inspect(
             session.parsed.arguments, pretty: { ServicePage.text($0, now: now) }
         ) { (reference) throws(Failure) in
-            ServiceShowing.json(try findService(reference, session))
+            try findService(reference, session).dockerJSON
         }
     }
 

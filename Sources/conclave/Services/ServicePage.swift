@@ -1,3 +1,4 @@
+import DockerJSON
 import Model
 import Text
 
@@ -7,7 +8,7 @@ struct ServicePage {
     /// Nanoseconds since 1970, for ages.
     private let now: Int64
 
-    /// - Parameter object: as `ServiceShowing` makes it.
+    /// - Parameter object: as `Service.dockerJSON` makes it.
     static func text(_ object: JSON, now: Int64) -> String {
         var page = ServicePage(now: now)
         let spec = object["Spec"] ?? .null
@@ -101,7 +102,7 @@ struct ServicePage {
 
     /// Adds the restart policy only where it differs from the default, since Docker's page omits it.
     private mutating func restart(_ policy: JSON) {
-        let usual = ServiceShowing.restart(RestartPolicy())
+        let usual = RestartPolicy().dockerJSON
         guard policy != usual else { return }
         line("RestartPolicy:")
         line(" Condition:\t", policy["Condition"])
@@ -112,7 +113,7 @@ struct ServicePage {
 
     /// Adds the program's settings that differ from their defaults.
     private mutating func surroundings(_ program: JSON) {
-        let usual = ServiceShowing.program(ProgramSpec())
+        let usual = ProgramSpec().dockerMembers
         option(" Hostname:\t", program["Hostname"])
         words(" Hosts:\t\t", program["Hosts"])
         if program["StopSignal"] != usual["StopSignal"] { line(" Stop signal:\t", program["StopSignal"]) }

@@ -41,31 +41,11 @@ extension Session {
     }
 }
 
-/// The parts of objects as JSON, with Docker's field names.
+/// The parts of objects as text for people.
 enum Showing {
-    static func time(_ moment: Timestamp) -> JSON {
-        .string(moment == .zero ? "" : Moments.timestamp(Int64(clamping: moment.rawValue)))
-    }
-
-    /// An object's ID, revision, and times of creation and update.
-    static func head(_ id: String, _ meta: Meta?) -> JSONObject {
-        [
-            "ID": .string(id), "Version": ["Index": JSON(meta?.specRevision.rawValue ?? 0)],
-            "CreatedAt": time(meta?.created ?? .zero), "UpdatedAt": time(meta?.updated ?? .zero),
-        ]
-    }
-
-    static func strings(_ list: [String]) -> JSON { .array(list.map(JSON.string)) }
-
     /// `a=b,c=d`, as lists show labels.
     static func line(_ pairs: [(key: String, value: String)]) -> String {
         pairs.map { "\($0.key)=\($0.value)" }.joined(separator: ",")
-    }
-
-    static func object(_ pairs: [(key: String, value: String)]) -> JSON {
-        var object = JSONObject()
-        for pair in pairs { object[pair.key] = .string(pair.value) }
-        return .object(object)
     }
 
     /// Lines of ` - key=value` under `Labels:`; empty without labels.

@@ -1,4 +1,5 @@
 import CommandLine
+import DockerJSON
 import Glibc
 import Model
 import Text
@@ -43,8 +44,8 @@ struct Listing {
     mutating func append(id: String, _ row: JSONObject, meta: Meta? = nil, cells special: [String: String] = [:]) {
         var row = row
         if let meta {
-            row["CreatedTime"] = Showing.time(meta.created)
-            row["UpdatedTime"] = Showing.time(meta.updated)
+            row["CreatedTime"] = meta.created.dockerJSON
+            row["UpdatedTime"] = meta.updated.dockerJSON
         }
         ids.append(id)
         rows.append(row)

@@ -1,4 +1,5 @@
 import CommandLine
+import DockerJSON
 import Model
 import Store
 import Text
@@ -69,7 +70,7 @@ enum TaskListing {
                 [
                     "ID": .string(task.id.description), "Name": .string(name), "Image": .string(program),
                     "Node": .string(isBare && task.nodeID != .none ? task.nodeID.description : shown.nodeName),
-                    "DesiredState": .string(word(task.desired)),
+                    "DesiredState": .string(task.desired.dockerWord),
                     "CurrentState": .string(state(task, session)), "Error": .string(error), "Ports": "",
                     "Pid": status.pid == 0 ? "" : JSON(status.pid), "Service": .string(task.serviceName),
                     "ContainerID": .string(status.containerID), "ImageDigest": .string(status.imageDigest),
@@ -79,9 +80,9 @@ enum TaskListing {
                             let secret = task.spec?.program?.secrets.first { $0.secretID == held.secretID }
                             return "\(secret?.secretName ?? held.secretID.short)@\(held.version)"
                         }.joined(separator: ",")),
-                    "State": .string(word(status.state).lowercased()), "StateTime": Showing.time(since(task)),
+                    "State": .string(status.state.dockerWord.lowercased()), "StateTime": since(task).dockerJSON,
                     "Reason": .string(reason),
-                    "NextTryTime": Showing.time(status.state == .pending ? task.startAfter : .zero),
+                    "NextTryTime": (status.state == .pending ? task.startAfter : .zero).dockerJSON,
                 ], meta: task.meta,
                 cells: [
                     "ID": isFull ? task.id.description : task.id.short,
@@ -130,32 +131,12 @@ enum TaskListing {
     /// `Running 5 seconds ago`.
     private static func state(_ task: StoredTask, _ session: Session) -> String {
         let ago = session.ago(since(task))
-        return word(task.state) + (ago.isEmpty ? "" : " " + ago.prefix(1).lowercased() + ago.dropFirst())
+        return task.state.dockerWord + (ago.isEmpty ? "" : " " + ago.prefix(1).lowercased() + ago.dropFirst())
     }
 
     /// The time at which a task entered its state.
     private static func since(_ task: StoredTask) -> Timestamp {
         task.status.flatMap { $0.since == .zero ? nil : $0.since } ?? task.meta?.created ?? .zero
-    }
-
-    static func word(_ state: TaskState) -> String {
-        switch state {
-        case .unspecified: "New"
-        case .pending: "Pending"
-        case .assigned: "Assigned"
-        case .accepted: "Accepted"
-        case .preparing: "Preparing"
-        case .ready: "Ready"
-        case .starting: "Starting"
-        case .running: "Running"
-        case .complete: "Complete"
-        case .shutdown: "Shutdown"
-        case .failed: "Failed"
-        case .rejected: "Rejected"
-        case .remove: "Remove"
-        case .orphaned: "Orphaned"
-        default: "State \(state.rawValue)"
-        }
     }
 }
 

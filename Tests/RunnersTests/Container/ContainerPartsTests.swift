@@ -1,5 +1,7 @@
 import Bytes
+import DockerJSON
 import Glibc
+import HTTP
 import Model
 import Seams
 import Testing
@@ -28,29 +30,6 @@ import Wire
         long.head.status = 500
         long.parseProgress(Bytes([UInt8](repeating: 0x78, count: 100_000) + Array("\n{\"message\":\"denied\"}".utf8)))
         #expect(long.outcome.failure == .refused(status: 500, "denied"))
-    }
-
-    @Test(
-        arguments: [
-            (
-                #"{"cpu_stats":{"cpu_usage":{"total_usage":5000}},"pids_stats":{"current":3},"#
-                    + #""memory_stats":{"usage":900,"stats":{"inactive_file":200}}}"#, [5000, 700, 3]
-            ),
-            // Cgroups v1 includes child groups, under a different name.
-            (
-                #"{"memory_stats":{"usage":900,"stats":{"inactive_file":1,"total_inactive_file":300}}}"#,
-                [nil, 600, nil]
-            ),
-            (#"{"memory_stats":{"usage":9,"stats":{"inactive_file":10}}}"#, [nil, 0, nil]),
-            (#"{"cpu_stats":{"cpu_usage":{"total_usage":0}},"pids_stats":{},"memory_stats":{}}"#, [nil, nil, nil]),
-            (#"{"cpu_stats":[],"pids_stats":{"current":-1},"memory_stats":{"usage":"much"}}"#, [nil, nil, nil]),
-            ("null", [nil, nil, nil]),
-        ] as [(String, [UInt64?])])
-    func `an engine's usage figures are read, and zero counts as unknown`(_ said: String, _ told: [UInt64?])
-        throws
-    {
-        let usage = TaskUsage(engine: try JSON.read(Array(said.utf8)))
-        #expect([usage.processorNanoseconds, usage.memoryBytes, usage.processes] == told)
     }
 
     @Test func `the engine's hard limits cap a container's ulimits (trap 2)`() {
@@ -101,7 +80,7 @@ import Wire
             let answer = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n\(size)\r\n\(said)\r\n0\r\n\r\n"
             var whole: [UInt8] = []
             for case .body(let bytes) in try parser.parseResponse(Bytes(utf8: answer)) { whole += bytes }
-            states.append(ContainerState(try JSON.read(whole)))
+            states.append(ContainerState(dockerJSON: try JSON.read(whole)))
         }
         #expect(!states.isEmpty)
         for state in states { #expect(state.isRunning && state.pid > 1 && state.hasRun && state.id.count == 64) }

@@ -1,5 +1,6 @@
 import Bytes
 import Glibc
+import HTTP
 import Linux
 import Model
 import Seams

@@ -1,5 +1,6 @@
 import Bytes
 import DaemonTools
+import HTTP
 import Linux
 import Model
 import Runners

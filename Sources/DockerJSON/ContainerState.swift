@@ -1,22 +1,22 @@
 import Text
 
 /// A container's state as the engine reports it.
-struct ContainerState: Equatable {
-    var id = ""
+package struct ContainerState: Equatable {
+    package var id = ""
     /// The PID of the container's process 1 in the engine's own PID namespace; 0: not running.
-    var pid: Int32 = 0
-    var isRunning = false
+    package var pid: Int32 = 0
+    package var isRunning = false
     /// `created`, `running`, `exited` …
-    var status = ""
-    var exitCode: Int32 = 0
-    var ranOutOfMemory = false
+    package var status = ""
+    package var exitCode: Int32 = 0
+    package var ranOutOfMemory = false
     /// The reason why the container did not start.
-    var error = ""
+    package var error = ""
     /// The stop signal set by the user or the image; empty: TERM.
-    var stopSignal = ""
+    package var stopSignal = ""
 
     /// Reads the known fields of a response and ignores the rest.
-    init(_ answer: JSON) {
+    package init(dockerJSON answer: JSON) {
         let state = answer["State"]
         id = answer["Id"]?.string ?? ""
         pid = Int32(clamping: state?["Pid"]?.integer ?? 0)
@@ -30,8 +30,8 @@ struct ContainerState: Equatable {
     }
 
     /// Whether the container is in transition: its program's exit status is not known yet, and may never be.
-    var isPassing: Bool { status == "removing" || status == "stopping" }
+    package var isPassing: Bool { status == "removing" || status == "stopping" }
 
     /// Whether the container's program was ever started.
-    var hasRun: Bool { status != "created" && status != "initialized" && status != "configured" }
+    package var hasRun: Bool { status != "created" && status != "initialized" && status != "configured" }
 }

@@ -1,28 +1,30 @@
 import Bytes
 
 /// A syntax error in a response.
-struct HTTPError: Error, Equatable {
-    var reason: String
-    init(_ reason: String) { self.reason = reason }
+package struct HTTPError: Error, Equatable {
+    package var reason: String
+    package init(_ reason: String) { self.reason = reason }
 }
 
 /// The status line and the headers of an answer.
-struct HTTPHead: Equatable {
+package struct HTTPHead: Equatable {
     /// 0: no status has been received.
-    var status = 0
+    package var status: Int
     /// The headers in the order received, with lowercase names.
-    var headers: [Header] = []
+    package var headers: [Header] = []
 
-    struct Header: Equatable {
-        var name: String
-        var value: String
+    package struct Header: Equatable {
+        package var name: String
+        package var value: String
     }
 
+    package init(status: Int = 0) { self.status = status }
+
     /// The values of a header, by its lowercase name.
-    subscript(name: String) -> [String] { headers.filter { $0.name == name }.map(\.value) }
+    package subscript(name: String) -> [String] { headers.filter { $0.name == name }.map(\.value) }
 
     /// Whether the request succeeded or had nothing to change.
-    var isGood: Bool { (200..<300).contains(status) || status == 304 }
+    package var isGood: Bool { (200..<300).contains(status) || status == 304 }
 }
 
 /// Parses one HTTP/1.1 response incrementally, however its bytes are split. Does no I/O.
@@ -32,8 +34,8 @@ struct HTTPHead: Equatable {
 /// An interim response (100 to 199, except 101) is skipped. After 101, which is valid only for an upgrade request,
 /// everything until the connection ends is the body. Bytes after a complete response are ignored: each connection
 /// carries one request.
-struct HTTPResponseParser {
-    enum Event: Equatable {
+package struct HTTPResponseParser {
+    package enum Event: Equatable {
         case head(HTTPHead)
         case body(Bytes)
         case end
@@ -58,21 +60,21 @@ struct HTTPResponseParser {
     private var lines: [[UInt8]] = []
     private var headCount = 0
 
-    /// The maximum size of a head with its interim responses, and of the trailers: far more than an engine sends.
+    /// The maximum size of a head with its interim responses, and of the trailers: far more than a server usually sends.
     static let headBytes = 64 << 10
     /// The maximum length of a chunk-size line.
     static let lineBytes = 1 << 10
 
     /// Whether the connection ended in the middle of a response that was valid so far.
-    private(set) var wasCutOff = false
+    package private(set) var wasCutOff = false
 
     /// - Parameter mayUpgrade: whether the request asked for a connection upgrade.
-    init(mayUpgrade: Bool = false) { self.mayUpgrade = mayUpgrade }
+    package init(mayUpgrade: Bool = false) { self.mayUpgrade = mayUpgrade }
 
     /// Parses received bytes.
     ///
     /// - Throws: for an invalid response or an exceeded limit; the parser must not be used after that.
-    mutating func parseResponse(_ bytes: Bytes) throws(HTTPError) -> [Event] {
+    package mutating func parseResponse(_ bytes: Bytes) throws(HTTPError) -> [Event] {
         var events: [Event] = []
         var rest = bytes
         while !rest.isEmpty, state != .done {
@@ -108,7 +110,7 @@ struct HTTPResponseParser {
     /// The connection has ended.
     ///
     /// - Throws: if the response is incomplete.
-    mutating func finish() throws(HTTPError) -> [Event] {
+    package mutating func finish() throws(HTTPError) -> [Event] {
         switch state {
         case .done: return []
         case .untilEnd:

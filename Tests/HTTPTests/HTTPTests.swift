@@ -1,7 +1,7 @@
 import Bytes
 import Testing
 
-@testable import Runners
+@testable import HTTP
 
 /// All events of `text`, given in pieces of `size` bytes, then the connection's end.
 private func read(_ text: String, piece size: Int = .max) throws(HTTPError) -> (
@@ -28,7 +28,7 @@ private func read(_ text: String, piece size: Int = .max) throws(HTTPError) -> (
     return result
 }
 
-/// Answers as the engines gave them.
+/// Responses recorded from real servers.
 private enum Recorded {
     static let counted =
         "HTTP/1.1 409 Conflict\r\nApi-Version: 1.41\r\nContent-Type: application/json\r\nContent-Length: 18\r\n\r\n"
@@ -149,48 +149,14 @@ private enum Recorded {
     @Test func `names in a request's target can't end it`() {
         var request = HTTPRequest(.post, "containers", "a/../b?c d", "exec", query: [("filters", "{\"a\":[\"b&c\"]}")])
         request.body = Bytes(utf8: "{}")
-        let (head, rest) = request.pieces(prefix: "/v1.41")
+        let (head, rest) = request.pieces(host: "example", prefix: "/v1.41")
         let lines = (head.text ?? "").split(separator: "\r\n")
         #expect(
             lines[0]
                 == "POST /v1.41/containers/a%2F..%2Fb%3Fc%20d/exec?filters=%7B%22a%22%3A%5B%22b%26c%22%5D%7D HTTP/1.1")
+        #expect(lines.contains("Host: example"))
         #expect(lines.contains("Connection: close"))
         #expect(lines.contains("Content-Length: 2"))
         #expect(rest == Bytes(utf8: "\r\n{}"))
-    }
-}
-
-@Suite struct DemultiplexerTests {
-    private func frame(_ kind: UInt8, _ text: String) -> [UInt8] {
-        [kind, 0, 0, 0, 0, 0, 0, UInt8(text.utf8.count)] + Array(text.utf8)
-    }
-
-    @Test func `output and errors are separated however the bytes are split`() throws {
-        let stream = frame(1, "out") + frame(2, "err") + frame(1, "") + frame(0, "in") + frame(2, "or")
-        for size in 1...stream.count {
-            var parts = OutputDemultiplexer()
-            var output = ""
-            var errors = ""
-            var begun = 0
-            var offset = 0
-            while offset < stream.count {
-                let end = min(stream.count, offset + size)
-                for piece in try parts.demultiplex(Bytes(stream[offset..<end])) {
-                    let text = piece.bytes.text ?? "?"
-                    if piece.isError { errors += text } else { output += text }
-                    if piece.isFirst { begun += 1 }
-                }
-                offset = end
-            }
-            #expect(output == "outin")
-            #expect(errors == "error")
-            // The empty frame yields no piece.
-            #expect(begun == 4)
-        }
-    }
-
-    @Test func `a stream without frames is refused`() {
-        var parts = OutputDemultiplexer()
-        #expect(throws: HTTPError.self) { try parts.demultiplex(Bytes(utf8: "plain text of a terminal")) }
     }
 }

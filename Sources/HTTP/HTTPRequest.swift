@@ -1,6 +1,6 @@
 import Bytes
 
-/// An HTTP/1.1 request (RFC 9112) to the engine, written in one piece: the body is short and fully in memory.
+/// An HTTP/1.1 request (RFC 9112), written in one piece: the body is short and fully in memory.
 package struct HTTPRequest {
     package enum Method: String {
         case get = "GET"
@@ -15,8 +15,8 @@ package struct HTTPRequest {
     /// Names and values; written in this order.
     var query: [(name: String, value: String)] = []
     var body: Bytes?
-    /// Whether to request a connection upgrade, for a program's input and output.
-    var wantsUpgrade = false
+    /// Whether to request a connection upgrade, after which the connection carries raw bytes both ways.
+    package var wantsUpgrade = false
 
     package init(_ method: Method, _ parts: String..., query: [(name: String, value: String)] = [], body: Bytes? = nil)
     {
@@ -27,12 +27,16 @@ package struct HTTPRequest {
     }
 
     /// The request split after its headers, so that a header with credentials can be written between the two parts.
-    func pieces(prefix: String) -> (head: Bytes, rest: Bytes) {
+    ///
+    /// - Parameters:
+    ///   - host: the value of the `Host` header.
+    ///   - prefix: written before the path, such as `/v1.41`.
+    package func pieces(host: String, prefix: String) -> (head: Bytes, rest: Bytes) {
         var line = "\(method.rawValue) \(prefix)\(target)"
         for (place, pair) in query.enumerated() {
             line += "\(place == 0 ? "?" : "&")\(pair.name)=\(Self.encoded(pair.value))"
         }
-        line += " HTTP/1.1\r\nHost: engine\r\nUser-Agent: conclave\r\n"
+        line += " HTTP/1.1\r\nHost: \(host)\r\nUser-Agent: conclave\r\n"
         line += wantsUpgrade ? "Connection: Upgrade\r\nUpgrade: tcp\r\n" : "Connection: close\r\n"
         if let body {
             line += "Content-Type: application/json\r\nContent-Length: \(body.count)\r\n"

@@ -5,7 +5,7 @@ extension TaskUsage {
     /// Reads the engine's statistics for a container.
     ///
     /// A running container uses some of each resource, so zero means that the engine can't measure it.
-    init(engine answer: JSON) {
+    package init(dockerJSON answer: JSON) {
         self.init()
         func told(_ number: JSON?) -> UInt64? { number?.integer.flatMap { $0 > 0 ? UInt64($0) : nil } }
         processorNanoseconds = told(answer["cpu_stats"]?["cpu_usage"]?["total_usage"])

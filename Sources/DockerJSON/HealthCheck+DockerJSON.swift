@@ -1,20 +1,9 @@
 import Model
 import Text
 
-extension PreparedTask {
-    /// Reads the engine's description of the image `name`.
-    init(_ image: JSON, _ name: ImageName) {
-        self.init()
-        let digests = (image["RepoDigests"]?.array ?? []).compactMap { $0.string }
-        imageDigest =
-            name.digest.map { "\(name.repository)@\($0)" } ?? name.digest(among: digests) ?? image["Id"]?.string ?? ""
-        health = image["Config"]?["Healthcheck"].flatMap { HealthCheck($0) }
-    }
-}
-
 extension HealthCheck {
     /// Reads an image's health check, whose durations are in nanoseconds. `nil`: the image defines no test.
-    init?(_ given: JSON) {
+    package init?(dockerJSON given: JSON) {
         func milliseconds(_ name: String) -> UInt64 { UInt64(clamping: (given[name]?.integer ?? 0) / 1_000_000) }
         self.init()
         test = (given["Test"]?.array ?? []).compactMap { $0.string }
@@ -24,5 +13,14 @@ extension HealthCheck {
         startPeriodMilliseconds = milliseconds("StartPeriod")
         startIntervalMilliseconds = milliseconds("StartInterval")
         retries = UInt32(clamping: given["Retries"]?.integer ?? 0)
+    }
+
+    package var dockerJSON: JSON {
+        [
+            "Test": test.dockerJSON, "Interval": JSON(milliseconds: intervalMilliseconds),
+            "Timeout": JSON(milliseconds: timeoutMilliseconds), "Retries": JSON(retries),
+            "StartPeriod": JSON(milliseconds: startPeriodMilliseconds),
+            "StartInterval": JSON(milliseconds: startIntervalMilliseconds),
+        ]
     }
 }

@@ -1,0 +1,67 @@
+import Model
+import Text
+
+extension ClusterStatus {
+    /// The state of a node and its cluster: the counterpart of `docker info`, with field names of its own.
+    package var dockerJSON: JSON {
+        [
+            "Node": .string(nodeID == .none ? "" : nodeID.description), "Name": .string(name),
+            "Role": .string(roleWord), "Address": .string(address),
+            "State": .string(state), "Version": .string(version),
+            "Cluster": .string(clusterID == .none ? "" : clusterID.description),
+            "Term": JSON(term.rawValue), "Commit": JSON(commit.rawValue),
+            "Applied": JSON(applied.rawValue), "Last": JSON(last.rawValue),
+            "Snapshot": JSON(snapshot.rawValue), "Leader": JSON(leader.rawValue),
+            "Members": .array(
+                members.map { member in
+                    [
+                        "Member": JSON(member.member.rawValue), "Node": .string(member.nodeID.description),
+                        "Name": .string(member.name), "Address": .string(member.address),
+                        "Voter": .bool(member.voter), "Leader": .bool(member.leader),
+                        "Reachable": .bool(member.reachable), "Match": JSON(member.match.rawValue),
+                        "Lag": JSON(lag(of: member)), "Full": .bool(member.full),
+                        "Recovering": .bool(member.recovering),
+                    ]
+                }),
+            "SurvivableFailures": JSON(max(0, survivableFailures)), "LogBytes": JSON(logBytes),
+            "Nodes": JSON(nodes), "NodesReady": JSON(nodesReady), "Services": JSON(services),
+            "TasksRunning": JSON(tasksRunning), "Secrets": JSON(secrets),
+            "CertificateEnd": certificateEnd.dockerJSON, "MemoryLocked": .bool(memoryLocked),
+            "RecoveringThrough": JSON(recoveringThrough.rawValue), "Full": .bool(full),
+            "Backups": (backups ?? BackupRecord()).dockerJSON, "Careful": careful.dockerJSON,
+        ]
+    }
+
+    /// How many voters may fail before the cluster stops accepting changes; negative: it has stopped already.
+    package var survivableFailures: Int {
+        let voters = members.filter(\.voter)
+        // A voter that is recovering or has a full disk stores nothing that the others could count on.
+        let sound = voters.filter { ($0.reachable || $0.leader) && !$0.recovering && !$0.full }
+        return sound.count - (voters.count / 2 + 1)
+    }
+
+    /// How many entries of the leader's log `member` lacks.
+    package func lag(of member: MemberStatus) -> UInt64 {
+        last > member.match && !member.leader ? last - member.match : 0
+    }
+
+    /// The node's role; `none` outside a cluster.
+    package var roleWord: String {
+        switch role {
+        case .manager: "manager"
+        case .worker: "worker"
+        default: "none"
+        }
+    }
+}
+
+extension BackupRecord {
+    package var dockerJSON: JSON {
+        [
+            "StoredAt": stored.dockerJSON, "StoredIndex": JSON(storedIndex.rawValue),
+            "RehearsedAt": rehearsed.dockerJSON, "RehearsedIndex": JSON(rehearsedIndex.rawValue),
+            "RestorableAsOf": restorable.dockerJSON,
+            "FailedAt": failed.dockerJSON, "Failure": .string(failure),
+        ]
+    }
+}

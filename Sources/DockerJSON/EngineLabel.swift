@@ -1,0 +1,7 @@
+/// The labels by which a daemon finds its containers and networks among an engine's.
+package enum EngineLabel {
+    package static let task = "conclave.task"
+    package static let node = "conclave.node"
+    package static let name = "conclave.name"
+    package static let network = "conclave.network"
+}

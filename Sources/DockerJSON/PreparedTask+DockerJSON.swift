@@ -1,0 +1,13 @@
+import Model
+import Text
+
+extension PreparedTask {
+    /// Reads the engine's description of the image `name`.
+    package init(dockerJSON image: JSON, name: ImageName) {
+        self.init()
+        let digests = (image["RepoDigests"]?.array ?? []).compactMap { $0.string }
+        imageDigest =
+            name.digest.map { "\(name.repository)@\($0)" } ?? name.digest(among: digests) ?? image["Id"]?.string ?? ""
+        health = image["Config"]?["Healthcheck"].flatMap { HealthCheck(dockerJSON: $0) }
+    }
+}

@@ -1,0 +1,59 @@
+import Model
+import Text
+
+extension ProgramSpec {
+    /// The members of a task's `ContainerSpec` except the image and its labels; the whole of its `ProgramSpec`.
+    package var dockerMembers: JSONObject {
+        var object: JSONObject = [
+            "Command": command.dockerJSON, "Args": arguments.dockerJSON,
+            "Env": environment.dockerJSON, "Dir": .string(directory),
+            "User": .string(user), "Groups": groups.dockerJSON,
+            "Hostname": .string(hostname), "Hosts": hosts.dockerJSON,
+            "StopSignal": .string(stopSignal.isEmpty ? "SIGTERM" : stopSignal),
+            "StopGracePeriod": JSON(milliseconds: graceMilliseconds),
+            "TTY": .bool(terminal), "OpenStdin": .bool(openInput),
+            "ReadOnly": .bool(readOnly), "CapabilityAdd": capabilitiesAdded.dockerJSON,
+            "CapabilityDrop": capabilitiesDropped.dockerJSON,
+        ]
+        if let usesInit { object["Init"] = .bool(usesInit) }
+        if let health { object["Healthcheck"] = health.dockerJSON }
+        object["Mounts"] = .array(mounts.map(\.dockerJSON))
+        object["Ulimits"] = .array(ulimits.map(\.dockerJSON))
+        object["Secrets"] = .array(
+            secrets.map { reference in
+                [
+                    "File": Self.fileJSON(reference.target), "SecretID": .string(reference.secretID.description),
+                    "SecretName": .string(reference.secretName), "Version": JSON(reference.version),
+                ]
+            })
+        object["Configs"] = .array(
+            configs.map { reference in
+                [
+                    "File": Self.fileJSON(reference.target), "ConfigID": .string(reference.configID.description),
+                    "ConfigName": .string(reference.configName),
+                ]
+            })
+        return object
+    }
+
+    /// `hosts` as an engine's `ExtraHosts`: each `address name` becomes `name:address`, and other lines are left out.
+    package var engineHostsJSON: JSON {
+        .array(
+            hosts.compactMap { line -> JSON? in
+                let words = line.split(separator: " ")
+                return words.count == 2 ? .string("\(words[1]):\(words[0])") : nil
+            })
+    }
+
+    private static func fileJSON(_ target: FileTarget?) -> JSON {
+        [
+            "Name": .string(target?.name ?? ""), "UID": .string(target?.uid ?? ""),
+            "GID": .string(target?.gid ?? ""), "Mode": JSON(target?.mode ?? 0),
+        ]
+    }
+}
+
+extension Ulimit {
+    /// The same in a service's spec and in a container's `HostConfig`.
+    package var dockerJSON: JSON { ["Name": .string(name), "Soft": JSON(soft), "Hard": JSON(hard)] }
+}

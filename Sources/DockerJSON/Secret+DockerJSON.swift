@@ -1,0 +1,25 @@
+import Model
+import Text
+import Wire
+
+extension ShownSecret {
+    /// The secret in detail, with Docker's field names where they exist; never a value.
+    package var dockerJSON: JSON {
+        let secret = secret ?? Secret()
+        var object = JSONObject(id: secret.id.description, meta: secret.meta)
+        var spec: JSONObject = [
+            "Name": .string(secret.spec?.name ?? ""), "Labels": (secret.spec?.labels ?? StringMap()).dockerJSON,
+        ]
+        if let driver = secret.spec?.driver {
+            spec["Driver"] = ["Name": .string(driver.name), "Options": driver.options.dockerJSON]
+        }
+        if let templating = secret.spec?.templating { spec["Templating"] = ["Name": .string(templating.name)] }
+        object["Spec"] = .object(spec)
+        object["CurrentVersion"] = JSON(current)
+        object["Versions"] = .array(
+            secret.versions.map { ["Number": JSON($0.number), "CreatedAt": $0.created.dockerJSON] })
+        object["HeldBy"] = ["Current": JSON(holding), "Tasks": JSON(using)]
+        object["Services"] = services.dockerJSON
+        return .object(object)
+    }
+}

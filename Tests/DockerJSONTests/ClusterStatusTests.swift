@@ -1,0 +1,33 @@
+import DockerJSON
+import Model
+import Testing
+import Text
+
+@Test func `a manager that is recovering or has a full disk does not count towards survivable failures`() {
+    var status = ClusterStatus()
+    status.members = (1...3).map { number in
+        var member = MemberStatus()
+        member.voter = true
+        member.leader = number == 1
+        member.reachable = number != 1
+        return member
+    }
+    #expect(status.survivableFailures == 1)
+    status.members[1].full = true
+    #expect(status.survivableFailures == 0)
+    status.members[2].recovering = true
+    #expect(status.survivableFailures == -1)
+    #expect(status.dockerJSON["SurvivableFailures"] == 0)
+}
+
+@Test func `a status shows how far each member lags behind the leader`() {
+    var status = ClusterStatus()
+    #expect(status.dockerJSON["Role"] == "none")
+    status.role = .manager
+    status.last = Index(rawValue: 10)
+    status.members = [MemberStatus(), MemberStatus()]
+    status.members[0].leader = true
+    status.members[1].match = Index(rawValue: 7)
+    #expect(status.dockerJSON["Role"] == "manager")
+    #expect(status.dockerJSON["Members"]?.array?.compactMap { $0["Lag"]?.integer } == [0, 3])
+}

@@ -1,0 +1,37 @@
+import DockerJSON
+import Model
+import Testing
+import Text
+
+@Test func `a task is shown with its secrets' versions and their memory protection`() {
+    var shown = ShownTask()
+    shown.task = StoredTask()
+    shown.task?.spec = TaskSpec()
+    shown.task?.spec?.program = ProgramSpec()
+    var reference = SecretReference()
+    reference.secretID = SecretID(high: 1, low: 2)
+    reference.secretName = "db"
+    shown.task?.spec?.program?.secrets = [reference]
+    shown.task?.status = TaskStatus()
+    shown.task?.status?.state = .running
+    shown.task?.status?.containerID = "abc"
+    #expect(shown.dockerJSON["Protection"] == "")
+    var held = HeldVersion()
+    held.secretID = reference.secretID
+    held.version = 3
+    held.stage = .swapped
+    held.protection = .weak
+    shown.held = [held]
+    let json = shown.dockerJSON
+    #expect(json["Protection"] == "weak")
+    #expect(
+        json["Secrets"] == [
+            [
+                "SecretID": .string(reference.secretID.description), "SecretName": "db", "Version": 3,
+                "Stage": "swapped",
+                "Err": "",
+            ]
+        ])
+    #expect(json["Status"]?["State"] == "running")
+    #expect(json["Status"]?["ContainerStatus"]?["ContainerID"] == "abc")
+}
