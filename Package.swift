@@ -26,8 +26,9 @@ func tests(_ name: String, _ arrows: String...) -> Target {
 
 /// What lies beside the tests and is not Swift.
 let data = [
-    "Raft": ["Transcripts"], "Compose": ["Stacks"], "WireTools": ["Golden", "Captures"],
-    "Fuzz": ["Cases", "Oracle", "README.md"], "Storage": ["Vectors"],
+    "Raft": ["Transcripts", "Vectors"], "Compose": ["Stacks"], "WireTools": ["Golden", "Captures"],
+    "Fuzz": ["Cases", "Oracle", "README.md"], "Storage": ["Vectors"], "Noise": ["Vectors"], "Runners": ["Vectors"],
+    "Wire": ["Vectors/Conformance", "Vectors/Protobuf"],
 ]
 
 func program(_ name: String, _ arrows: String..., path: String? = nil) -> Target {
@@ -113,6 +114,8 @@ let package = Package(
 
         program("arrows", path: "Tools/Programs/arrows"),
         program("wire", "WireTools", "CommandLine", "Wire", "Bytes", path: "Tools/Programs/wire"),
+        .target(name: "Expectations", path: "Tools/Library/Expectations", swiftSettings: strict),
+        program("expectations", "Expectations", path: "Tools/Programs/expectations"),
         .target(
             name: "WireTools",
             dependencies: [
@@ -145,6 +148,7 @@ let package = Package(
         tests("Compression", "Compression", "Bytes"),
         tests("Model", "TestSupport", "WireTools", "Model", "Wire", "Bytes"),
         tests("WireTools", "TestSupport", "WireTools", "Model", "Wire", "Bytes"),
+        tests("Expectations", "Expectations"),
         tests("Mutants", "TestSupport", "Mutants"),
         tests("Noise", "TestSupport", "Noise", "Primitives", "Bytes"),
         tests("Identity", "Identity", "Model", "Primitives", "Wire", "Bytes"),

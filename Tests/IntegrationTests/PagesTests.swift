@@ -10,7 +10,9 @@ struct PagesTests {
     @Test func `the README's main job works on two hosts, with the join command pasted`() throws {
         let hosts = try WholeHosts(2)
         defer { hosts.tearDown() }
-        try Page("README.md").follow(on: hosts)
+        let page = try Page("README.md")
+        #expect(page.steps.count > 10)
+        try page.follow(on: hosts)
     }
 
     @Test(arguments: ["Applications", "HostPrograms", "Scripts"])
@@ -48,7 +50,9 @@ struct PagesTests {
             1, "\(hosts.tools(1))/engine start swarm ~/engine && ln -s ~/engine/engine.sock /run/docker.sock")
         // Conclave recognises an engine's bridge by its default name, which this bridge does not have.
         try hosts.must(1, "docker tag centos busybox && ip -4 address flush label 'cce*'")
-        try Page("\(Self.manual)/FromSwarm.md").follow(on: hosts)
+        let page = try Page("\(Self.manual)/FromSwarm.md")
+        #expect(page.steps.count > 10)
+        try page.follow(on: hosts)
     }
 
     @Test func `a page that differs from the real output is caught`() {

@@ -14,18 +14,24 @@ struct ServicesTests {
         #expect(created.code == 0, "\(created.all)")
         #expect(created.errors.contains("overall progress: 3 out of 3 tasks\n"), "\(created.all)")
         #expect(created.errors.hasSuffix("verify: Service web converged\n"), "\(created.all)")
-        let before = try cluster.must("m1", "service", "ps", "web", "-q")
+        func runningTasks() throws -> Set<Substring> {
+            let listed = try cluster.must("m1", "service", "ps", "web", "-q", "--filter", "desired-state=running")
+            return Set(listed.split(separator: "\n"))
+        }
+        let before = try runningTasks()
 
-        let updated = try cluster.conclave("m1", "service", "update", "web", "--", "/bin/sh", "-c", "exit 3")
+        // The new task may be seen running before it fails: the delay keeps the update from the next position.
+        let updated = try cluster.conclave(
+            "m1", "service", "update", "--update-delay", "30s", "web", "--", "/bin/sh", "-c", "exit 3")
         #expect(updated.code == 11, "\(updated.all)")
         #expect(updated.errors.contains("service web was rolled back"), "\(updated.all)")
         #expect(
             updated.errors.contains("update rolled back due to failure or early termination of task"),
             "\(updated.all)")
         try cluster.waitRunning("m1", "web", 3)
-        let after = try cluster.must("m1", "service", "ps", "web", "-q").split(separator: "\n")
-        // The three original tasks are all still listed, running or as history.
-        #expect(before.split(separator: "\n").filter { after.contains($0) }.count == 3)
+        let after = try runningTasks()
+        // Only the task that the update stopped was replaced; the rollback left the other two alone.
+        #expect(before.intersection(after).count == 2, "\(before), then \(after)")
         let page = try cluster.must("m1", "service", "inspect", "--pretty", "web")
         #expect(page.contains(" State:\t\trollback_completed\n"), "\(page)")
         #expect(page.contains(" Program:\t/bin/sleep \n"), "\(page)")

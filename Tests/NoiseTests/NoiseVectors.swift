@@ -29,15 +29,13 @@ private let patterns: [String: Pattern] = {
     return all
 }()
 
-@Suite(.enabled(if: Vectors.folder.isExpected, "no folder of vectors: set CONCLAVE_NOISE_VECTORS"))
-struct NoiseVectors {
+@Suite struct NoiseVectors {
     @Test func `the published vectors are reproduced byte for byte`() throws {
         let vectors = try Vectors.json(Vectors.handshakes)["vectors"] as? [[String: Any]] ?? []
-        var seen = 0
+        #expect(vectors.count == 36)
         for vector in vectors {
             let name = vector["protocol_name"] as? String ?? ""
-            guard let pattern = patterns[name] else { continue }
-            seen += 1
+            let pattern = try #require(patterns[name], "\(name)")
             func side(_ part: Handshake.Part, _ mine: String, _ theirs: String) -> Handshake {
                 let psks = vector["\(mine)_psks"] as? [String] ?? []
                 let remote = vector["\(mine)_remote_static"]
@@ -81,11 +79,9 @@ struct NoiseVectors {
             #expect(initiator.hash == bytes(vector["handshake_hash"]))
             #expect(responder.hash == initiator.hash)
         }
-        #expect(seen > 0, "no vector is of a pattern that we know")
     }
 
-    @Test(.enabled(if: Vectors.haveExtras, "the folder has no extra vectors"))
-    func `rekeying and key derivation give the expected bytes`() throws {
+    @Test func `rekeying and key derivation give the expected bytes`() throws {
         let extra = try Vectors.json(Vectors.extras)
         let rekeyings = extra["rekey_ChaChaPoly"] as? [[String: Any]] ?? []
         let derivations = (extra["hkdf_noise"] as? [[String: Any]] ?? []).filter { $0["hash"] as? String == "BLAKE2b" }

@@ -7,11 +7,10 @@ import TestSupport
 /// The published handshake vectors and the other files in their folder.
 enum Vectors {
     static let handshakes = "noise-25519-chachapoly-blake2b.json"
-    /// Vectors for rekeying, key derivation and keys that must be refused; a set may lack this file.
+    /// Vectors for rekeying, key derivation and keys that must be refused.
     static let extras = "extra-rekey-hkdf-smallorder.json"
 
-    static let folder = PublishedFolder("noise-vectors", file: handshakes)
-    static var haveExtras: Bool { (try? folder.data(extras)) != nil }
+    static let folder = VectorFolder("Tests/NoiseTests/Vectors")
 
     static func json(_ file: String) throws -> [String: Any] {
         try JSONSerialization.jsonObject(with: folder.data(file)) as? [String: Any] ?? [:]

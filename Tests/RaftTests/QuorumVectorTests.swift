@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// The data that etcd's Raft library publishes for its quorums.
-private let published = PublishedFolder("etcd-raft/quorum", file: "majority_commit.txt")
+private let published = VectorFolder("Tests/RaftTests/Vectors")
 
 private func list(_ name: String, in line: Substring) -> [Substring]? {
     guard let start = line.firstRange(of: " " + name + "=(")?.upperBound else {
@@ -13,9 +13,7 @@ private func list(_ name: String, in line: Substring) -> [Substring]? {
     return line[start...].prefix { $0 != ")" }.split { $0 == "," || $0 == " " }
 }
 
-@Test(
-    .enabled(if: published.isExpected, "no folder of quorums: set CONCLAVE_ETCD_RAFT_QUORUM"),
-    arguments: ["joint_commit", "joint_vote", "majority_commit", "majority_vote"])
+@Test(arguments: ["joint_commit", "joint_vote", "majority_commit", "majority_vote"])
 func `quorums answer as published`(name: String) throws {
     let lines = try published.text("\(name).txt").split(separator: "\n", omittingEmptySubsequences: false)
     var cases = 0

@@ -13,6 +13,7 @@ struct Bench {
         cluster: ClusterID(high: 1, low: 2), member: MemberID(3), incarnation: Incarnation(high: 4, low: 5))
     var keys = LogKeys([key(1)])
     var seed: UInt64 = 1
+    var segmentBytes = 65_536
     /// The founding configuration, if this member founded the cluster.
     var founding: Configuration?
 
@@ -27,7 +28,7 @@ struct Bench {
         _ disk: SimulatedDisk? = nil, distrusting: LogMark? = nil, hasBegun: Bool = false
     ) throws(LogError) -> (writer: LogWriter, log: RecoveredLog) {
         try LogWriter.open(
-            disk ?? self.disk, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: 65_536,
+            disk ?? self.disk, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: segmentBytes,
             random: SplitMix(seed: seed), founding: founding, distrusting: distrusting, hasBegun: hasBegun)
     }
 

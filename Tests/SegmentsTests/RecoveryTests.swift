@@ -259,21 +259,28 @@ struct RecoveryTests {
     }
 
     @Test func `unfinished files give their space back`() throws {
-        let bench = Bench()
+        var bench = Bench()
+        // A spare can be unfinished only if it takes more than one piece.
+        bench.segmentBytes = 2 * LogLimits.sparePieceBytes
         let (writer, _) = try bench.open()
         var index: UInt64 = 1
         while !writer.wantsSpare {
             try writer.append(Bench.batch(index...index, bytes: 4000))
             index += 1
         }
-        bench.disk.capacity = .max
+        let (names, freeBytes) = (try bench.disk.list(), bench.disk.freeBytes)
         try writer.growSpare()
+        #expect(writer.wantsSpare)
+        #expect(bench.disk.freeBytes == freeBytes - LogLimits.sparePieceBytes)
         let snapshot = try SnapshotWriter(
             bench.snapshots, identity: bench.identity, keys: bench.keys,
             head: SnapshotMark(index: Index(3), term: Term(1), configuration: Bench.one), random: SplitMix(seed: 1))
+        #expect(try bench.snapshots.list().count == 1)
         try snapshot.discard()
         #expect(try bench.snapshots.list().isEmpty)
         try writer.removeUnfinishedSpare()
+        #expect(try bench.disk.list() == names)
+        #expect(bench.disk.freeBytes == freeBytes)
         try writer.append(Bench.batch(index...index, bytes: 4000))
         #expect(try bench.open().log.lastIndex == Index(index))
     }

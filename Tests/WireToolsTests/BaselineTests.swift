@@ -5,8 +5,7 @@ import Testing
 import WireTools
 
 /// The baseline in a temporary repository: which changes are accepted, and what a commit must include.
-@Suite(.enabled(if: isInstalled("protoc") && isInstalled("git"), "protoc or git is not installed"))
-final class BaselineTests {
+@Suite final class BaselineTests {
     private let temporary = TemporaryFolder("baseline")
     private var folder: URL { temporary.url }
     private let baseline: Baseline

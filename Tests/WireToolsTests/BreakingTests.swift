@@ -5,8 +5,7 @@ import Testing
 import WireTools
 
 /// The verdict on each kind of protocol change, rule by rule.
-@Suite(.enabled(if: isInstalled("protoc"), "protoc is not installed: apt install protobuf-compiler"))
-struct BreakingTests {
+@Suite struct BreakingTests {
     /// The changes found when the bodies of the message `M` and the enum `E` change. A frame carries `M`.
     private func changes(
         _ old: String, _ new: String, enums: (String, String) = ("Z = 0;", "Z = 0;"),

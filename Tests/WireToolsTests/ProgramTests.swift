@@ -3,8 +3,7 @@ import TestSupport
 import Testing
 
 /// `wire` as a process: its help, its exit codes, and which stream gets its output.
-@Suite(.enabled(if: isInstalled("protoc"), "protoc is not installed: apt install protobuf-compiler"))
-struct ProgramTests {
+@Suite struct ProgramTests {
     private struct Finished {
         var code: Int32
         var output: String

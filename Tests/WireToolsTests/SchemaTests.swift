@@ -7,8 +7,7 @@ import Wire
 import WireTools
 
 /// The fields that Swift walks are those that `proto/` declares.
-@Suite(.enabled(if: isInstalled("protoc"), "protoc is not installed: apt install protobuf-compiler"))
-struct SchemaTests {
+@Suite struct SchemaTests {
     let files: FileSet
     let check: SchemaCheck
 
@@ -45,8 +44,7 @@ struct SchemaTests {
 }
 
 /// The check's findings when Swift and `proto/` differ.
-@Suite(.enabled(if: isInstalled("protoc"), "protoc is not installed: apt install protobuf-compiler"))
-struct SchemaDifferenceTests {
+@Suite struct SchemaDifferenceTests {
     /// The findings when Swift's `Heartbeat` has the fields `heartbeat` instead of its own.
     private func findings(_ heartbeat: [FieldSchema]) throws -> [String] {
         var ours = AllMessages.types.map { MessageSchema($0) }
@@ -105,12 +103,5 @@ struct SchemaDifferenceTests {
         #expect(
             SchemaCheck(root: Repository.root, files, ours: more).messages().map(\.description)
                 == ["Pang: the message is only in Swift"])
-    }
-}
-
-/// Whether a program is in PATH.
-func isInstalled(_ program: String) -> Bool {
-    (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").contains {
-        FileManager.default.isExecutableFile(atPath: "\($0)/\(program)")
     }
 }

@@ -241,9 +241,12 @@ final class TestCluster: @unchecked Sendable {
     /// Removes the folder registrations that killed daemons left: every later task would hide those folders.
     private func withdrawFolders() {
         let announced = "/run/conclave.d"
-        let own = base.path.replacing("/", with: "_") + "_"
-        for name in (try? FileManager.default.contentsOfDirectory(atPath: announced)) ?? [] where name.hasPrefix(own) {
-            try? FileManager.default.removeItem(atPath: "\(announced)/\(name)")
+        // An entry's name is a hash; its lines are the daemon's folders.
+        for name in (try? FileManager.default.contentsOfDirectory(atPath: announced)) ?? [] {
+            let entry = "\(announced)/\(name)"
+            let folders = ((try? String(contentsOfFile: entry, encoding: .utf8)) ?? "").split(separator: "\n")
+            guard folders.contains(where: { $0.hasPrefix(base.path + "/") }) else { continue }
+            try? FileManager.default.removeItem(atPath: entry)
         }
     }
 

@@ -4,6 +4,7 @@ import Glibc
 import HTTP
 import Model
 import Seams
+import TestSupport
 import Testing
 import Text
 import Wire
@@ -32,7 +33,7 @@ import Wire
         #expect(long.outcome.failure == .refused(status: 500, "denied"))
     }
 
-    @Test func `the engine's hard limits cap a container's ulimits (trap 2)`() {
+    @Test func `the engine's hard limits cap a container's ulimits`() {
         let text = """
             Limit                     Soft Limit           Hard Limit           Units
             Max processes             90000                95000                processes
@@ -64,11 +65,9 @@ import Wire
         #expect(ContainerRecord(parsing: "program x y\nid\n\u{0}") == ContainerRecord())
     }
 
-    private static let recorded = "/work/shared/data/docker-api/402-container-inspect.jsonl"
-
-    @Test(.enabled(if: exists(recorded), "the recorded traffic of an engine is not here"))
-    func `a real engine's recorded container state is parsed correctly`() throws {
-        let lines = try #require(text(Self.recorded)).split(separator: "\n")
+    @Test func `a real engine's recorded container state is parsed correctly`() throws {
+        let lines = try VectorFolder("Tests/RunnersTests/Vectors").text("container-inspect.jsonl").split(
+            separator: "\n")
         var states: [ContainerState] = []
         for line in lines {
             let exchange = try JSON.read(String(line))

@@ -576,7 +576,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `ulimits are applied (trap 2), and exceeding the memory limit ends the program`(_ kind: String) throws {
+    func `ulimits are applied, and exceeding the memory limit ends the program`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         var task = try node.launch("sleep 1000")
         var limit = Ulimit()
@@ -600,7 +600,7 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `a container with the wrong folder at the secrets' path is detected (trap 3)`(_ kind: String) throws {
+    func `a container with the wrong folder at the secrets' path is detected`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("sleep 1000")
         let other = try node.launch("sleep 1000")
@@ -614,7 +614,7 @@ struct EngineTests {
 }
 
 @Suite(.enabled(if: canSandbox, "namespaces need root")) struct MountNamespaceTests {
-    @Test func `an engine with its own mount namespace is detected (trap 3)`() throws {
+    @Test func `an engine with its own mount namespace is detected`() throws {
         let host = TestHost(cgroups: NoCgroups())
         var request = SpawnRequest(
             program: "/usr/bin/unshare", arguments: ["unshare", "-m", "/bin/sh", "-c", "echo; read x"], environment: [])

@@ -31,7 +31,7 @@ enum ConformanceFiles {
         var enums: [String: [String: Int32]]
     }
 
-    static let folder = PublishedFolder("protobuf-conformance", file: "proto3-binary.json")
+    static let folder = VectorFolder("Tests/WireTests/Vectors/Conformance")
 
     static func cases() throws -> [Case] { try folder.decode([Case].self, from: "proto3-binary.json") }
     static func schema() throws -> Schema { try folder.decode(Schema.self, from: "schema.json") }

@@ -4,8 +4,7 @@ import TestSupport
 import Testing
 import Wire
 
-@Suite(.enabled(if: ConformanceFiles.folder.isExpected, "no folder of cases: set CONCLAVE_PROTOBUF_CONFORMANCE"))
-struct ConformanceVectors {
+@Suite struct ConformanceVectors {
     @Test func `every case of the public suite is decoded and encoded again, or refused`() throws {
         let cases = try ConformanceFiles.cases()
         #expect(!cases.isEmpty)

@@ -3,8 +3,7 @@ import TestSupport
 import Testing
 import Wire
 
-@Suite(.enabled(if: VectorFiles.folder.isExpected, "no folder of vectors: set CONCLAVE_PROTOBUF_VECTORS"))
-struct ProtobufVectors {
+@Suite struct ProtobufVectors {
     static let types: [any Message.Type] = [
         VectorMessages.Scalars.self, VectorMessages.Optionals.self, VectorMessages.Packed.self,
         VectorMessages.Unpacked.self, VectorMessages.Maps.self, VectorMessages.Choice.self, VectorMessages.Node.self,

@@ -15,7 +15,7 @@ enum VectorFiles {
         var canonical_others: [String]?
     }
 
-    static let folder = PublishedFolder("protobuf-vectors", file: "valid.json")
+    static let folder = VectorFolder("Tests/WireTests/Vectors/Protobuf")
 
     static func cases(_ file: String) throws -> [Case] { try folder.decode([Case].self, from: file) }
 }

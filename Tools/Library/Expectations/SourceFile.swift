@@ -1,0 +1,9 @@
+/// One Swift file of a test target or of `TestSupport`.
+package struct SourceFile {
+    let functions: [Function]
+
+    /// - Parameter path: the name under which findings report the file.
+    package init(path: String, text: String) {
+        functions = Function.all(in: Lexer.tokens(of: text), path: path)
+    }
+}
