@@ -48,6 +48,8 @@ let package = Package(
         .executable(name: "conclaved", targets: ["conclaved"]),
         // For clients, and for programs beside this package: the messages and their codec.
         .library(name: "ConclaveMessages", targets: ["Raft", "Model", "Wire", "Bytes"]),
+        // For programs that use a cluster; `Sources/Client/README.md` has one.
+        .library(name: "ConclaveClient", targets: ["Client", "Model"]),
     ],
     targets: [
         library("CSodium", pkgConfig: "libsodium", debian: "libsodium-dev"),
@@ -94,22 +96,26 @@ let package = Package(
             "Store", "Segments", "Raft", "Link", "Identity", "Sealing", "Seams", "Logging", "Model", "Primitives",
             "Wire", "Bytes"),
         module("Linux", "Seams", "Model", "Primitives", "Wire", "Bytes", "CUV", "CLinux"),
+        .target(
+            name: "Client", dependencies: ["Linux", "Link", "Seams", "Model", "Wire", "Bytes"], exclude: ["README.md"],
+            swiftSettings: strict),
         module("Disks", "Segments", "Bytes"),
         module("Histories"),
         module("Adversaries", "Store", "Model", "Wire", "Bytes"),
         module(
-            "Simulator", "Disks", "Histories", "Adversaries", "Node", "Storage", "Link", "Raft", "Segments", "Store",
-            "Dispatching", "Worker", "Logging", "Seams", "Primitives", "Model", "Wire", "Bytes"),
+            "Simulator", "Managing", "NodeAgent", "Client", "Disks", "Histories", "Adversaries", "Node", "Storage",
+            "Raft", "Segments", "Store", "Dispatching", "Worker", "Logging", "Seams", "Primitives", "Model", "Wire",
+            "Bytes"),
         .target(
             name: "Runners", dependencies: ["Seams", "DockerJSON", "HTTP", "Text", "Model", "Wire", "Bytes"],
             exclude: ["Helper"], swiftSettings: strict, plugins: ["EmbedHelper"]),
         .plugin(name: "EmbedHelper", capability: .buildTool(), path: "Tools/Plugins/EmbedHelper"),
         module("Compose", "Model", "Text", "Wire", "Bytes", "CYAML"),
         program(
-            "conclaved", "Node", "Storage", "Segments", "Linux", "Runners", "CommandLine", "Logging", "Seams", "Text",
-            "Model", "Primitives", "Wire", "Bytes"),
+            "conclaved", "Managing", "NodeAgent", "Node", "Storage", "Segments", "Linux", "Runners", "CommandLine",
+            "Logging", "Seams", "Text", "Model", "Primitives", "Wire", "Bytes"),
         program(
-            "conclave", "Storage", "Store", "Link", "Linux", "CommandLine", "DockerJSON", "Text", "Compose", "Seams",
+            "conclave", "Client", "Storage", "Store", "Linux", "CommandLine", "DockerJSON", "Text", "Compose", "Seams",
             "Primitives", "Model", "Wire", "Bytes"),
 
         program("arrows", path: "Tools/Programs/arrows"),
@@ -127,11 +133,12 @@ let package = Package(
             name: "DaemonTools", dependencies: ["Linux", "Link", "Seams", "Model", "Wire", "Bytes"],
             path: "Tools/Library/DaemonTools", swiftSettings: strict),
         program(
-            "torture", "DaemonTools", "NetworkHosts", "TestSupport", "Histories", "Linux", "Seams", "Model", "Wire",
-            "Bytes", path: "Tools/Programs/torture"),
+            "torture", "Client", "DaemonTools", "NetworkHosts", "TestSupport", "Histories", "Linux", "Seams", "Model",
+            "Wire", "Bytes", path: "Tools/Programs/torture"),
         program(
-            "bench", "HTTP", "DaemonTools", "NetworkHosts", "Runners", "Node", "Linux", "Raft", "Planning", "Segments",
-            "Store", "Text", "Seams", "Model", "Primitives", "Wire", "Bytes", path: "Tools/Programs/bench"),
+            "bench", "Client", "Managing", "HTTP", "DaemonTools", "NetworkHosts", "Runners", "Node", "Linux", "Raft",
+            "Planning", "Segments", "Store", "Text", "Seams", "Model", "Primitives", "Wire", "Bytes",
+            path: "Tools/Programs/bench"),
         program("simulate", "Simulator", "Model", "Wire", "Bytes", path: "Tools/Programs/simulate"),
         .target(name: "Mutants", path: "Tools/Library/Mutants", swiftSettings: strict),
         program("mutants", "Mutants", path: "Tools/Programs/mutants"),
@@ -139,7 +146,10 @@ let package = Package(
         .target(
             name: "Conformance", dependencies: ["Wire", "Bytes"], path: "Tests/Conformance", swiftSettings: strict),
         .target(
-            name: "TestSupport", dependencies: ["Model", "Bytes"], path: "Tests/TestSupport", swiftSettings: strict),
+            name: "TestSupport", dependencies: ["Store", "Model", "Wire", "Bytes"], path: "Tests/TestSupport",
+            swiftSettings: strict),
+        // With the compiler's default settings, as in a user's package.
+        .executableTarget(name: "client-example", dependencies: ["Client", "Model"], path: "Tests/client-example"),
         program("conformance-testee", "Conformance", "Wire", "Bytes", path: "Tests/conformance-testee"),
 
         tests("Bytes", "Bytes"),

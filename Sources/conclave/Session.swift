@@ -1,3 +1,4 @@
+import Client
 import CommandLine
 import Glibc
 import Model
@@ -10,7 +11,7 @@ final class Session {
     let parsed: Parsed<Handler>
     /// Read once, so that all ages of one table agree; nanoseconds since 1970.
     let now: Int64
-    private var connected: Client?
+    private var connected: ClusterClient?
 
     init(_ parsed: Parsed<Handler>) {
         self.parsed = parsed
@@ -27,9 +28,10 @@ final class Session {
     // MARK: - The daemon
 
     /// The connection, made when it is first needed.
-    func client() throws(Failure) -> Client {
+    func client() throws(Failure) -> ClusterClient {
         if let connected { return connected }
-        let client = try Client(host: parsed.text("host") ?? "", timeout: try duration("timeout") ?? .seconds(30))
+        let client = try ClusterClient(
+            host: parsed.text("host") ?? "", timeout: try duration("timeout") ?? .seconds(30))
         connected = client
         return client
     }

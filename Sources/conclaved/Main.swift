@@ -5,6 +5,7 @@ import Linux
 import Logging
 import Model
 import Node
+import NodeAgent
 import Primitives
 import Runners
 import Seams

@@ -1,7 +1,9 @@
 import Adversaries
 import Dispatching
+import Managing
 import Model
 import Node
+import NodeAgent
 import Raft
 import Seams
 import Store
@@ -93,7 +95,7 @@ extension ClusterSimulation {
 
     /// Checks that each value sent since the last check was needed by a task assigned to its receiver (D1).
     private func checkDeliveries(by leading: Leading, _ store: ReplicatedStore, _ node: SimulatedNode) {
-        let deliveries = leading.trace.deliveries
+        let deliveries = leading.dispatcher.trace.deliveries
         guard node.deliveries != deliveries.count else { return }
         // A long-lived leader drops its oldest deliveries from the trace.
         if node.deliveries > deliveries.count { node.deliveries = 0 }

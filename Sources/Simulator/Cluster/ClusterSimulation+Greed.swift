@@ -1,7 +1,9 @@
 import Adversaries
 import Bytes
+import Managing
 import Model
 import Node
+import NodeAgent
 import Store
 import Wire
 import Worker
@@ -82,7 +84,7 @@ extension ClusterSimulation {
             let (type, body) = hostile.streamAnswer(to: opening)
             node.process?.turn {
                 driver.link.sendFrame(type, stream: stream, flags: [.end, .response], body)
-                driver.received(.failure, stream: stream, flags: .end, body)
+                driver.receiveStreamFailure(FramedMessage(type: .failure, stream: stream, flags: .end, body: body))
             }
         }
     }

@@ -1,103 +1,60 @@
 import Bytes
-import Link
+import Client
 import Model
-import Seams
 import Wire
 
-/// One request over the control socket of one host, from dialling to the answer, if any.
-final class SimulatedClient: ConnectionEvents {
+/// One request over a host's control socket, on a connection of its own.
+final class SimulatedClient {
     typealias Answer = Result<Reply, Failure>
 
-    private let process: SimulatedProcess
-    private let opening: (type: FrameType, body: Bytes)
-    /// The request's operation, which determines how the pages of a list are ordered.
-    private var operation: Operation?
-    private var connection: (any Connection)?
-    private var pages: [Reply] = []
-    private var multiplexer: Multiplexer
-    private var done: ((Answer) -> Void)?
-    /// Keeps the client alive until it is answered.
-    private var itself: SimulatedClient?
-
-    /// The total time that a daemon may take to answer.
+    /// The total time that a daemon may take, in microseconds.
     static let patience: UInt64 = 12_000_000
+    /// The answer when the connection or the host was lost, or the daemon took too long.
+    static let unknown = Answer.failure(ControlConnection.lost)
+
+    private let process: SimulatedProcess
+    private let connection: ControlConnection
+    private var done: ((Answer) -> Void)?
 
     /// - Parameter done: called once; with a failure of code `unavailable` when the outcome is unknown.
     convenience init(_ process: SimulatedProcess, socket: String, _ request: Request, done: @escaping (Answer) -> Void)
     {
-        self.init(process, socket: socket, opening: (.request, request.encodedForWiping()), done: done)
-        operation = request.operation
+        self.init(process, socket, done)
+        connection.sendRequest(request, done: deliverAnswer)
     }
 
-    /// Opens any stream; the end of a stream that is not a request counts as an empty reply.
-    init(
+    /// Opens any stream. The last message of one that is not a request counts as an empty reply.
+    convenience init(
         _ process: SimulatedProcess, socket: String, opening: (type: FrameType, body: Bytes),
         done: @escaping (Answer) -> Void
     ) {
-        self.process = process
-        self.opening = opening
-        self.done = done
-        multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: process.now)
-        itself = self
-        // The host may lose power, and then the process receives no more events.
-        process.world.plan(after: Self.patience) { [weak self] in self?.deliverAnswer(Self.unknown) }
-        _ = process.connect(.unix(path: socket), timeout: .seconds(2)) { [weak self] result in self?.dialled(result) }
-    }
-
-    static let unknown = Answer.failure(Failure(.unavailable, "the connection was lost"))
-
-    private func dialled(_ result: Result<any Connection, SystemError>) {
-        guard case .success(let connection) = result else { return deliverAnswer(Self.unknown) }
-        self.connection = connection
-        connection.startEvents(self)
-        multiplexer.queueMessage(.welcome, stream: 0, Welcome().encoded())
-        multiplexer.queueMessage(
-            opening.type, stream: multiplexer.openStream(), flags: opening.type == .request ? .end : [], opening.body)
-        flush()
-    }
-
-    private func flush() {
-        while true {
-            let pieces = multiplexer.takeFrames(256 * 1024)
-            if pieces.isEmpty { return }
-            connection?.write(pieces.map(\.bytes))
+        self.init(process, socket, done)
+        guard opening.type != .request else {
+            connection.sendRequest(encoded: opening.body, of: nil, done: deliverAnswer)
+            return
         }
+        let stream = connection.openStream { [self] result in
+            switch result {
+            case .failure(let failure): deliverAnswer(.failure(failure))
+            case .success(let message) where message.flags.contains(.error):
+                deliverAnswer(.failure((try? Failure.decode(message.body)) ?? .unexpected))
+            case .success(let message): if message.isLast { deliverAnswer(.success(Reply())) }
+            }
+        }
+        connection.sendFrame(opening.type, stream: stream, opening.body)
+    }
+
+    private init(_ process: SimulatedProcess, _ socket: String, _ done: @escaping (Answer) -> Void) {
+        self.process = process
+        self.done = done
+        connection = ControlConnection(process, dialling: socket)
+        // The host may lose power, and then its processes are told nothing.
+        process.world.plan(after: Self.patience) { [self] in deliverAnswer(Self.unknown) }
     }
 
     private func deliverAnswer(_ answer: Answer) {
-        guard let done else { return }
-        self.done = nil
-        if process.isAlive { connection?.abort() }
-        connection = nil
-        itself = nil
+        guard let done = done.take() else { return }
+        if process.isAlive { connection.closeConnection() }
         done(answer)
     }
-
-    // MARK: - Events
-
-    func received(_ bytes: Bytes) {
-
-        guard let messages = try? multiplexer.receiveBytes(bytes, at: process.now) else {
-            return deliverAnswer(Self.unknown)
-        }
-        for message in messages where message.stream != 0 { handleMessage(message) }
-        flush()
-    }
-
-    private func handleMessage(_ message: FramedMessage) {
-        if message.flags.contains(.error) {
-            return deliverAnswer(.failure((try? Failure.decode(message.body)) ?? Failure(.unspecified, "refused")))
-        }
-        if opening.type != .request, message.isLast { return deliverAnswer(.success(Reply())) }
-        guard message.type == .reply, let reply = try? Reply.decode(wiping: message.body, elements: .max) else {
-            return
-        }
-        if let failure = reply.failure { return deliverAnswer(.failure(failure)) }
-        pages.append(reply)
-        if reply.nextPage == .none { deliverAnswer(.success(Reply(pages: pages, of: operation))) }
-    }
-
-    func receivedEnd() { deliverAnswer(Self.unknown) }
-    func drained() { flush() }
-    func closed(_ reason: CloseReason) { deliverAnswer(Self.unknown) }
 }

@@ -1,6 +1,8 @@
 import Logging
+import Managing
 import Model
 import Node
+import NodeAgent
 import Seams
 
 /// A host with its daemon, which starts and stops.

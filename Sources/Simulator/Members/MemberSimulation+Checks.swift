@@ -1,3 +1,4 @@
+import Managing
 import Model
 import Node
 import Raft

@@ -1,4 +1,5 @@
 import Disks
+import Managing
 import Model
 import Node
 import Primitives

@@ -1,6 +1,7 @@
 import Bytes
 import Disks
 import Logging
+import Managing
 import Model
 import Node
 import Raft

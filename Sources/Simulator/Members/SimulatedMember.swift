@@ -1,5 +1,6 @@
 import Bytes
 import Disks
+import Managing
 import Model
 import Node
 import Primitives

@@ -1,4 +1,5 @@
 import Bytes
+import Client
 import CommandLine
 import DockerJSON
 import Model

@@ -1,4 +1,5 @@
 import Bytes
+import Client
 import CommandLine
 import Glibc
 import Linux
@@ -79,7 +80,7 @@ struct LogOutput {
         isFull = parsed.has("no-trunc")
     }
 
-    mutating func show(_ message: Client.LogMessage, _ session: Session) throws(Failure) {
+    mutating func show(_ message: ClusterClient.LogMessage, _ session: Session) throws(Failure) {
         switch message {
         case .source(let source):
             let name = name(source)

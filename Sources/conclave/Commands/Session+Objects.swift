@@ -25,3 +25,12 @@ extension Session {
     /// The cell for an ID in a table: 12 digits, unless `--no-trunc`.
     func shortened<Kind>(_ id: ID<Kind>) -> [String: String] { parsed.has("no-trunc") ? [:] : ["ID": id.short] }
 }
+
+extension Failure {
+    /// This failure with `advice`, if it has that code and no advice of its own.
+    func advising(_ advice: String, on code: FailureCode) -> Failure {
+        var failure = self
+        if self.code == code, failure.advice.isEmpty { failure.advice = advice }
+        return failure
+    }
+}

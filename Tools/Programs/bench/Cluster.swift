@@ -1,3 +1,4 @@
+import Client
 import DaemonTools
 import Glibc
 import Linux
@@ -92,7 +93,7 @@ final class Cluster {
             throw Failure(.unspecified, "\(name) can't be started", why: "\(error)")
         }
         try eventually("\(name) did not come up:\n\(smallFile(node.log))") {
-            (try? ControlConnection(self.loop, socket: node.socket).close()) != nil
+            (try? ControlConnection(self.loop, socket: node.socket).closeConnection()) != nil
         }
     }
 
@@ -162,7 +163,7 @@ final class Cluster {
                 leave.force = true
                 _ = try? ask(node, .leaveCluster(leave), timeout: .seconds(15))
             }
-            node.connection?.close()
+            node.connection?.closeConnection()
             node.connection = nil
         }
         for node in nodes {
@@ -191,7 +192,7 @@ extension Cluster {
     @discardableResult
     func ask(_ node: Node, _ operation: Operation, timeout: Duration = .seconds(10)) throws(Failure) -> Reply {
         var answer: Result<Reply, Failure>?
-        try connection(to: node).ask(operation, timeout: timeout) { answer = $0 }
+        try connection(to: node).sendRequest(Request(operation, timeout: timeout)) { answer = $0 }
         _ = loop.run(until: { answer != nil }, limit: timeout + .seconds(5))
         guard let answer else { throw Failure(.timedOut, "\(node.name) did not answer") }
         return try answer.get()

@@ -1,4 +1,5 @@
 import Bytes
+import Client
 import DaemonTools
 import Linux
 import Model
@@ -58,7 +59,7 @@ final class Load {
         guard cluster.loop.run(until: { self.underWay == 0 }, limit: .seconds(30)) else {
             throw Failure(.timedOut, "\(underWay) requests were not answered")
         }
-        for connection in connections { connection.close() }
+        for connection in connections { connection.closeConnection() }
     }
 
     private func processor() -> UInt64 {
@@ -70,7 +71,7 @@ final class Load {
         asked += 1
         underWay += 1
         let begin = Clock.nanoseconds
-        connection.ask(operation(asked), timeout: .seconds(20)) { [self] answer in
+        connection.sendRequest(Request(operation(asked), timeout: .seconds(20))) { [self] answer in
             underWay -= 1
             switch answer {
             case .success: if isMeasuring { result.latencies.add(Clock.nanoseconds - begin) }

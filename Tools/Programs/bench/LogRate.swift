@@ -1,5 +1,6 @@
 import Bytes
 import Linux
+import Managing
 import Model
 import Node
 import Primitives

@@ -1,4 +1,5 @@
 import Bytes
+import Client
 import DaemonTools
 import Linux
 import Model
@@ -28,7 +29,7 @@ final class Burst {
     var isDone: Bool { waiting == 0 }
 
     func begin(_ count: Int, at socket: String) {
-        connection?.close()
+        connection?.closeConnection()
         connection = ControlConnection(loop, dialling: socket)
         rest = count
         for _ in 0..<Self.width { next() }
@@ -42,7 +43,7 @@ final class Burst {
         rest -= 1
         waiting += 1
         let key = rest % Self.keys
-        connection.ask(update(key), timeout: .seconds(20)) { [self] result in
+        connection.sendRequest(Request(update(key), timeout: .seconds(20))) { [self] result in
             waiting -= 1
             took(result, key)
             next()

@@ -1,4 +1,5 @@
 import Bytes
+import Client
 import DaemonTools
 import Glibc
 import Histories
@@ -95,7 +96,7 @@ final class Load {
     func lookAfter() {
         for client in clients {
             guard let asked = client.asked, loop.now > asked.sent + Self.patience else { continue }
-            client.connection?.close()
+            client.connection?.closeConnection()
         }
     }
 
@@ -149,7 +150,7 @@ final class Load {
     private func send(_ client: Client) {
         guard client.asked != nil else { return }
         if client.rest == 0 || client.connection?.isOpen != true {
-            client.connection?.close()
+            client.connection?.closeConnection()
             client.connection = ControlConnection(loop, dialling: chance.pick(sockets))
             client.rest = 100
         }
@@ -158,7 +159,7 @@ final class Load {
         client.asked?.sent = loop.now
         let attempt = client.attempts
         guard let request = client.asked?.request else { return }
-        client.connection?.ask(request) { [self] result in
+        client.connection?.sendRequest(request) { [self] result in
             if client.attempts == attempt { took(result, client) }
         }
     }

@@ -1,3 +1,4 @@
+import Client
 import DaemonTools
 import Glibc
 import Linux
@@ -83,7 +84,7 @@ final class Manager {
     private func ended(_ status: ExitStatus) {
         process = nil
         isPaused = false
-        connection?.close()
+        connection?.closeConnection()
         connection = nil
         guard isWanted else { return }
         // One second, as in the systemd unit. Crashes and exit codes 0, 2 and 9 are unexpected even with a disk fault.
@@ -171,9 +172,9 @@ final class Manager {
             self.connection = connection
         }
         var answer: Result<Reply, Failure>?
-        connection.ask(operation, timeout: timeout) { answer = $0 }
+        connection.sendRequest(Request(operation, timeout: timeout)) { answer = $0 }
         guard loop.run(until: { answer != nil }, limit: timeout + .seconds(1)), let answer else {
-            connection.close()
+            connection.closeConnection()
             throw Failure(.timedOut, "\(name) does not answer")
         }
         return try answer.get()

@@ -1,6 +1,6 @@
 import Bytes
+import Client
 import Glibc
-import Link
 import Linux
 import Model
 import Seams
@@ -8,22 +8,21 @@ import Wire
 
 // MARK: - Programs inside tasks
 
-extension Client {
+extension ClusterClient {
     /// Runs a program inside a task until it ends, or is detached, and returns its exit code.
     ///
     /// - Throws: `Failure` when the program could not be run; the shell sees exit code 125, 126 or 127.
     func exec(_ start: ExecStart) throws(Failure) -> Int32 {
-        let stream = multiplexer.openStream()
+        let stream = openStream()
         var mode = try Self.rawMode(for: start)
-        sendFrame(.execStart, stream: stream, start.encoded())
+        connection.sendFrame(.execStart, stream: stream, start.encoded())
         let resizing = start.terminal ? forwardResizes(stream) : nil
         let input = start.input ? readInput(stream) : nil
         defer {
             mode.take()?.restore()
             resizing?.cancel()
             input?.connection?.abort()
-            multiplexer.closeStream(stream)
-            for message in messages where message.type.isSecret { message.body.wipe() }
+            closeStream(stream)
         }
         while true {
             let message = try nextMessage(stream, until: nil)
@@ -69,8 +68,7 @@ extension Client {
             if error.code == EPIPE { return false }
             throw Failure(.unspecified, "the output can't be written", why: "\(error)")
         }
-        multiplexer.returnCredit(message.body.count, of: message.stream)
-        flushFrames()
+        connection.returnCredit(message.body.count, of: message.stream)
         return true
     }
 
@@ -80,28 +78,28 @@ extension Client {
             var resize = ExecResize()
             resize.rows = UInt32(size.rows)
             resize.columns = UInt32(size.columns)
-            sendFrame(.execResize, stream: stream, resize.encoded())
+            connection.sendFrame(.execResize, stream: stream, resize.encoded())
         }
     }
 
     private func readInput(_ stream: UInt32) -> InputPump? {
-        guard let connection = try? loop.standardStream(STDIN_FILENO, writes: false) else { return nil }
+        guard let source = try? loop.standardStream(STDIN_FILENO, writes: false) else { return nil }
         let pump = InputPump(
             kill: { [self] in
                 var signal = ExecSignal()
                 signal.number = UInt32(SIGKILL)
-                sendFrame(.execSignal, stream: stream, signal.encoded())
+                connection.sendFrame(.execSignal, stream: stream, signal.encoded())
             }
         ) { [self] data, isEnd in
             var input = ExecInput()
             input.data = data
             input.end = isEnd
-            sendFrame(.execInput, stream: stream, input.encoded())
-            return multiplexer.heldBytes(of: stream) > Limits.initialCredit
+            connection.sendFrame(.execInput, stream: stream, input.encoded())
+            return connection.heldBytes(of: stream) > Limits.initialCredit
         }
-        pump.connection = connection
-        connection.startEvents(pump)
-        pump.resumeWhenDrained(loop) { [self] in multiplexer.heldBytes(of: stream) > 0 }
+        pump.connection = source
+        source.startEvents(pump)
+        pump.resumeWhenDrained(loop) { [self] in connection.heldBytes(of: stream) > 0 }
         return pump
     }
 }

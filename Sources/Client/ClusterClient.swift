@@ -1,0 +1,139 @@
+import Linux
+import Model
+import Seams
+import Wire
+
+/// A client of a daemon's control socket that waits for each answer. For one thread.
+///
+/// `README.md` in this folder shows a whole program. To keep many requests in flight, use `ControlConnection`.
+public final class ClusterClient {
+    package let loop = Loop()
+    package let connection: ControlConnection
+    let timeout: Duration
+    /// Messages that have come and were not taken yet.
+    private var inbox: [FramedMessage] = []
+    /// How long this end has waited without hearing from the daemon, not counting time spent stopped or blocked.
+    private var silence = Duration.zero
+
+    private static let pingPause = Duration.seconds(2)
+
+    /// Connects to a daemon.
+    ///
+    /// - Parameters:
+    ///   - host: `unix:///path`, or a path.
+    ///   - timeout: how long the daemon may try to answer each request; at most 10 minutes.
+    /// - Throws: `Failure` with code `unavailable` when no daemon listens, `denied` when this user lacks permission, and
+    ///   `invalid` for a host that is not a path.
+    public init(host: String = "unix:///run/conclave/control.sock", timeout: Duration = .seconds(30)) throws(Failure) {
+        self.timeout = timeout
+        connection = try ControlConnection(loop, socket: host)
+    }
+
+    deinit {
+        for message in inbox { message.wipeSecret() }
+        connection.closeConnection()
+    }
+
+    /// Sends a request and waits for the reply; the pages of a list are joined. `proto/README.md` §4.
+    ///
+    /// - Parameter stale: the daemon may answer a read from its own copy, without asking the leader.
+    /// - Throws: the failure in the reply, or the connection's. After `unknownOutcome` or `timedOut`, a change may have
+    ///   been made.
+    @discardableResult
+    public func sendRequest(_ operation: Operation, stale: Bool = false) throws(Failure) -> Reply {
+        var pages: [Reply] = []
+        try replies(to: operation, stale: stale, until: answerIsDue) { reply throws(Failure) in pages.append(reply) }
+        return Reply(pages: pages, of: operation)
+    }
+
+    /// Sends a request and passes each of its replies to `body`, such as the events of `watchEvents`.
+    ///
+    /// - Parameter deadline: for the next reply, evaluated again for each; `nil`: for as long as the daemon answers pings.
+    /// - Throws: the failure from a reply, the connection or `body`.
+    package func replies(
+        to operation: Operation, stale: Bool = false, until deadline: @autoclosure () -> Moment? = nil,
+        _ body: (Reply) throws(Failure) -> Void
+    ) throws(Failure) {
+        let stream = openRequestStream(operation, stale: stale, flags: .end)
+        while true {
+            let message = try nextMessage(stream, until: deadline())
+            if let reply = try Reply(message) { try body(reply) }
+            if message.isLast { return }
+        }
+    }
+
+    /// The daemon times out by itself; this end waits a little longer, to receive that failure.
+    private var patience: Duration { timeout + .seconds(5) }
+    var answerIsDue: Moment { loop.now + patience }
+}
+
+// MARK: - Streams
+
+extension ClusterClient {
+    /// Opens a stream whose messages `nextMessage` returns.
+    package func openStream() -> UInt32 {
+        // The connection's own failure is read from `connection.failure`, after the messages that came before it.
+        connection.openStream { [weak self] in if case .success(let message) = $0 { self?.inbox.append(message) } }
+    }
+
+    func openRequestStream(_ operation: Operation, stale: Bool, flags: FrameFlags) -> UInt32 {
+        var request = Request(operation, timeout: timeout)
+        request.stale = stale
+        let stream = openStream()
+        connection.sendFrame(.request, stream: stream, flags: flags, request.encodedForWiping())
+        return stream
+    }
+
+    /// Whether `nextMessage` would not wait.
+    func hasMessage(on stream: UInt32) -> Bool { connection.failure != nil || inbox.contains { $0.stream == stream } }
+
+    /// Waits for the next message of a stream; without a deadline, for as long as the daemon answers pings.
+    package func nextMessage(_ stream: UInt32, until deadline: Moment?) throws(Failure) -> FramedMessage {
+        while true {
+            if let place = inbox.firstIndex(where: { $0.stream == stream }) {
+                silence = .zero
+                return inbox.remove(at: place)
+            }
+            if let failure = connection.failure { throw failure }
+            if let deadline, loop.now >= deadline {
+                throw Failure(
+                    .timedOut, "the daemon did not answer in time", why: "it may still be doing what was asked",
+                    try: "conclave status, or a longer --timeout")
+            }
+            let received = connection.receivedBytes
+            let limit = deadline.map { min($0 - loop.now + .milliseconds(1), .seconds(3600)) } ?? Self.pingPause
+            let isWoken = loop.run(until: { [self] in hasMessage(on: stream) }, limit: limit)
+            if connection.receivedBytes != received { silence = .zero }
+            if deadline == nil, !isWoken { try pingDaemon() }
+        }
+    }
+
+    /// Gives a stream up, and wipes its messages that were not taken.
+    package func closeStream(_ stream: UInt32) {
+        connection.closeStream(stream)
+        for message in inbox where message.stream == stream { message.wipeSecret() }
+        inbox.removeAll { $0.stream == stream }
+    }
+
+    private func pingDaemon() throws(Failure) {
+        silence += Self.pingPause
+        guard silence <= patience else {
+            throw Failure(
+                .timedOut, "the daemon has stopped answering", why: "its process is stopped, or waits for its disk",
+                try: "a longer --timeout")
+        }
+        connection.sendFrame(.ping, stream: 0, Ping().encoded())
+    }
+}
+
+extension ControlConnection {
+    /// Dials, and runs `loop` until the connection is open.
+    ///
+    /// - Throws: the connection's `failure`.
+    package convenience init(_ loop: Loop, socket: String) throws(Failure) {
+        self.init(loop, dialling: socket)
+        _ = loop.run(until: { !isDialling }, limit: Self.dialTimeout + .seconds(1))
+        if isDialling { closeConnection(Self.dialFailure(socket, why: "no answer")) }
+        if let failure { throw failure }
+    }
+}
