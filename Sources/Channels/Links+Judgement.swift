@@ -11,17 +11,17 @@ import Wire
 
 extension Links {
     private func parameters() -> LinkParameters {
-        var parameters = LinkParameters()
-        parameters.version = 1
-        parameters.clusterID = identity.clusterID
-        parameters.nodeID = identity.nodeID
-        parameters.member = identity.member
-        parameters.incarnation = identity.incarnation
-        parameters.maxFrame = UInt32(Limits.frameBytes)
-        parameters.window = UInt32(Limits.initialCredit)
-        parameters.time = environment.time.wallClock
-        parameters.level = 1
-        return parameters
+        LinkParameters {
+            $0.version = 1
+            $0.clusterID = identity.clusterID
+            $0.nodeID = identity.nodeID
+            $0.member = identity.member
+            $0.incarnation = identity.incarnation
+            $0.maxFrame = UInt32(Limits.frameBytes)
+            $0.window = UInt32(Limits.initialCredit)
+            $0.time = environment.time.wallClock
+            $0.level = 1
+        }
     }
 
     package var isWorker: Bool { events?.isManager != true }
@@ -39,11 +39,12 @@ extension Links {
             guard let token = events.joinToken(hello.handle) else { return nil }
             key = token.sharedKey
         }
-        var payload = ResponderPayload()
-        payload.parameters = parameters()
-        payload.certificate = identity.certificate
-        payload.issuer = identity.issuer
-        payload.rootKey = identity.rootKey
+        let payload = ResponderPayload {
+            $0.parameters = parameters()
+            $0.certificate = identity.certificate
+            $0.issuer = identity.issuer
+            $0.rootKey = identity.rootKey
+        }
         return (key, payload)
     }
 

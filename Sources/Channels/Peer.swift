@@ -173,9 +173,7 @@ package final class Peer: Port, ConnectionEvents {
     package override func closeChannel(_ failure: Failure? = nil) {
         guard !isClosed else { return }
         if isOpen {
-            var goodbye = Goodbye()
-            goodbye.failure = failure
-            sendFrame(.goodbye, goodbye.encoded())
+            sendFrame(.goodbye, Goodbye { $0.failure = failure }.encoded())
             flushFrames()
         }
         connection.close()

@@ -13,8 +13,7 @@ extension ClusterClient {
     package func createBackup(
         for recipient: BackupRecipient, stale: Bool, _ body: (Bytes) throws(Failure) -> Void
     ) throws(Failure) -> Reply {
-        var create = CreateBackup()
-        create.recipient = recipient
+        let create = CreateBackup { $0.recipient = recipient }
         let stream = openRequestStream(.createBackup(create), stale: stale, flags: .end)
         while true {
             let message = try nextMessage(stream, until: answerIsDue)

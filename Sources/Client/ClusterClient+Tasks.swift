@@ -64,11 +64,11 @@ extension ClusterClient {
 
 extension LogsChunk {
     fileprivate func position(after places: [TaskID: LogsPosition]) -> LogsPosition {
-        var position = LogsPosition()
-        position.taskID = taskID
-        position.next = next
-        position.time = max(time, places[taskID]?.time ?? .zero)
-        return position
+        LogsPosition {
+            $0.taskID = taskID
+            $0.next = next
+            $0.time = max(time, places[taskID]?.time ?? .zero)
+        }
     }
 }
 
@@ -92,8 +92,7 @@ extension ClusterClient {
     }
 
     private func requestUsage(of task: TaskID) -> UInt32 {
-        var start = GetUsage()
-        start.task = task.description
+        let start = GetUsage { $0.task = task.description }
         let stream = openStream()
         connection.sendFrame(.getUsage, stream: stream, start.encoded())
         return stream

@@ -5,6 +5,8 @@ import Wire
 
 /// A client of a daemon's control socket that waits for each answer. For one thread.
 ///
+/// Each client has an event loop that lasts until the process ends: make one and keep it.
+///
 /// `README.md` in this folder shows a whole program. To keep many requests in flight, use `ControlConnection`.
 public final class ClusterClient {
     package let loop = Loop()

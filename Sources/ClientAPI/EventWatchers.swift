@@ -122,13 +122,15 @@ package struct EventWatchers {
         var events = changes.map { ClusterEvent($0) }
         var effects: [Effect] = []
         repeat {
-            var list = EventList()
-            list.events = events.takeFirst(fitting: replyBytes)
-            list.missed = watcher.missed
+            let list = EventList {
+                $0.events = events.takeFirst(fitting: replyBytes)
+                $0.missed = watcher.missed
+            }
             watcher.missed = false
-            var reply = Reply()
-            reply.index = watcher.after
-            reply.result = .events(list)
+            let reply = Reply {
+                $0.index = watcher.after
+                $0.result = .events(list)
+            }
             effects.append(.reply(reply, to: watcher.stream, isLast: isLast && events.isEmpty))
         } while !events.isEmpty
         return effects

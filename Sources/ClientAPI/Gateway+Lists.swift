@@ -55,11 +55,11 @@ extension Gateway {
                 }
             }
         } row: { node in
-            var shown = ShownNode()
-            shown.node = node
-            shown.leader = node.id == observed.leader
-            shown.reachable = observed.reachable.contains(node.id)
-            return shown
+            ShownNode {
+                $0.node = node
+                $0.leader = node.id == observed.leader
+                $0.reachable = observed.reachable.contains(node.id)
+            }
         }
         return answer
     }
@@ -148,12 +148,12 @@ extension Gateway {
         let selection = try TaskSelection(list, store)
         var answer = TaskList()
         answer.tasks = page.rows(of: store.tasks, accept: selection.includes) { task in
-            var shown = ShownTask()
-            shown.task = task
-            shown.task?.status = observed.status(of: task)
-            shown.nodeName = store.node(task.nodeID).map(store.shownName) ?? ""
-            shown.held = observed.held[task.id] ?? []
-            return shown
+            ShownTask {
+                $0.task = task
+                $0.task?.status = observed.status(of: task)
+                $0.nodeName = store.node(task.nodeID).map(store.shownName) ?? ""
+                $0.held = observed.held[task.id] ?? []
+            }
         }
         return answer
     }

@@ -109,10 +109,11 @@ extension Gateway {
                 throw Failure(
                     .invalid, "config data must be larger than 0 and less than \(StoreLimits.configBytes) bytes")
             }
-            var command = CreateConfig()
-            command.id = ConfigID(random: &generator)
-            command.spec = put.spec
-            command.data = put.data
+            let command = CreateConfig {
+                $0.id = ConfigID(random: &generator)
+                $0.spec = put.spec
+                $0.data = put.data
+            }
             return Planned(command: .createConfig(command))
         case .deleteConfig(let delete):
             var command = RemoveConfig()
@@ -132,11 +133,12 @@ extension Gateway {
         case .putPiece(let put): return try plan(put, generator: &generator)
         case .deployStack(let deploy):
             guard !deploy.stack.isEmpty else { throw Failure(.invalid, "a stack must have a name") }
-            var command = PublishStack()
-            command.deployment = deploy.deployment
-            command.stack = deploy.stack
-            command.pieces = deploy.pieces
-            command.prune = deploy.prune
+            let command = PublishStack {
+                $0.deployment = deploy.deployment
+                $0.stack = deploy.stack
+                $0.pieces = deploy.pieces
+                $0.prune = deploy.prune
+            }
             return Planned(command: .publishStack(command))
         case .changeNode(let change): return try plan(change)
         case .noteBackup(let note): return Planned(command: .noteBackup(note))
@@ -218,16 +220,18 @@ extension Gateway {
                 // A registry login belongs to the user who deploys, so an older value may return.
                 older: secret.spec?.labels["conclave.registry"] == nil ? held?.versions.dropLast() ?? [] : [])
         case .config(let config):
-            var staged = StagedConfig()
-            staged.id = ConfigID(random: &generator)
-            staged.spec = config.spec
-            staged.data = config.data
+            let staged = StagedConfig {
+                $0.id = ConfigID(random: &generator)
+                $0.spec = config.spec
+                $0.data = config.data
+            }
             command.piece = .config(staged)
         case .service(let service):
             try service.spec?.checkAdmissible()
-            var staged = StagedService()
-            staged.id = ServiceID(random: &generator)
-            staged.spec = service.spec
+            let staged = StagedService {
+                $0.id = ServiceID(random: &generator)
+                $0.spec = service.spec
+            }
             command.piece = .service(staged)
         case nil: throw Failure(.invalid, "a piece of a stack must be a service, a secret or a config")
         }

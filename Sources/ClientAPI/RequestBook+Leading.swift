@@ -110,11 +110,12 @@ extension RequestBook {
         if case .getJoinToken(let get)? = asked.request.operation, outcome.failure == nil {
             return effects.append(.showToken(get.role, to: asked.replyTo))
         }
-        var reply = Reply()
-        reply.failure = outcome.failure
-        reply.index = outcome.revision == .zero ? index : outcome.revision
-        reply.id = outcome.id
-        reply.version = outcome.version
+        let reply = Reply {
+            $0.failure = outcome.failure
+            $0.index = outcome.revision == .zero ? index : outcome.revision
+            $0.id = outcome.id
+            $0.version = outcome.version
+        }
         answerRequest(asked, reply)
     }
 }
@@ -133,9 +134,10 @@ extension RequestBook {
         switch sequel {
         case .read: answerFromStore(asked, view)
         case .showStatus:
-            var reply = Reply()
-            reply.index = view.store.index
-            reply.result = .status(view.clusterStatus)
+            let reply = Reply {
+                $0.index = view.store.index
+                $0.result = .status(view.clusterStatus)
+            }
             answerRequest(asked, reply)
         case .succeed: answerRequest(asked, Reply())
         // The same request may have been asked twice, and executed meanwhile.

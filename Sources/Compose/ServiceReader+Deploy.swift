@@ -4,9 +4,7 @@ import Wire
 
 extension ServiceReader {
     mutating func readDeploy(_ spec: inout ServiceSpec, _ task: inout TaskSpec) {
-        var replicated = ReplicatedMode()
-        replicated.replicas = 1
-        spec.replicated = replicated
+        spec.replicated = ReplicatedMode { $0.replicas = 1 }
         task.restart = readRestart()
         guard var deploy = section.section("deploy") else { return }
         for (key, value) in deploy.pairs("labels") { spec.labels[key] = value ?? "" }
@@ -137,10 +135,10 @@ extension ServiceReader {
     }
 
     private func readResources(_ inner: inout Section) -> Resources {
-        var resources = Resources()
-        resources.cpuNano = inner.processors("cpus") ?? 0
-        resources.memoryBytes = inner.bytes("memory") ?? 0
-        return resources
+        Resources {
+            $0.cpuNano = inner.processors("cpus") ?? 0
+            $0.memoryBytes = inner.bytes("memory") ?? 0
+        }
     }
 
     private static let oneEngine = "it is for standalone containers; use deploy.resources"

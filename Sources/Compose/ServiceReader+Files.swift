@@ -7,16 +7,16 @@ import Wire
 extension ServiceReader {
     mutating func readFiles(_ program: inout ProgramSpec) {
         program.secrets = references("secrets", names.secrets).map { source, target in
-            var reference = SecretReference()
-            reference.secretName = source
-            reference.target = target
-            return reference
+            SecretReference {
+                $0.secretName = source
+                $0.target = target
+            }
         }
         program.configs = references("configs", names.configs).map { source, target in
-            var reference = ConfigReference()
-            reference.configName = source
-            reference.target = target
-            return reference
+            ConfigReference {
+                $0.configName = source
+                $0.target = target
+            }
         }
     }
 

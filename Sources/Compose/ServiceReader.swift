@@ -287,9 +287,9 @@ struct ServiceReader {
     }
 
     private func attachment(_ network: String, _ aliases: [String]) -> NetworkAttachment {
-        var attachment = NetworkAttachment()
-        attachment.network = network
-        attachment.aliases = aliases
-        return attachment
+        NetworkAttachment {
+            $0.network = network
+            $0.aliases = aliases
+        }
     }
 }

@@ -57,31 +57,33 @@ package struct Applicant {
     ///
     /// - Parameter rootKey: the one that `judgeManager` accepted.
     package func makeNode(from answer: EnrolAnswer, rootKey: Bytes, at time: Timestamp) -> (NodeIdentity, Keyring) {
-        var identity = NodeIdentity()
-        identity.version = NodeIdentity.currentVersion
-        identity.clusterID = answer.clusterID
-        identity.nodeID = answer.nodeID
-        identity.member = answer.member
-        identity.incarnation = enrol.incarnation
-        identity.name = enrol.name
-        identity.address = enrol.address
-        identity.rootKey = rootKey
-        identity.certificate = answer.certificate
-        identity.issuer = answer.issuer
-        identity.ownIssuer = answer.ownIssuer
-        identity.managers = answer.managers
-        identity.managersKnownAt = time
-        identity.ticketEpoch = answer.ticketEpoch
-        var keyring = Keyring()
-        keyring.generation = 1
-        keyring.clusterID = answer.clusterID
-        keyring.nodeID = answer.nodeID
-        keyring.nodeKey = nodeKey.secret
-        keyring.issuingSeed = issuingSeed
-        keyring.ticket = answer.ticket
-        keyring.ticketKey = answer.ticketKey
-        keyring.logKeys = [EpochKey(epoch: 1, key: logKey)]
-        keyring.logEpoch = 1
+        let identity = NodeIdentity {
+            $0.version = NodeIdentity.currentVersion
+            $0.clusterID = answer.clusterID
+            $0.nodeID = answer.nodeID
+            $0.member = answer.member
+            $0.incarnation = enrol.incarnation
+            $0.name = enrol.name
+            $0.address = enrol.address
+            $0.rootKey = rootKey
+            $0.certificate = answer.certificate
+            $0.issuer = answer.issuer
+            $0.ownIssuer = answer.ownIssuer
+            $0.managers = answer.managers
+            $0.managersKnownAt = time
+            $0.ticketEpoch = answer.ticketEpoch
+        }
+        let keyring = Keyring {
+            $0.generation = 1
+            $0.clusterID = answer.clusterID
+            $0.nodeID = answer.nodeID
+            $0.nodeKey = nodeKey.secret
+            $0.issuingSeed = issuingSeed
+            $0.ticket = answer.ticket
+            $0.ticketKey = answer.ticketKey
+            $0.logKeys = [EpochKey(epoch: 1, key: logKey)]
+            $0.logEpoch = 1
+        }
         return (identity, keyring)
     }
 }

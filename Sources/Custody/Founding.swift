@@ -90,11 +90,12 @@ package enum Founding {
         keyring.ticket = handle
         keyring.ticketKey = linkKey.lend { LinkTicket(handle: handle, linkKey: $0).key }
         keyring.cluster = cluster
-        var identity = NodeIdentity()
-        identity.version = NodeIdentity.currentVersion
-        identity.clusterID = keyring.clusterID
-        identity.nodeID = keyring.nodeID
-        identity.ticketEpoch = cluster.linkEpoch
+        let identity = NodeIdentity {
+            $0.version = NodeIdentity.currentVersion
+            $0.clusterID = keyring.clusterID
+            $0.nodeID = keyring.nodeID
+            $0.ticketEpoch = cluster.linkEpoch
+        }
         return (identity, keyring)
     }
 }
@@ -128,9 +129,10 @@ extension NodeIdentity {
             node: nodeID, role: .manager, key: AgreementKey(secret: nodeKey).publicKey, clusterID: clusterID,
             serial: Serial(random: &generator), epoch: epoch,
             validity: Validity(from: now, seconds: ClusterSpec().effectiveCertificateSeconds))
-        var own = ManagerAddress()
-        own.nodeID = nodeID
-        own.address = address
+        let own = ManagerAddress {
+            $0.nodeID = nodeID
+            $0.address = address
+        }
         managers = [own]
     }
 
@@ -139,10 +141,10 @@ extension NodeIdentity {
         var node = Node()
         node.id = nodeID
         node.name = name
-        var spec = NodeSpec()
-        spec.availability = availability
-        spec.role = .manager
-        node.spec = spec
+        node.spec = NodeSpec {
+            $0.availability = availability
+            $0.role = .manager
+        }
         node.role = .manager
         node.member = member
         node.memberState = .voter

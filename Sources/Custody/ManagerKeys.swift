@@ -104,9 +104,7 @@ package final class ManagerKeys {
     /// A digest that only managers can make, so that a request is bound to its content without showing it.
     package func digest(of request: Request) -> Bytes {
         guard let key = sealer?.key else { return Bytes() }
-        var bare = Request()
-        bare.operation = request.operation
-        let encoded = bare.encodedSecret()
+        let encoded = Request { $0.operation = request.operation }.encodedSecret()
         return unsafe encoded.borrow { content in
             key.lend { key in
                 let inner = unsafe BLAKE2b.digest(content)

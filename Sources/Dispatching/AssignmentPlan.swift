@@ -131,14 +131,10 @@ struct AssignmentPlan {
     /// The steps in order: values and configs, then the tasks that need them, then removals.
     var steps: [Step] {
         let removedTasks = session.sent.tasks.keys.filter { content.tasks[$0] == nil }.sorted().map { id in
-            var removed = RemovedTask()
-            removed.taskID = id
-            return Step.ready(AssignmentChange(.removedTask(removed)))
+            Step.ready(AssignmentChange(.removedTask(RemovedTask { $0.taskID = id })))
         }
         let removedConfigs = session.sent.configs.keys.filter { content.configs[$0] == nil }.sorted().map { id in
-            var removed = RemovedConfig()
-            removed.configID = id
-            return Step.ready(AssignmentChange(.removedConfig(removed)))
+            Step.ready(AssignmentChange(.removedConfig(RemovedConfig { $0.configID = id })))
         }
         return things + tasks + removedTasks + removedConfigs
     }

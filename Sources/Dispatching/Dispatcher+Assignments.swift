@@ -158,14 +158,15 @@ extension Dispatcher {
 
     /// The change that rejects a task without sending it to its node.
     private static func rejection(_ task: TaskID, _ reason: String, _ time: Timestamp) -> TaskChange {
-        var status = TaskStatus()
-        status.state = .rejected
-        status.since = time
-        status.message = "preparing"
-        status.error = reason.abridged
-        var change = TaskChange()
-        change.id = task
-        change.status = status
-        return change
+        let status = TaskStatus {
+            $0.state = .rejected
+            $0.since = time
+            $0.message = "preparing"
+            $0.error = reason.abridged
+        }
+        return TaskChange {
+            $0.id = task
+            $0.status = status
+        }
     }
 }

@@ -37,9 +37,10 @@ extension Dispatcher {
                 observed[task.id] = nil
                 held[task.id] = nil
                 guard !task.hasEnded else { continue }
-                var change = TaskChange()
-                change.id = task.id
-                change.status = status
+                let change = TaskChange {
+                    $0.id = task.id
+                    $0.status = status
+                }
                 changes.append(change)
                 ended.insert(task.id)
             } else {
@@ -92,9 +93,10 @@ extension Dispatcher {
         _ node: NodeID, _ id: SessionID, _ number: UInt64, _ effects: inout [Effect]
     ) {
         guard number != 0, let session = sessions[node], session.id == id, let channel = session.channel else { return }
-        var answer = ReportTasksAnswer()
-        answer.session = id
-        answer.number = number
+        let answer = ReportTasksAnswer {
+            $0.session = id
+            $0.number = number
+        }
         effects.append(.send(channel, .reportAnswer(answer)))
     }
 

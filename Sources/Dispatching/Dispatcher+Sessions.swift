@@ -31,10 +31,11 @@ extension Dispatcher {
         sessions[node] = session
         awaited[node] = nil
 
-        var answer = Registered()
-        answer.session = session.id
-        answer.leaseMilliseconds = lease.milliseconds
-        answer.managers = store.managerAddresses
+        let answer = Registered {
+            $0.session = session.id
+            $0.leaseMilliseconds = lease.milliseconds
+            $0.managers = store.managerAddresses
+        }
         effects.append(.send(channel, .registered(answer)))
 
         effects.append(.presenceChanged([node]))
@@ -81,10 +82,11 @@ extension Dispatcher {
         guard requireSession(node, channel, heartbeat.session, &effects) != nil else { return }
         let lapse = now + lease + Self.leaseMargin
         sessions[node]?.lapse = lapse
-        var answer = HeartbeatAnswer()
-        answer.session = heartbeat.session
-        answer.leaseMilliseconds = lease.milliseconds
-        answer.managers = store.managerAddresses
+        let answer = HeartbeatAnswer {
+            $0.session = heartbeat.session
+            $0.leaseMilliseconds = lease.milliseconds
+            $0.managers = store.managerAddresses
+        }
         effects.append(.send(channel, .heartbeatAnswer(answer)))
     }
 
@@ -93,9 +95,7 @@ extension Dispatcher {
         _ node: NodeID, _ channel: ChannelID, _ id: SessionID, _ effects: inout [Effect]
     ) -> WorkerSession? {
         if let session = sessions[node], session.id == id, session.channel == channel { return session }
-        var answer = Unregistered()
-        answer.session = id
-        effects.append(.send(channel, .unregistered(answer)))
+        effects.append(.send(channel, .unregistered(Unregistered { $0.session = id })))
         return nil
     }
 

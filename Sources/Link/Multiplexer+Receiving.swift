@@ -38,9 +38,7 @@ extension Multiplexer {
             guard let ping = try? Ping.decode(frame.body) else { throw .malformed("ping") }
             // A peer with this much to read gets signs of life without a pong.
             if isFull { return nil }
-            var pong = Pong()
-            pong.number = ping.number
-            queueMessage(.pong, stream: 0, pong.encoded())
+            queueMessage(.pong, stream: 0, Pong { $0.number = ping.number }.encoded())
             return nil
         case .pong where stream == 0: return nil
         default: break
@@ -138,9 +136,7 @@ extension Multiplexer {
     /// Gives the peer credit for consumed data of a stream, at least half a window at a time.
     package mutating func returnCredit(_ bytes: Int, of stream: UInt32) {
         guard let owed = streams.accrueCredit(bytes, of: stream, atLeast: window / 2) else { return }
-        var credit = Credit()
-        credit.bytes = UInt32(owed)
-        queueMessage(.credit, stream: stream, credit.encoded())
+        queueMessage(.credit, stream: stream, Credit { $0.bytes = UInt32(owed) }.encoded())
     }
 
     /// The bytes of the stream that wait for credit; its producer must pace itself by them.

@@ -175,9 +175,7 @@ extension Multiplexer {
         if silence >= Self.quiet, pingedAt == nil {
             pings += 1
             pingedAt = now
-            var ping = Ping()
-            ping.number = pings
-            queueMessage(.ping, stream: 0, ping.encoded())
+            queueMessage(.ping, stream: 0, Ping { $0.number = pings }.encoded())
         }
     }
 

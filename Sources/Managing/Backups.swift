@@ -144,9 +144,10 @@ private final class BackupSender {
                         .backupChunk, stream: stream, flags: .response, BackupChunk(portion).encoded())
                     sendNextPortion(writer)
                 case .success(nil):
-                    var reply = Reply()
-                    reply.index = source.head.index
-                    reply.warning = source.warning
+                    let reply = Reply {
+                        $0.index = source.head.index
+                        $0.warning = source.warning
+                    }
                     port.sendReply(reply, stream: stream)
                     done()
                 case .failure(let failure): abandonBackup(writer, failure)

@@ -142,15 +142,11 @@ package final class SnapshotTransfers {
 
     func acceptOffer(_ offer: UInt64, _ offset: UInt64, isNew: Bool) {
         if isNew { receiver = nil }
-        var answer = SnapshotAnswer()
-        answer.offset = offset
-        sendAnswer(answer, to: offer, flags: .response)
+        sendAnswer(SnapshotAnswer { $0.offset = offset }, to: offer, flags: .response)
     }
 
     func concludeOffer(_ offer: UInt64, _ outcome: SnapshotOutcome) {
-        var answer = SnapshotAnswer()
-        answer.outcome = outcome
-        sendAnswer(answer, to: offer, flags: [.end, .response])
+        sendAnswer(SnapshotAnswer { $0.outcome = outcome }, to: offer, flags: [.end, .response])
         guard let gone = offers.removeValue(forKey: offer), let port = gone.port else { return }
         numbers[Key(port: port.number, stream: gone.stream)] = nil
     }

@@ -11,11 +11,12 @@ import Wire
 
 extension Daemon {
     func acceptClient(_ connection: any Connection) {
-        var parameters = LinkParameters()
-        parameters.version = 1
-        parameters.maxFrame = UInt32(Limits.frameBytes)
-        parameters.window = UInt32(Limits.initialCredit)
-        parameters.software = "conclaved \(version)"
+        let parameters = LinkParameters {
+            $0.version = 1
+            $0.maxFrame = UInt32(Limits.frameBytes)
+            $0.window = UInt32(Limits.initialCredit)
+            $0.software = "conclaved \(version)"
+        }
         let peer = Peer(control: connection, environment: environment, parameters: parameters)
         clients[peer.number] = peer
         peer.onMessage = { [weak self, weak peer] message in

@@ -130,9 +130,7 @@ extension Daemon {
                 joined.nodeID = manager.identity.nodeID
                 joined.role = .manager
                 joined.workerToken = try manager.shownToken(.worker)
-                var reply = Reply()
-                reply.result = .joined(joined)
-                done(.success(reply))
+                done(.success(Reply { $0.result = .joined(joined) }))
             } catch {
                 done(.failure(error))
             }
@@ -257,12 +255,11 @@ extension Daemon {
     {
         guard let node else { return done(.failure(Failure(.unspecified, "the node stopped while it was joining"))) }
         if node.hasSession, node.manager?.isLed != false {
-            var joined = Joined()
-            joined.nodeID = node.identity.nodeID
-            joined.role = node.manager == nil ? .worker : .manager
-            var reply = Reply()
-            reply.result = .joined(joined)
-            return done(.success(reply))
+            let joined = Joined {
+                $0.nodeID = node.identity.nodeID
+                $0.role = node.manager == nil ? .worker : .manager
+            }
+            return done(.success(Reply { $0.result = .joined(joined) }))
         }
         let (now, isCutOff) = (environment.time.now, !node.dialFailures.isEmpty)
         guard now < deadline, !isCutOff || now - since < Self.dialPatience else {

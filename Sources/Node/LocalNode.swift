@@ -115,9 +115,10 @@ final class LocalNode {
         manager?.startManager()
         var managers = identity.managers
         if manager != nil, !managers.contains(where: { $0.nodeID == identity.nodeID }) {
-            var own = ManagerAddress()
-            own.nodeID = identity.nodeID
-            own.address = identity.address
+            let own = ManagerAddress {
+                $0.nodeID = identity.nodeID
+                $0.address = identity.address
+            }
             managers.insert(own, at: 0)
         }
         agent?.startAgent(managers: managers)

@@ -150,9 +150,10 @@ extension AgentDriver {
         var offset = 0
         while offset < bytes.count {
             let end = min(offset + Self.pieceBytes, bytes.count)
-            var output = ExecOutput()
-            output.data = bytes.slice(offset..<end)
-            output.error = isError
+            let output = ExecOutput {
+                $0.data = bytes.slice(offset..<end)
+                $0.error = isError
+            }
             link.sendFrame(.execOutput, stream: relay.stream, flags: .response, output.encoded())
             offset = end
         }
@@ -168,10 +169,10 @@ extension AgentDriver {
     }
 
     private func concludeExec(_ relay: ExecRelay, _ code: Int32, _ failure: Failure?) {
-        var exit = ExecExit()
-        exit.code = code
-        exit.failure = failure?.bounded
-        relay.exit = exit
+        relay.exit = ExecExit {
+            $0.code = code
+            $0.failure = failure?.bounded
+        }
         returnCredit(relay.takeOwed(), relay)
         resumeExec(relay)
     }

@@ -73,15 +73,11 @@ extension AgentDriver {
         execs = [:]
         for stream in logs.keys.sorted() {
             logs[stream]?.reading?.stopReading()
-            var end = LogsEnd()
-            end.failure = failure
-            self.endStream(stream, .logsEnd, end)
+            self.endStream(stream, .logsEnd, LogsEnd { $0.failure = failure })
         }
         logs = [:]
         for stream in usages.keys.sorted() {
-            var usage = TaskUsage()
-            usage.failure = failure
-            endStream(stream, .taskUsage, usage)
+            endStream(stream, .taskUsage, TaskUsage { $0.failure = failure })
         }
         usages = [:]
         streamTimer?.cancel()

@@ -50,12 +50,13 @@ extension AgentDriver {
         guard isLinked, logs[relay.stream] === relay else { return }
         switch event {
         case .lines(let lines, let missed, let next):
-            var chunk = LogsChunk()
-            chunk.taskID = relay.task
-            chunk.lines = lines
-            chunk.missed = missed
-            chunk.next = next
-            chunk.time = lines.last?.time ?? .zero
+            let chunk = LogsChunk {
+                $0.taskID = relay.task
+                $0.lines = lines
+                $0.missed = missed
+                $0.next = next
+                $0.time = lines.last?.time ?? .zero
+            }
             link.sendFrame(.logsChunk, stream: relay.stream, flags: .response, chunk.encoded())
             if !relay.isPaused, link.heldBytes(of: relay.stream) > 0 {
                 relay.isPaused = true
@@ -68,10 +69,10 @@ extension AgentDriver {
     }
 
     private func concludeLogs(_ relay: LogRelay, _ failure: Failure?) {
-        var end = LogsEnd()
-        end.taskID = relay.task
-        end.failure = failure?.bounded
-        relay.end = end
+        relay.end = LogsEnd {
+            $0.taskID = relay.task
+            $0.failure = failure?.bounded
+        }
         resumeLogs(relay)
     }
 

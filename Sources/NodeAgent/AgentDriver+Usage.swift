@@ -40,9 +40,7 @@ extension AgentDriver {
     }
 
     private func concludeUsage(_ stream: UInt32, _ task: TaskID, _ failure: Failure) {
-        var usage = TaskUsage()
-        usage.failure = failure.bounded
-        concludeUsage(stream, task, usage)
+        concludeUsage(stream, task, TaskUsage { $0.failure = failure.bounded })
     }
 
     private func concludeUsage(_ stream: UInt32, _ task: TaskID, _ usage: TaskUsage) {

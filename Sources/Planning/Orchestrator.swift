@@ -1,5 +1,6 @@
 import Model
 import Store
+import Wire
 
 /// Decides which tasks a service should have: one per position, and the next one only when the last has ended or the
 /// update order allows it.
@@ -231,10 +232,11 @@ extension Orchestrator {
         guard service.awaitsDigest, let revision = service.meta?.specRevision else { return }
         for task in view.store.tasks(of: service.id) where task.serviceRevision == revision {
             guard let digest = view.status(task).fetchedDigest else { continue }
-            var pin = ImagePin()
-            pin.serviceID = service.id
-            pin.specRevision = revision
-            pin.digest = digest
+            let pin = ImagePin {
+                $0.serviceID = service.id
+                $0.specRevision = revision
+                $0.digest = digest
+            }
             return plan.pins.append(pin)
         }
     }

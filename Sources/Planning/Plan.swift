@@ -1,5 +1,6 @@
 import Model
 import Store
+import Wire
 
 /// The changes that the planner wants committed, and when it wants to plan again.
 package struct Plan: Equatable, Sendable {
@@ -34,9 +35,7 @@ package struct Plan: Equatable, Sendable {
     mutating func editChange(_ task: TaskID, _ edit: (inout TaskChange) -> Void) {
         if places[task] == nil {
             places[task] = changes.count
-            var change = TaskChange()
-            change.id = task
-            changes.append(change)
+            changes.append(TaskChange { $0.id = task })
         }
         guard let place = places[task] else { return }
         edit(&changes[place])

@@ -1,5 +1,6 @@
 import Model
 import Store
+import Wire
 
 /// Decides where tasks run: on the lowest-ranking node among those that suit a task.
 ///
@@ -87,11 +88,12 @@ struct Scheduler {
 
     private func explainPending(_ explanation: String, _ task: StoredTask, _ plan: inout Plan) {
         guard task.status?.error != explanation else { return }
-        var status = TaskStatus()
-        status.state = .pending
-        status.since = task.status?.since ?? view.time
-        status.message = "pending task scheduling"
-        status.error = explanation
+        let status = TaskStatus {
+            $0.state = .pending
+            $0.since = task.status?.since ?? view.time
+            $0.message = "pending task scheduling"
+            $0.error = explanation
+        }
         plan.editChange(task.id) { $0.status = status }
     }
 }

@@ -1,5 +1,6 @@
 import Model
 import Store
+import Wire
 
 /// Drives a service's update: which tasks are replaced next, when too many have failed, when it is complete.
 ///
@@ -248,10 +249,10 @@ struct UpdateSupervisor {
         status.message = message
         if status.started == .zero { status.started = view.time }
         if state == .completed || state == .rollbackCompleted { status.completed = view.time }
-        var progress = UpdateProgress()
-        progress.serviceID = service.id
-        progress.specRevision = revision
-        progress.status = status
-        return progress
+        return UpdateProgress {
+            $0.serviceID = service.id
+            $0.specRevision = revision
+            $0.status = status
+        }
     }
 }

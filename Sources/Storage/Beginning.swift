@@ -2,6 +2,7 @@ import Model
 import Primitives
 import Segments
 import Store
+import Wire
 
 /// Starts a log from a store: the step that restoring a backup and forcing a new cluster share.
 package enum Beginning {
@@ -22,9 +23,10 @@ package enum Beginning {
         let mark = try snapshot.finish(reset: true)
         let (writer, _) = try LogWriter.open(
             log, snapshots: snapshots, identity: identity, keys: keys, random: random)
-        var state = HardState()
-        state.term = head.term
-        state.commit = head.index
+        let state = HardState {
+            $0.term = head.term
+            $0.commit = head.index
+        }
         try writer.append(LogBatch(hardState: state, snapshot: mark))
     }
 }

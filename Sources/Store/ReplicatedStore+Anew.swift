@@ -57,9 +57,10 @@ extension ReplicatedStore {
         configuration = Configuration()
         let at = Circumstances(index: index, time: time, actor: nil, sealed: Bytes())
         for node in allNodes where node.id != manager.id && node.member != .none {
-            var command = RemoveNode()
-            command.id = node.id
-            command.force = true
+            let command = RemoveNode {
+                $0.id = node.id
+                $0.force = true
+            }
             do throws(Failure) { _ = try removeNode(command, at) } catch {
                 preconditionFailure("S4: node \(node.id) can't be removed: \(error.message)")
             }
@@ -69,9 +70,10 @@ extension ReplicatedStore {
         cluster.lastMember = founder
         cluster.certificateEpoch = epoch
         cluster.issuingKeys.removeAll { $0.nodeID == manager.id }
-        var issuing = IssuingKey()
-        issuing.nodeID = manager.id
-        issuing.certificate = issuingKey
+        let issuing = IssuingKey {
+            $0.nodeID = manager.id
+            $0.certificate = issuingKey
+        }
         cluster.issuingKeys.append(issuing)
         put(cluster, at, spec: false)
         var row = manager

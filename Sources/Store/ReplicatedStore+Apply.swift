@@ -113,12 +113,13 @@ extension ReplicatedStore {
     }
 
     private mutating func rememberRequest(_ proposal: Proposal, _ outcome: Outcome, _ index: Index) {
-        var record = RequestRecord()
-        record.id = proposal.request
-        record.digest = proposal.digest.copied()
-        record.actor = Self.fingerprint(proposal.actor)
-        record.index = index
-        record.answer = outcome.encoded()
+        let record = RequestRecord {
+            $0.id = proposal.request
+            $0.digest = proposal.digest.copied()
+            $0.actor = Self.fingerprint(proposal.actor)
+            $0.index = index
+            $0.answer = outcome.encoded()
+        }
         requests.append(record)
     }
 

@@ -133,9 +133,7 @@ extension ReplicatedStore {
             if node.accepted == nil { node.accepted = observation.accepted }
             if node != before { put(node, at, spec: false) }
         }
-        var outcome = Outcome()
-        outcome.revision = at.index
-        return outcome
+        return Outcome { $0.revision = at.index }
     }
 
     mutating func approveMember(_ command: ApproveMember, _ at: Circumstances) throws(Failure) -> Outcome {

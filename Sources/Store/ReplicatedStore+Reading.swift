@@ -25,11 +25,11 @@ extension ReplicatedStore {
     /// The managers' addresses, ordered by node ID.
     package var managerAddresses: [ManagerAddress] {
         memberRows.filter { $0.role == .manager && !$0.address.isEmpty }.map { node in
-            var address = ManagerAddress()
-            address.nodeID = node.id
-            address.address = node.address
-            address.serial = node.serial
-            return address
+            ManagerAddress {
+                $0.nodeID = node.id
+                $0.address = node.address
+                $0.serial = node.serial
+            }
         }
     }
 

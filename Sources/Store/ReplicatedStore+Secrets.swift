@@ -99,12 +99,12 @@ extension ReplicatedStore {
 
 extension ReplicatedStore {
     private static func makeVersion(_ number: UInt64, _ at: Circumstances) -> SecretVersion {
-        var version = SecretVersion()
-        version.number = number
-        version.created = at.time
-        version.sealed = Bytes(at.sealed.array).copied()
-        version.actor = at.actor
-        return version
+        SecretVersion {
+            $0.number = number
+            $0.created = at.time
+            $0.sealed = Bytes(at.sealed.array).copied()
+            $0.actor = at.actor
+        }
     }
 
     /// Keeps the newest `keep` versions, and every version that a service or a live task pins.

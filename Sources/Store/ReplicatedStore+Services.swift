@@ -69,11 +69,11 @@ extension ReplicatedStore {
         try checkPresent(previous.task, previousOf: service.name)
         service.swapSpecs()
         service.previousUnusable = false
-        var status = UpdateStatus()
-        status.state = .rollbackStarted
-        status.started = at.time
-        status.message = "manually requested rollback"
-        service.updateStatus = status
+        service.updateStatus = UpdateStatus {
+            $0.state = .rollbackStarted
+            $0.started = at.time
+            $0.message = "manually requested rollback"
+        }
         try checkFootprint(of: service, at)
         put(service, at, spec: true)
         return Self.successOutcome(service.id, at)

@@ -116,9 +116,10 @@ extension ReplicatedStore {
         let spec = staged.spec ?? SecretSpec()
         guard let held = indexes.secretNames[spec.name.folded].flatMap({ secrets[$0] }) else {
             guard staged.current == 0 else { throw Self.changedMeanwhileFailure("secret", spec.name) }
-            var command = CreateSecret()
-            command.id = staged.id
-            command.spec = spec
+            let command = CreateSecret {
+                $0.id = staged.id
+                $0.spec = spec
+            }
             _ = try create(command, at)
             return
         }
@@ -141,10 +142,11 @@ extension ReplicatedStore {
     private mutating func publish(_ staged: StagedConfig, _ stack: String, _ at: Circumstances) throws(Failure) {
         let spec = staged.spec ?? ConfigSpec()
         guard var held = indexes.configNames[spec.name.folded].flatMap({ configs[$0] }) else {
-            var command = CreateConfig()
-            command.id = staged.id
-            command.spec = spec
-            command.data = staged.data
+            let command = CreateConfig {
+                $0.id = staged.id
+                $0.spec = spec
+                $0.data = staged.data
+            }
             _ = try create(command, at)
             return
         }
@@ -163,9 +165,10 @@ extension ReplicatedStore {
     ) throws(Failure) -> ServiceID {
         var spec = try resolvingReferences(staged.spec ?? ServiceSpec())
         guard let held = indexes.serviceNames[spec.name.folded].flatMap({ services[$0] }) else {
-            var command = CreateService()
-            command.id = staged.id
-            command.spec = spec
+            let command = CreateService {
+                $0.id = staged.id
+                $0.spec = spec
+            }
             _ = try createService(command, at)
             return staged.id
         }
@@ -185,9 +188,7 @@ extension ReplicatedStore {
             pair.value.spec?.labels[StackLabel.namespace] == stack && !named.contains(pair.key)
         }
         for pair in surplus {
-            var command = RemoveService()
-            command.id = pair.key
-            _ = try removeService(command, at)
+            _ = try removeService(RemoveService { $0.id = pair.key }, at)
         }
     }
 

@@ -22,9 +22,7 @@ extension ReplicatedStore {
         }
         for progress in command.updates { take(progress, at) }
         for pin in command.pins { take(pin, at) }
-        var outcome = Outcome()
-        outcome.revision = at.index
-        return outcome
+        return Outcome { $0.revision = at.index }
     }
 
     private mutating func createTask(_ task: StoredTask, _ id: TaskID, _ at: Circumstances) {
@@ -47,11 +45,11 @@ extension ReplicatedStore {
         task.nodeID = .none
         if task.desired == .unspecified { task.desired = .running }
         if task.status == nil {
-            var status = TaskStatus()
-            status.state = .pending
-            status.since = at.time
-            status.message = "pending task scheduling"
-            task.status = status
+            task.status = TaskStatus {
+                $0.state = .pending
+                $0.since = at.time
+                $0.message = "pending task scheduling"
+            }
         }
         put(task, at)
     }

@@ -183,9 +183,10 @@ package struct SavedStore: Sendable {
     private mutating func addStagedPiece(_ staged: Deployment.Piece, of deployment: DeploymentID, begun: Timestamp)
         throws(Failure)
     {
-        var piece = StagePiece()
-        piece.deployment = deployment
-        piece.piece = staged.content
+        let piece = StagePiece {
+            $0.deployment = deployment
+            $0.piece = staged.content
+        }
         var saved = SavedStaged()
         saved.piece = piece
         saved.begun = begun

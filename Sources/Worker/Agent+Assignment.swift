@@ -108,10 +108,11 @@ extension Agent {
         guard opening.isEmpty else { return }
         for id in order { advanceTask(id, at: now, &effects) }
         guard acknowledging != 0, case .active(let id) = session else { return }
-        var applied = AssignmentApplied()
-        applied.session = id
-        applied.number = acknowledging
-        applied.held = heldChanges.takeFirst(fitting: Self.listBytes)
+        let applied = AssignmentApplied {
+            $0.session = id
+            $0.number = acknowledging
+            $0.held = heldChanges.takeFirst(fitting: Self.listBytes)
+        }
         dirtyHeld.insert(contentsOf: heldChanges, at: 0)
         heldChanges = []
         acknowledging = 0

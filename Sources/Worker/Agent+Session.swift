@@ -1,4 +1,5 @@
 import Model
+import Wire
 
 // MARK: - The session and its lease
 
@@ -117,9 +118,10 @@ extension Agent {
             connectionLost(at: now, &effects)
         }
         if let nextHeartbeat, nextHeartbeat <= now, case .active(let id) = session {
-            var heartbeat = Heartbeat()
-            heartbeat.session = id
-            heartbeat.applied = applied
+            let heartbeat = Heartbeat {
+                $0.session = id
+                $0.applied = applied
+            }
             asked = now
             self.nextHeartbeat = nil
             answerDue = now + Self.answerTimeout

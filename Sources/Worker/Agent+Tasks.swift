@@ -156,12 +156,13 @@ extension Agent {
         case .publishFailed(let generation, let why):
             guard generation == held.generation else { return }
             for value in held.values {
-                var failed = HeldVersion()
-                failed.taskID = id
-                failed.secretID = value.secretID
-                failed.version = value.version
-                failed.stage = .failed
-                failed.error = why.abridged
+                let failed = HeldVersion {
+                    $0.taskID = id
+                    $0.secretID = value.secretID
+                    $0.version = value.version
+                    $0.stage = .failed
+                    $0.error = why.abridged
+                }
                 dirtyHeld.append(failed)
             }
         case .cleaned:
@@ -176,11 +177,12 @@ extension Agent {
         guard let held = tasks[id] else { return }
         var shown: [HeldVersion] = []
         for value in held.values {
-            var version = HeldVersion()
-            version.taskID = id
-            version.secretID = value.secretID
-            version.version = value.version
-            version.stage = .swapped
+            let version = HeldVersion {
+                $0.taskID = id
+                $0.secretID = value.secretID
+                $0.version = value.version
+                $0.stage = .swapped
+            }
             shown.append(version)
         }
         tasks[id]?.shown = shown
@@ -251,10 +253,10 @@ extension Agent {
     /// Removes and returns the oldest unreported task statuses and held versions, as many as fit into one message.
     mutating func takeUnreported() -> (tasks: [TaskReport], held: [HeldVersion]) {
         let reports = dirty.map { id in
-            var report = TaskReport()
-            report.taskID = id
-            report.status = tasks[id]?.status.bounded
-            return report
+            TaskReport {
+                $0.taskID = id
+                $0.status = tasks[id]?.status.bounded
+            }
         }.prefix(fitting: Self.listBytes)
         dirty.removeFirst(reports.count)
         return (reports, dirtyHeld.takeFirst(fitting: Self.listBytes))

@@ -18,36 +18,33 @@ struct Desk {
         bootstrap.node = Self.node(1, "m1", .manager)
         apply(.bootstrap(bootstrap))
         for number in 2...3 as ClosedRange<UInt64> {
-            var add = AddNode()
-            add.node = Self.node(number, "w\(number)", .worker)
-            apply(.addNode(add))
+            apply(.addNode(AddNode { $0.node = Self.node(number, "w\(number)", .worker) }))
         }
     }
 
     static func node(_ number: UInt64, _ name: String, _ role: Role) -> Node {
-        var node = Node()
-        node.id = NodeID(high: number, low: 0)
-        node.name = name
-        node.role = role
-        node.member = role == .manager ? MemberID(number) : .none
-        node.key = Bytes([UInt8](repeating: UInt8(number), count: 32))
-        return node
+        Node {
+            $0.id = NodeID(high: number, low: 0)
+            $0.name = name
+            $0.role = role
+            $0.member = role == .manager ? MemberID(number) : .none
+            $0.key = Bytes([UInt8](repeating: UInt8(number), count: 32))
+        }
     }
 
     @discardableResult
     mutating func apply(_ command: Command, sealed: Bytes = Bytes()) -> Outcome {
-        var proposal = Proposal()
-        proposal.time = Timestamp(seconds: 1000 + store.index.rawValue)
-        proposal.command = command
+        let proposal = Proposal {
+            $0.time = Timestamp(seconds: 1000 + store.index.rawValue)
+            $0.command = command
+        }
         let entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: sealed)
         do { return try store.apply(entry).outcome } catch { fatalError("\(error)") }
     }
 
     /// The plan for a request.
     mutating func plan(_ operation: Operation) throws(Failure) -> Gateway.Planned {
-        var request = Request()
-        request.operation = operation
-        return try Gateway(store).plan(request, generator: &generator)
+        try Gateway(store).plan(Request { $0.operation = operation }, generator: &generator)
     }
 
     /// Plans and applies; the value's envelope is made up.
@@ -87,8 +84,7 @@ struct Desk {
 
 extension Operation {
     static func putSecret(_ name: String, bytes: Int = 5) -> Operation {
-        var spec = SecretSpec()
-        spec.name = name
+        let spec = SecretSpec { $0.name = name }
         var put = PutSecret()
         put.spec = spec
         put.value = bytes == 0 ? nil : SecretBox(unsafe SecretBytes(count: bytes) { _ in })
@@ -96,26 +92,22 @@ extension Operation {
     }
 
     static func putConfig(_ name: String, bytes: Int = 5) -> Operation {
-        var spec = ConfigSpec()
-        spec.name = name
-        var put = PutConfig()
-        put.spec = spec
-        put.data = Bytes([UInt8](repeating: 65, count: bytes))
+        let spec = ConfigSpec { $0.name = name }
+        let put = PutConfig {
+            $0.spec = spec
+            $0.data = Bytes([UInt8](repeating: 65, count: bytes))
+        }
         return .putConfig(put)
     }
 
     static func putService(_ name: String, secrets: [String] = [], configs: [String] = []) -> Operation {
-        var put = PutService()
-        put.spec = ServiceSpec.running(name, secrets: secrets, configs: configs)
-        return .putService(put)
+        .putService(PutService { $0.spec = ServiceSpec.running(name, secrets: secrets, configs: configs) })
     }
 }
 
 extension DeleteObject {
     static func named(_ reference: String) -> DeleteObject {
-        var delete = DeleteObject()
-        delete.reference = reference
-        return delete
+        DeleteObject { $0.reference = reference }
     }
 }
 
@@ -127,27 +119,21 @@ extension ServiceSpec {
         program.secrets = secrets.map { name in
             var reference = SecretReference()
             reference.secretName = name
-            var file = FileTarget()
-            file.name = name
-            reference.target = file
+            reference.target = FileTarget { $0.name = name }
             return reference
         }
         program.configs = configs.map { name in
             var reference = ConfigReference()
             reference.configName = name
-            var file = FileTarget()
-            file.name = name
-            reference.target = file
+            reference.target = FileTarget { $0.name = name }
             return reference
         }
-        var task = TaskSpec()
-        task.program = program
-        var mode = ReplicatedMode()
-        mode.replicas = 2
-        var spec = ServiceSpec()
-        spec.name = name
-        spec.task = task
-        spec.replicated = mode
-        return spec
+        let task = TaskSpec { $0.program = program }
+        let mode = ReplicatedMode { $0.replicas = 2 }
+        return ServiceSpec {
+            $0.name = name
+            $0.task = task
+            $0.replicated = mode
+        }
     }
 }

@@ -11,15 +11,14 @@ import Wire
 
     @Test func `the leader answers changes, and reads that need its observations`() {
         func place(_ operation: Operation?, stale: Bool = false) -> Gateway.Place {
-            var request = Request()
-            request.operation = operation
-            request.stale = stale
+            let request = Request {
+                $0.operation = operation
+                $0.stale = stale
+            }
             return Gateway.place(of: request)
         }
-        var local = GetStatus()
-        local.local = true
-        var rotate = GetJoinToken()
-        rotate.rotate = true
+        let local = GetStatus { $0.local = true }
+        let rotate = GetJoinToken { $0.rotate = true }
         let here: [Operation?] = [
             nil, .getStatus(local), .initCluster(InitCluster()), .joinCluster(JoinCluster()),
             .leaveCluster(LeaveCluster()),
@@ -81,9 +80,7 @@ import Wire
     @Test func `an update without a value or labels changes nothing, and says so`() throws {
         var desk = Desk()
         try desk.run(.putSecret("db"))
-        var replace = ReplaceSecret()
-        replace.reference = "db"
-        let refusal = desk.refusal(.replaceSecret(replace))
+        let refusal = desk.refusal(.replaceSecret(ReplaceSecret { $0.reference = "db" }))
         #expect(refusal?.code == .invalid)
         #expect(refusal?.message == "nothing to change")
         #expect(refusal?.advice == "give a new value, or labels to add or remove")
@@ -118,8 +115,7 @@ import Wire
         service.reference = "no"
         var node = ChangeNode()
         node.reference = "no"
-        var gone = DeleteNode()
-        gone.reference = "no"
+        let gone = DeleteNode { $0.reference = "no" }
         let requests: [(Operation, String)] = [
             (.replaceSecret(secret), "secret no not found"), (.deleteSecret(.named("no")), "secret no not found"),
             (.deleteConfig(.named("no")), "config no not found"), (.replaceService(service), "service no not found"),
@@ -169,9 +165,10 @@ import Wire
     @Test func `scaling changes only the replica count, bound to the spec that was read`() throws {
         var desk = Desk()
         try desk.run(.putService("web"))
-        var scale = ReplaceService()
-        scale.reference = "web"
-        scale.replicas = 7
+        let scale = ReplaceService {
+            $0.reference = "web"
+            $0.replicas = 7
+        }
         guard case .updateService(let command) = try desk.plan(.replaceService(scale)).command else {
             throw Failure(.unspecified, "no update")
         }

@@ -19,12 +19,11 @@ import Wire
     }
 
     private func list(_ key: String, _ values: String...) -> ListObjects {
-        var filter = Filter()
-        filter.key = key
-        filter.values = values
-        var list = ListObjects()
-        list.filters = [filter]
-        return list
+        let filter = Filter {
+            $0.key = key
+            $0.values = values
+        }
+        return ListObjects { $0.filters = [filter] }
     }
 
     @Test func `names sort numbers by value, and ignore case`() {
@@ -50,8 +49,7 @@ import Wire
     @Test func `a list of configs includes data only for configs requested by name`() throws {
         var desk = Desk()
         try desk.run(.putConfig("page"))
-        var named = ListObjects()
-        named.references = ["page"]
+        let named = ListObjects { $0.references = ["page"] }
         for (list, isShown) in [(ListObjects(), false), (list("name", "page"), false), (named, true)] {
             guard case .configs(let answer) = try desk.read(.listConfigs(list)) else {
                 Issue.record("the answer is not a list of configs")
@@ -105,11 +103,9 @@ import Wire
     @Test func `an object that is listed by name must exist`() throws {
         var desk = Desk()
         try desk.run(.putSecret("db"))
-        var some = ListObjects()
-        some.references = ["db", "no"]
+        let some = ListObjects { $0.references = ["db", "no"] }
         #expect(throws: Failure(.notFound, "secret no not found")) { try desk.read(.listSecrets(some)) }
-        var tasks = ListTasks()
-        tasks.services = ["no"]
+        let tasks = ListTasks { $0.services = ["no"] }
         #expect(throws: Failure(.notFound, "no such service: no")) { try desk.read(.listTasks(tasks)) }
     }
 
@@ -119,21 +115,21 @@ import Wire
         let service = try desk.store.findService("web")
         var command = ChangeTasks()
         for slot in 1...2 as ClosedRange<UInt64> {
-            var task = StoredTask()
-            task.serviceID = service.id
-            task.slot = slot
-            task.serviceRevision = service.meta?.specRevision ?? .zero
-            var change = TaskChange()
-            change.id = TaskID(high: 1, low: slot)
-            change.create = task
-            change.nodeID = NodeID(high: 2, low: 0)
+            let task = StoredTask {
+                $0.serviceID = service.id
+                $0.slot = slot
+                $0.serviceRevision = service.meta?.specRevision ?? .zero
+            }
+            let change = TaskChange {
+                $0.id = TaskID(high: 1, low: slot)
+                $0.create = task
+                $0.nodeID = NodeID(high: 2, low: 0)
+            }
             command.changes.append(change)
         }
         desk.apply(.changeTasks(command))
         var observed = Observations()
-        var running = TaskStatus()
-        running.state = .running
-        observed.tasks[TaskID(high: 1, low: 2)] = running
+        observed.tasks[TaskID(high: 1, low: 2)] = TaskStatus { $0.state = .running }
         guard case .tasks(let tasks) = try desk.read(.listTasks(ListTasks()), observed) else {
             Issue.record("the answer is not a list of tasks")
             return
@@ -164,10 +160,11 @@ import Wire
             config.spec?.labels = labels
             service.spec?.labels = labels
             for put in [Operation.putSecret(secret), .putConfig(config), .putService(service)] { try desk.run(put) }
-            var add = AddNode()
-            add.node = Desk.node(100 - number, name, .worker)
-            add.node?.spec = NodeSpec()
-            add.node?.spec?.labels = labels
+            let add = AddNode {
+                $0.node = Desk.node(100 - number, name, .worker)
+                $0.node?.spec = NodeSpec()
+                $0.node?.spec?.labels = labels
+            }
             desk.apply(.addNode(add))
         }
         return desk

@@ -12,19 +12,20 @@ extension Desk {
         var desk = Desk()
         var observe = ObserveNodes()
         observe.nodes = (1...3 as ClosedRange<UInt64>).map { number in
-            var observation = NodeObservation()
-            observation.id = NodeID(high: number, low: 0)
-            observation.status = NodeStatus()
-            observation.status?.state = .ready
-            observation.description = NodeDescription()
-            observation.description?.runners = ["process"]
-            return observation
+            NodeObservation {
+                $0.id = NodeID(high: number, low: 0)
+                $0.status = NodeStatus()
+                $0.status?.state = .ready
+                $0.description = NodeDescription()
+                $0.description?.runners = ["process"]
+            }
         }
         desk.apply(.observeNodes(observe))
-        var drain = UpdateNode()
-        drain.id = NodeID(high: 3, low: 0)
-        drain.spec = NodeSpec()
-        drain.spec?.availability = .drain
+        let drain = UpdateNode {
+            $0.id = NodeID(high: 3, low: 0)
+            $0.spec = NodeSpec()
+            $0.spec?.availability = .drain
+        }
         desk.apply(.updateNode(drain))
         var put = PutService()
         put.spec = ServiceSpec.running("web")
@@ -48,9 +49,7 @@ extension Desk {
         change.create?.slot = slot
         change.create?.boundNode = slot == 0 ? NodeID(high: node, low: 0) : .none
         change.nodeID = NodeID(high: node, low: 0)
-        var command = ChangeTasks()
-        command.changes = [change]
-        apply(.changeTasks(command))
+        apply(.changeTasks(ChangeTasks { $0.changes = [change] }))
         return change.id
     }
 
@@ -59,10 +58,10 @@ extension Desk {
     ) throws(Failure) -> [ShownService] {
         var list = ListObjects()
         list.filters = filters.map { key, value in
-            var filter = Filter()
-            filter.key = key
-            filter.values = [value]
-            return filter
+            Filter {
+                $0.key = key
+                $0.values = [value]
+            }
         }
         guard case .services(let answer) = try read(.listServices(list), observed) else { return [] }
         return answer.services

@@ -6,11 +6,11 @@ import Text
 @Test func `a manager that is recovering or has a full disk does not count towards survivable failures`() {
     var status = ClusterStatus()
     status.members = (1...3).map { number in
-        var member = MemberStatus()
-        member.voter = true
-        member.leader = number == 1
-        member.reachable = number != 1
-        return member
+        MemberStatus {
+            $0.voter = true
+            $0.leader = number == 1
+            $0.reachable = number != 1
+        }
     }
     #expect(status.survivableFailures == 1)
     status.members[1].full = true

@@ -7,14 +7,15 @@ import Wire
 
 @Suite struct ObjectTests {
     @Test func `a service is shown with Docker's names, and its durations in nanoseconds`() throws {
-        var task = TaskSpec()
-        task.container = ContainerSpec()
-        task.container?.image = "nginx"
-        task.program = ProgramSpec()
-        task.program?.arguments = ["-v"]
-        task.restart = RestartPolicy()
-        task.restart?.condition = .onFailure
-        task.restart?.windowMilliseconds = 1500
+        let task = TaskSpec {
+            $0.container = ContainerSpec()
+            $0.container?.image = "nginx"
+            $0.program = ProgramSpec()
+            $0.program?.arguments = ["-v"]
+            $0.restart = RestartPolicy()
+            $0.restart?.condition = .onFailure
+            $0.restart?.windowMilliseconds = 1500
+        }
         var service = Service()
         service.spec = ServiceSpec()
         service.spec?.name = "web"

@@ -16,11 +16,12 @@ import Text
     shown.task?.status?.state = .running
     shown.task?.status?.containerID = "abc"
     #expect(shown.dockerJSON["Protection"] == "")
-    var held = HeldVersion()
-    held.secretID = reference.secretID
-    held.version = 3
-    held.stage = .swapped
-    held.protection = .weak
+    let held = HeldVersion {
+        $0.secretID = reference.secretID
+        $0.version = 3
+        $0.stage = .swapped
+        $0.protection = .weak
+    }
     shown.held = [held]
     let json = shown.dockerJSON
     #expect(json["Protection"] == "weak")

@@ -148,8 +148,7 @@ private struct Pair {
     #expect(throws: LinkError.self) {
         try pair.acceptor.receiveBytes(frame(.execInput, stream: stream, body: filled(1)), at: .zero)
     }
-    var credit = Credit()
-    credit.bytes = .max
+    let credit = Credit { $0.bytes = .max }
     pair.dialler.queueMessage(.execInput, stream: stream, filled(1))
     #expect(throws: LinkError.self) {
         try pair.dialler.receiveBytes(frame(.credit, stream: stream, body: credit.encoded()), at: .zero)

@@ -79,9 +79,10 @@ struct Opening {
             for piece in pieces(back) {
                 guard case .responder(_, let key)? = try dialler.receiveHandshakeBytes(piece) else { continue }
                 guard key == acceptorsIdentity.publicKey else { throw .refused }
-                var payload = InitiatorPayload()
-                payload.parameters = LinkParameters()
-                payload.parameters?.nodeID = NodeID(high: 0, low: 7)
+                let payload = InitiatorPayload {
+                    $0.parameters = LinkParameters()
+                    $0.parameters?.nodeID = NodeID(high: 0, low: 7)
+                }
                 open.dialler = try dialler.acceptResponder(payload).records
             }
             if let dialler = open.dialler, let acceptor = open.acceptor {
@@ -97,10 +98,10 @@ struct Opening {
     }
 
     private func responder() -> ResponderPayload {
-        var payload = ResponderPayload()
-        payload.parameters = LinkParameters()
-        payload.parameters?.nodeID = NodeID(high: 0, low: 9)
-        return payload
+        ResponderPayload {
+            $0.parameters = LinkParameters()
+            $0.parameters?.nodeID = NodeID(high: 0, low: 9)
+        }
     }
 }
 

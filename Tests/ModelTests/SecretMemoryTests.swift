@@ -54,9 +54,7 @@ import WireTools
     /// Binds the called functions in advance: the dynamic linker saves all registers on the stack when it looks up a
     /// function, and after a copy they hold the copied bytes.
     private static func rehearse() {
-        var token = ShownToken()
-        token.token = MaskedCanary().secret
-        let received = token.encodedForWiping()
+        let received = ShownToken { $0.token = MaskedCanary().secret }.encodedForWiping()
         _ = try? ShownToken.decode(wiping: received)
     }
 

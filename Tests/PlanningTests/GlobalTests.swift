@@ -108,8 +108,7 @@ import Wire
         world.settle(30)
         world.set(3, .down)
         world.settle(10)
-        var remove = RemoveNode()
-        remove.id = World.node(3)
+        let remove = RemoveNode { $0.id = World.node(3) }
         #expect(world.run(.removeNode(remove)).failure == nil)
         world.settle(20)
         #expect(world.store.allTasks.allSatisfy { $0.boundNode != World.node(3) })
@@ -166,9 +165,7 @@ import Wire
         var world = World(nodes: 3)
         world.create(World.global())
         world.settle(30)
-        var remove = RemoveService()
-        remove.id = World.service
-        world.run(.removeService(remove))
+        world.run(.removeService(RemoveService { $0.id = World.service }))
         world.settle(30)
         #expect(world.store.allTasks.isEmpty)
     }

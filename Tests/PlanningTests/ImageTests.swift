@@ -131,15 +131,14 @@ import Testing
     @Test func `the digest that an ended task reported pins the tag too`() {
         var world = world()
         let task = world.running[0]
-        var change = TaskChange()
-        change.id = task.id
-        change.status = world.observed[task.id]
-        change.status?.state = .failed
-        change.status?.imageDigest = "app@\(Self.first)"
-        change.status?.imageFetched = true
-        var command = ChangeTasks()
-        command.changes = [change]
-        world.run(.changeTasks(command))
+        let change = TaskChange {
+            $0.id = task.id
+            $0.status = world.observed[task.id]
+            $0.status?.state = .failed
+            $0.status?.imageDigest = "app@\(Self.first)"
+            $0.status?.imageFetched = true
+        }
+        world.run(.changeTasks(ChangeTasks { $0.changes = [change] }))
         world.plan()
         #expect(image(world) == "app:1@\(Self.first)")
     }

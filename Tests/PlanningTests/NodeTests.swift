@@ -150,9 +150,7 @@ import Testing
         world.create(World.spec(replicas: 4))
         world.settle(60)
         world.silent = [World.node(2)]
-        var remove = RemoveService()
-        remove.id = World.service
-        world.run(.removeService(remove))
+        world.run(.removeService(RemoveService { $0.id = World.service }))
         world.settle(30)
         #expect(world.store.allTasks.count == 2)
         world.set(2, .down)

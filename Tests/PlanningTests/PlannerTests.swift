@@ -109,11 +109,11 @@ import Wire
             var world = World(seed: 4, nodes: 1)
             world.fails = true
             var spec = World.spec(replicas: 1)
-            var policy = RestartPolicy()
-            policy.condition = condition
-            policy.maxAttempts = most
-            policy.delayMilliseconds = 100
-            spec.task?.restart = policy
+            spec.task?.restart = RestartPolicy {
+                $0.condition = condition
+                $0.maxAttempts = most
+                $0.delayMilliseconds = 100
+            }
             world.create(spec)
             world.settle(100)
             #expect(world.store.allTasks.count == Int(most) + 1)
@@ -145,9 +145,7 @@ import Wire
         world.create(World.spec(replicas: 4))
         world.settle()
         world.set(2, .down)
-        var remove = RemoveService()
-        remove.id = World.service
-        world.run(.removeService(remove))
+        world.run(.removeService(RemoveService { $0.id = World.service }))
         world.settle()
         #expect(world.store.allTasks.isEmpty)
     }

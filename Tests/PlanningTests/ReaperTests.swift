@@ -9,14 +9,14 @@ import Testing
     private func place(_ tasks: [(state: TaskState, desired: TaskState)]) -> Occupied {
         var place = Occupied(Position(slot: 1))
         place.tasks = tasks.enumerated().map { number, told in
-            var task = StoredTask()
-            task.id = TaskID(high: 1, low: UInt64(number))
-            task.slot = 1
-            task.nodeID = World.node(1)
-            task.desired = told.desired
-            task.status = TaskStatus()
-            task.status?.state = told.state
-            return task
+            StoredTask {
+                $0.id = TaskID(high: 1, low: UInt64(number))
+                $0.slot = 1
+                $0.nodeID = World.node(1)
+                $0.desired = told.desired
+                $0.status = TaskStatus()
+                $0.status?.state = told.state
+            }
         }
         return place
     }
@@ -69,8 +69,7 @@ import Testing
         world.create(World.spec(replicas: 3, constraints: ["node.labels.none==x"]))
         world.settle(5)
         #expect(world.store.allTasks.count == 3)
-        var remove = RemoveService()
-        remove.id = World.service
+        let remove = RemoveService { $0.id = World.service }
         #expect(world.run(.removeService(remove)).failure == nil)
         world.settle(5)
         #expect(world.store.allTasks.isEmpty)

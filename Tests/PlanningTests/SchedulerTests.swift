@@ -73,10 +73,10 @@ import Testing
         world.set(1, .ready, cpu: 2_000_000_000, memory: 1 << 30)
         world.set(2, .ready, cpu: 1_000_000_000, memory: 4 << 30)
         var spec = World.spec(replicas: 4)
-        var wanted = Resources()
-        wanted.cpuNano = 1_000_000_000
-        wanted.memoryBytes = 256 << 20
-        spec.task?.reservations = wanted
+        spec.task?.reservations = Resources {
+            $0.cpuNano = 1_000_000_000
+            $0.memoryBytes = 256 << 20
+        }
         world.create(spec)
         world.settle(30)
         #expect(count(world, 1) == 2 && count(world, 2) == 1)

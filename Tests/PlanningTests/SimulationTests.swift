@@ -94,9 +94,7 @@ private struct Storm {
 
     private mutating func remove() {
         guard exists else { return }
-        var remove = RemoveService()
-        remove.id = World.service
-        world.run(.removeService(remove))
+        world.run(.removeService(RemoveService { $0.id = World.service }))
     }
 
     /// Sets the clock forward or back by a minute and a half.

@@ -14,10 +14,10 @@ import Testing
         task.spec = TaskSpec()
         task.spec?.program = ProgramSpec()
         task.spec?.program?.health = health
-        var status = TaskStatus()
-        status.state = state
-        status.since = Timestamp(seconds: 100)
-        task.status = status
+        task.status = TaskStatus {
+            $0.state = state
+            $0.since = Timestamp(seconds: 100)
+        }
         return TimeLimits.checkTimeLimit(
             task,
             PlanView(

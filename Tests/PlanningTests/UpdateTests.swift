@@ -512,9 +512,7 @@ import Wire
         var world = settled(World.spec(replicas: 4, update: World.config(order: .startFirst)))
         world.update(World.spec(replicas: 4, force: 1, update: World.config(order: .startFirst)))
         #expect(world.settle(within: 100) { $0.store.allTasks.count > 4 })
-        var remove = RemoveService()
-        remove.id = World.service
-        world.run(.removeService(remove))
+        world.run(.removeService(RemoveService { $0.id = World.service }))
         world.settle(30)
         #expect(world.store.allTasks.isEmpty)
     }

@@ -103,21 +103,21 @@ struct World {
     }
 
     mutating func add(_ number: UInt64) {
-        var node = Node()
-        node.id = Self.node(number)
-        node.name = "n\(number)"
-        node.role = .worker
-        node.key = Bytes([UInt8](repeating: UInt8(truncatingIfNeeded: number), count: 32))
-        var add = AddNode()
-        add.node = node
-        run(.addNode(add))
+        let node = Node {
+            $0.id = Self.node(number)
+            $0.name = "n\(number)"
+            $0.role = .worker
+            $0.key = Bytes([UInt8](repeating: UInt8(truncatingIfNeeded: number), count: 32))
+        }
+        run(.addNode(AddNode { $0.node = node }))
     }
 
     @discardableResult
     mutating func run(_ command: Command) -> Outcome {
-        var proposal = Proposal()
-        proposal.time = now
-        proposal.command = command
+        let proposal = Proposal {
+            $0.time = now
+            $0.command = command
+        }
         do {
             let outcome = try store.apply(
                 Entry(term: Term(1), index: store.index.next, body: proposal.encoded())
@@ -139,20 +139,16 @@ extension World {
     ) {
         var observation = NodeObservation()
         observation.id = Self.node(number)
-        var status = NodeStatus()
-        status.state = state
-        observation.status = status
+        observation.status = NodeStatus { $0.state = state }
         if state == .ready {
-            var description = NodeDescription()
-            description.hostname = "n\(number)"
-            description.cpuNano = cpu
-            description.memoryBytes = memory
-            description.runners = runners
-            observation.description = description
+            observation.description = NodeDescription {
+                $0.hostname = "n\(number)"
+                $0.cpuNano = cpu
+                $0.memoryBytes = memory
+                $0.runners = runners
+            }
         }
-        var command = ObserveNodes()
-        command.nodes = [observation]
-        run(.observeNodes(command))
+        run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
         guard state == .down else {
             silent.remove(Self.node(number))
             return
@@ -188,22 +184,20 @@ extension World {
         replicas: UInt64 = 1, _ behaviour: Behaviour = .runs, force: UInt64 = 0, constraints: [String] = [],
         update: UpdateConfig? = nil
     ) -> ServiceSpec {
-        var program = ProgramSpec()
-        program.command = [behaviour.rawValue]
-        var placement = Placement()
-        placement.constraints = constraints
-        var task = TaskSpec()
-        task.program = program
-        task.placement = placement
-        task.forceUpdate = force
-        var mode = ReplicatedMode()
-        mode.replicas = replicas
-        var spec = ServiceSpec()
-        spec.name = "web"
-        spec.replicated = mode
-        spec.task = task
-        spec.update = update
-        return spec
+        let program = ProgramSpec { $0.command = [behaviour.rawValue] }
+        let placement = Placement { $0.constraints = constraints }
+        let task = TaskSpec {
+            $0.program = program
+            $0.placement = placement
+            $0.forceUpdate = force
+        }
+        let mode = ReplicatedMode { $0.replicas = replicas }
+        return ServiceSpec {
+            $0.name = "web"
+            $0.replicated = mode
+            $0.task = task
+            $0.update = update
+        }
     }
 
     static func global(_ behaviour: Behaviour = .runs, force: UInt64 = 0, constraints: [String] = []) -> ServiceSpec {
@@ -217,36 +211,39 @@ extension World {
         parallelism: UInt64 = 1, delay: UInt64 = 0, action: FailureAction = .pause, monitor: UInt64 = 5000,
         ratio: Double = 0, order: UpdateOrder = .stopFirst
     ) -> UpdateConfig {
-        var config = UpdateConfig()
-        config.parallelism = parallelism
-        config.delayMilliseconds = delay
-        config.failureAction = action
-        config.monitorMilliseconds = monitor
-        config.maxFailureRatio = ratio
-        config.order = order
-        return config
+        UpdateConfig {
+            $0.parallelism = parallelism
+            $0.delayMilliseconds = delay
+            $0.failureAction = action
+            $0.monitorMilliseconds = monitor
+            $0.maxFailureRatio = ratio
+            $0.order = order
+        }
     }
 
     mutating func create(_ spec: ServiceSpec, id: ServiceID = service) {
-        var command = CreateService()
-        command.id = id
-        command.spec = spec
+        let command = CreateService {
+            $0.id = id
+            $0.spec = spec
+        }
         let outcome = run(.createService(command))
         precondition(outcome.failure == nil, "\(outcome)")
     }
 
     mutating func update(_ spec: ServiceSpec) {
-        var command = UpdateService()
-        command.id = Self.service
-        command.spec = spec
+        let command = UpdateService {
+            $0.id = Self.service
+            $0.spec = spec
+        }
         let outcome = run(.updateService(command))
         precondition(outcome.failure == nil, "\(outcome)")
     }
 
     mutating func rollBack() {
-        var command = UpdateService()
-        command.id = Self.service
-        command.rollback = true
+        let command = UpdateService {
+            $0.id = Self.service
+            $0.rollback = true
+        }
         let outcome = run(.updateService(command))
         precondition(outcome.failure == nil, "\(outcome)")
     }
@@ -268,10 +265,11 @@ extension World {
             guard !plan.isEmpty else { if plan.isPartial { continue } else { return } }
             let earlier = self
             defer { check(since: earlier) }
-            var command = ChangeTasks()
-            command.changes = plan.changes
-            command.updates = plan.updates
-            command.pins = plan.pins
+            let command = ChangeTasks {
+                $0.changes = plan.changes
+                $0.updates = plan.updates
+                $0.pins = plan.pins
+            }
             let before = store.index
             run(.changeTasks(command))
             precondition(store.changes(after: before)?.isEmpty == false, "a plan that changes nothing: \(plan.changes)")
@@ -285,9 +283,10 @@ extension World {
         for task in store.allTasks where task.nodeID != .none && isHeard(task.nodeID) {
             guard !task.hasEnded else { continue }
             guard generator.next() % 3 != 0, let status = step(task) else { continue }
-            var change = TaskChange()
-            change.id = task.id
-            change.status = status
+            let change = TaskChange {
+                $0.id = task.id
+                $0.status = status
+            }
             ended.append(change)
         }
         // Programs whose tasks have ended in the store are stopped.
@@ -295,9 +294,7 @@ extension World {
             processes[node] = processes[node]?.filter { store.task($0)?.hasEnded == false }
         }
         guard !ended.isEmpty else { return }
-        var command = ChangeTasks()
-        command.changes = ended
-        run(.changeTasks(command))
+        run(.changeTasks(ChangeTasks { $0.changes = ended }))
     }
 
     /// Advances a task by one state: a terminal status is returned, any earlier one is recorded as observed.

@@ -276,9 +276,7 @@ private func heartbeat(_ lone: inout Lone, commit: UInt64, of logTerm: UInt64, l
 
 @Test func `only votes may be sent before the entries issued with them are durable`() {
     let early = (0..<20 as Range<Int32>).map { number in
-        var message = RaftMessage()
-        message.kind = RaftMessageKind(rawValue: number)
-        return message
+        RaftMessage { $0.kind = RaftMessageKind(rawValue: number) }
     }.filter { !$0.waitsForEntries }
     #expect(early.map(\.kind) == [.vote, .voteResponse])
 }

@@ -55,11 +55,11 @@ import Wire
     @Test func `saved lines keep their error flag, except the oldest lines of a long log`() {
         let log = LogFile(path: path, most: 64 << 20)
         func line(_ number: Int) -> LogLine {
-            var line = LogLine()
-            line.time = Timestamp(seconds: UInt64(number))
-            line.data = Bytes(utf8: "\(number)")
-            line.error = number % 3 == 0
-            return line
+            LogLine {
+                $0.time = Timestamp(seconds: UInt64(number))
+                $0.data = Bytes(utf8: "\(number)")
+                $0.error = number % 3 == 0
+            }
         }
         let count = LogTimes.most + 10
         for first in stride(from: 1, through: count, by: 1000) {
@@ -197,8 +197,7 @@ import Wire
         while true {
             let piece = log.read(from: position, isOver: false)
             if piece.lines.isEmpty { break }
-            var chunk = LogsChunk()
-            chunk.lines = piece.lines
+            let chunk = LogsChunk { $0.lines = piece.lines }
             #expect(chunk.encoded().count <= 40 * 1024)
             sizes += piece.lines.map(\.data.count)
             position = piece.next

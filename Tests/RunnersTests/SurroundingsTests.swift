@@ -8,12 +8,12 @@ import Testing
 /// The settings that a host program can and can't have besides its files.
 @Suite(.enabled(if: canSandbox, "sandboxes need root and bubblewrap")) struct SurroundingsTests {
     private func bind(_ source: String, _ target: String, readOnly: Bool = true) -> Mount {
-        var mount = Mount()
-        mount.type = .bind
-        mount.source = source
-        mount.target = target
-        mount.readOnly = readOnly
-        return mount
+        Mount {
+            $0.type = .bind
+            $0.source = source
+            $0.target = target
+            $0.readOnly = readOnly
+        }
     }
 
     @Test func `mounts, ulimits, groups and hosts entries are applied as requested, including for exec`() throws {
@@ -36,10 +36,11 @@ import Testing
         program.mounts = [bind(beside, "/tmp/in"), bind(open, "/tmp/out", readOnly: false), memory]
         program.hosts = ["10.9.8.7 db.example"]
         for (name, soft, hard) in [("nofile", Int64(100), Int64(200)), ("core", 0, 0)] {
-            var limit = Ulimit()
-            limit.name = name
-            limit.soft = soft
-            limit.hard = hard
+            let limit = Ulimit {
+                $0.name = name
+                $0.soft = soft
+                $0.hard = hard
+            }
             program.ulimits.append(limit)
         }
         task.spec.program = program
@@ -67,9 +68,7 @@ import Testing
         #expect(unsafe symlink(node.state, link) == 0)
         for source in [node.state, "\(node.state)/tasks", node.scratch.path, "/var", "/", link] {
             var task = try node.launch("true")
-            var program = ProgramSpec()
-            program.mounts = [bind(source, "/tmp/in")]
-            task.spec.program = program
+            task.spec.program = ProgramSpec { $0.mounts = [bind(source, "/tmp/in")] }
             #expect(throws: SystemError.self, "\(source)") { try node.start(task) }
             #expect(node.finish(task) == [])
         }

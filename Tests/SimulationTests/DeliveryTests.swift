@@ -29,23 +29,23 @@ private struct Deliveries {
             lease: .seconds(3), store: store, at: now, generator: SplitMix(seed: seed))
         apply(.bootstrap(.founder))
         for (place, id) in Self.nodes.enumerated() {
-            var node = Node()
-            node.id = id
-            node.name = "w\(place)"
-            node.role = .worker
-            node.key = Bytes([UInt8](repeating: UInt8(place + 1), count: 32))
-            var command = AddNode()
-            command.node = node
-            apply(.addNode(command))
+            let node = Node {
+                $0.id = id
+                $0.name = "w\(place)"
+                $0.role = .worker
+                $0.key = Bytes([UInt8](repeating: UInt8(place + 1), count: 32))
+            }
+            apply(.addNode(AddNode { $0.node = node }))
         }
     }
 
     private mutating func pick<T>(_ list: [T]) -> T { list[Int(random.next() % UInt64(list.count))] }
 
     private mutating func apply(_ command: Command, sealed: Bytes = Bytes()) {
-        var proposal = Proposal()
-        proposal.time = Timestamp(seconds: 1000 + store.index.rawValue)
-        proposal.command = command
+        let proposal = Proposal {
+            $0.time = Timestamp(seconds: 1000 + store.index.rawValue)
+            $0.command = command
+        }
         let entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: sealed)
         guard (try? store.apply(entry)) != nil else { return wrong.append("entry \(entry.index) can't be applied") }
         // More often than a driver would: every node that might be affected is checked.
@@ -76,21 +76,16 @@ private struct Deliveries {
             apply(.updateSecret(command), sealed: [1, 2, 3])
             step(.secretChanged(command.id))
         case 3:
-            var command = RemoveSecret()
-            command.id = pick(Self.secrets)
-            apply(.removeSecret(command))
+            apply(.removeSecret(RemoveSecret { $0.id = pick(Self.secrets) }))
         case 4, 5: createService()
         case 6:
             guard let service = pickService() else { return }
-            var command = RemoveService()
-            command.id = service.id
-            apply(.removeService(command))
+            apply(.removeService(RemoveService { $0.id = service.id }))
         case 7, 8, 9: createTask()
         case 10: endTask()
         case 11:
             channels += 1
-            var register = Register()
-            register.sealKey = Bytes([UInt8](repeating: 1, count: 32))
+            let register = Register { $0.sealKey = Bytes([UInt8](repeating: 1, count: 32)) }
             step(.registered(pick(Self.nodes), channels, from: "127.0.0.1:1", register))
         case 12: step(.wake)
         case 13 where random.next() % 16 == 0:
@@ -107,12 +102,12 @@ private struct Deliveries {
         guard !sealing.isEmpty else { return }
         let (node, session, requests) = sealing.remove(at: Int(random.next() % UInt64(sealing.count)))
         let values = requests.map { request in
-            var value = AssignedValue()
-            value.taskID = request.task
-            value.secretID = request.secret
-            value.version = request.version
-            value.sealed = [1]
-            return value
+            AssignedValue {
+                $0.taskID = request.task
+                $0.secretID = request.secret
+                $0.version = request.version
+                $0.sealed = [1]
+            }
         }
         step(.sealed(node, session, values))
     }
@@ -121,9 +116,7 @@ private struct Deliveries {
         let id = pick(Self.secrets)
         var command = CreateSecret()
         command.id = id
-        var spec = SecretSpec()
-        spec.name = "s\(id)"
-        command.spec = spec
+        command.spec = SecretSpec { $0.name = "s\(id)" }
         apply(.createSecret(command), sealed: [1])
     }
 
@@ -135,22 +128,20 @@ private struct Deliveries {
             var reference = SecretReference()
             reference.secretID = id
             reference.secretName = "s\(id)"
-            var file = FileTarget()
-            file.name = "s\(id)"
-            reference.target = file
+            reference.target = FileTarget { $0.name = "s\(id)" }
             program.secrets.append(reference)
         }
-        var task = TaskSpec()
-        task.program = program
-        var mode = ReplicatedMode()
-        mode.replicas = 2
-        var spec = ServiceSpec()
-        spec.name = "service\(count)"
-        spec.task = task
-        spec.replicated = mode
-        var command = CreateService()
-        command.id = ServiceID(high: 4, low: count)
-        command.spec = spec
+        let task = TaskSpec { $0.program = program }
+        let mode = ReplicatedMode { $0.replicas = 2 }
+        let spec = ServiceSpec {
+            $0.name = "service\(count)"
+            $0.task = task
+            $0.replicated = mode
+        }
+        let command = CreateService {
+            $0.id = ServiceID(high: 4, low: count)
+            $0.spec = spec
+        }
         apply(.createService(command))
     }
 
@@ -162,17 +153,17 @@ private struct Deliveries {
     private mutating func createTask() {
         guard let service = pickService() else { return }
         count += 1
-        var task = StoredTask()
-        task.serviceID = service.id
-        task.slot = 1
-        task.serviceRevision = service.meta?.specRevision ?? .zero
-        var change = TaskChange()
-        change.id = TaskID(high: 5, low: count)
-        change.create = task
-        change.nodeID = pick(Self.nodes)
-        var command = ChangeTasks()
-        command.changes = [change]
-        apply(.changeTasks(command))
+        let task = StoredTask {
+            $0.serviceID = service.id
+            $0.slot = 1
+            $0.serviceRevision = service.meta?.specRevision ?? .zero
+        }
+        let change = TaskChange {
+            $0.id = TaskID(high: 5, low: count)
+            $0.create = task
+            $0.nodeID = pick(Self.nodes)
+        }
+        apply(.changeTasks(ChangeTasks { $0.changes = [change] }))
     }
 
     private mutating func endTask() {
@@ -180,13 +171,9 @@ private struct Deliveries {
         guard !tasks.isEmpty else { return }
         var change = TaskChange()
         change.id = pick(tasks).id
-        var status = TaskStatus()
-        status.state = .failed
-        change.status = status
+        change.status = TaskStatus { $0.state = .failed }
         change.remove = random.next() % 2 == 0
-        var command = ChangeTasks()
-        command.changes = [change]
-        apply(.changeTasks(command))
+        apply(.changeTasks(ChangeTasks { $0.changes = [change] }))
     }
 }
 

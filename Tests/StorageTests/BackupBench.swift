@@ -40,12 +40,12 @@ struct BackupBench {
     }
 
     private func node(_ id: NodeID, _ role: Role) -> Node {
-        var node = Node()
-        node.id = id
-        node.name = "n\(id.high)\(id.low)"
-        node.role = role
-        node.key = Bytes([UInt8](repeating: UInt8(id.high * 16 + id.low), count: 32))
-        return node
+        Node {
+            $0.id = id
+            $0.name = "n\(id.high)\(id.low)"
+            $0.role = role
+            $0.key = Bytes([UInt8](repeating: UInt8(id.high * 16 + id.low), count: 32))
+        }
     }
 
     private mutating func add(_ node: Node) throws {
@@ -76,9 +76,10 @@ struct BackupBench {
     }
 
     mutating func run(_ command: Command, sealed: Bytes = Bytes()) throws {
-        var proposal = Proposal()
-        proposal.time = Timestamp(seconds: 1000 + store.index.rawValue)
-        proposal.command = command
+        let proposal = Proposal {
+            $0.time = Timestamp(seconds: 1000 + store.index.rawValue)
+            $0.command = command
+        }
         let entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: sealed)
         entries.append(entry)
         let outcome = try store.apply(entry).outcome
@@ -86,12 +87,12 @@ struct BackupBench {
     }
 
     var head: BackupHead {
-        var head = BackupHead()
-        head.clusterID = Self.clusterID
-        head.taken = Timestamp(seconds: 5000)
-        head.index = store.index
-        head.version = "1.2.3"
-        return head
+        BackupHead {
+            $0.clusterID = Self.clusterID
+            $0.taken = Timestamp(seconds: 5000)
+            $0.index = store.index
+            $0.version = "1.2.3"
+        }
     }
 
     mutating func backup(for recipient: BackupRecipient? = nil) throws -> Bytes {

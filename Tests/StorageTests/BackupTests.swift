@@ -26,11 +26,12 @@ import Wire
         var generator = SecureGenerator(insecureSeed: 3)
         var bench = try BackupBench(values: [Random.bytes(300_000, from: &generator)])
         for number in 0..<4 {
-            var command = CreateConfig()
-            command.id = ConfigID(high: 1, low: UInt64(number))
-            command.spec = ConfigSpec()
-            command.spec?.name = "c\(number)"
-            command.data = Bytes([UInt8](repeating: 65, count: 900_000))
+            let command = CreateConfig {
+                $0.id = ConfigID(high: 1, low: UInt64(number))
+                $0.spec = ConfigSpec()
+                $0.spec?.name = "c\(number)"
+                $0.data = Bytes([UInt8](repeating: 65, count: 900_000))
+            }
             try bench.run(.createConfig(command))
         }
         let writer = try BackupWriter(
@@ -212,10 +213,11 @@ import Wire
         var bench = try BackupBench()
         var good = try BackupBench.read(bench.backup(), bench.reader)
         try good.rehearseRestore(random: &bench.random)
-        var command = CreateSecret()
-        command.id = SecretID(high: 1, low: 1)
-        command.spec = SecretSpec()
-        command.spec?.name = "broken"
+        let command = CreateSecret {
+            $0.id = SecretID(high: 1, low: 1)
+            $0.spec = SecretSpec()
+            $0.spec?.name = "broken"
+        }
         try bench.run(.createSecret(command), sealed: [1, 2, 3])
         good = try BackupBench.read(bench.backup(), bench.reader)
         #expect { _ = try good.openAllValues() } throws: { error in

@@ -11,13 +11,13 @@ import Testing
 @Suite struct BeginningTests {
     private func manager(_ bench: BackupBench, _ id: NodeID, seed: UInt64 = 1) -> Node {
         var generator = SplitMix(seed: seed)
-        var node = Node()
-        node.id = id
-        node.name = "again"
-        node.role = .manager
-        node.member = bench.store.drawFounder(from: &generator)
-        node.memberState = .voter
-        return node
+        return Node {
+            $0.id = id
+            $0.name = "again"
+            $0.role = .manager
+            $0.member = bench.store.drawFounder(from: &generator)
+            $0.memberState = .voter
+        }
     }
 
     @Test func `a cluster that starts over keeps everything but the other managers`() throws {
@@ -45,11 +45,12 @@ import Testing
     @Test func `a surviving manager keeps its row and its spec`() throws {
         var bench = try BackupBench()
         let id = BackupBench.managers[1]
-        var update = UpdateNode()
-        update.id = id
-        update.spec = NodeSpec()
-        update.spec?.availability = .drain
-        update.spec?.role = .manager
+        let update = UpdateNode {
+            $0.id = id
+            $0.spec = NodeSpec()
+            $0.spec?.availability = .drain
+            $0.spec?.role = .manager
+        }
         try bench.run(.updateNode(update))
         var store = bench.store
         let row = manager(bench, id)

@@ -23,12 +23,12 @@ private struct Bench {
     }
 
     static func mark(_ index: UInt64, term: UInt64 = 1, file: UInt8 = 0) -> LogMark {
-        var mark = LogMark()
-        mark.index = Index(index)
-        mark.term = Term(term)
-        mark.file = Bytes([UInt8](repeating: file == 0 ? UInt8(index) : file, count: 16))
-        mark.configuration = Configuration(voters: [MemberID(1)])
-        return mark
+        LogMark {
+            $0.index = Index(index)
+            $0.term = Term(term)
+            $0.file = Bytes([UInt8](repeating: file == 0 ? UInt8(index) : file, count: 16))
+            $0.configuration = Configuration(voters: [MemberID(1)])
+        }
     }
 
     mutating func batch(
@@ -49,12 +49,12 @@ private struct Bench {
     }
 
     static func message(_ kind: RaftMessageKind) -> RaftMessage {
-        var message = RaftMessage()
-        message.kind = kind
-        message.from = MemberID(1)
-        message.to = MemberID(2)
-        message.term = Term(7)
-        return message
+        RaftMessage {
+            $0.kind = kind
+            $0.from = MemberID(1)
+            $0.to = MemberID(2)
+            $0.term = Term(7)
+        }
     }
 }
 

@@ -99,9 +99,7 @@ import Wire
         #expect(hand.removeSecret("db").failure?.why.hasSuffix("node m1 has not reported its end") == true)
         hand.change { change in
             change.id = id
-            var status = TaskStatus()
-            status.state = .shutdown
-            change.status = status
+            change.status = TaskStatus { $0.state = .shutdown }
         }
         #expect(hand.store.task(id) == nil)
         #expect(hand.removeSecret("db").failure == nil)
@@ -115,9 +113,7 @@ import Wire
         #expect(hand.store.task(id)?.desired == .running)
         hand.change { change in
             change.id = id
-            var status = TaskStatus()
-            status.state = state
-            change.status = status
+            change.status = TaskStatus { $0.state = state }
         }
         #expect(hand.store.task(id)?.desired == .shutdown)
     }
@@ -179,15 +175,14 @@ import Wire
         var hand = Hand()
         var add = AddNode()
         for number in 2...3 as ClosedRange<UInt64> {
-            var node = Node()
-            node.id = NodeID(high: number, low: 0)
-            node.role = .manager
-            node.key = Bytes([UInt8](repeating: UInt8(number), count: 32))
-            add.node = node
+            add.node = Node {
+                $0.id = NodeID(high: number, low: 0)
+                $0.role = .manager
+                $0.key = Bytes([UInt8](repeating: UInt8(number), count: 32))
+            }
             #expect(hand.run(.addNode(add)).member == MemberID(number))
         }
-        var remove = RemoveNode()
-        remove.id = NodeID(high: 3, low: 0)
+        let remove = RemoveNode { $0.id = NodeID(high: 3, low: 0) }
         #expect(hand.run(.removeNode(remove)).failure == nil)
         add.node?.id = NodeID(high: 4, low: 0)
         #expect(hand.run(.addNode(add)).member == MemberID(4))
@@ -201,9 +196,10 @@ import Wire
 
     @Test func `a member of consensus is not removed`() {
         var hand = Hand()
-        var remove = RemoveNode()
-        remove.id = NodeID(high: 1, low: 0)
-        remove.force = true
+        let remove = RemoveNode {
+            $0.id = NodeID(high: 1, low: 0)
+            $0.force = true
+        }
         #expect(hand.run(.removeNode(remove)).failure?.code == .conflict)
     }
 

@@ -45,9 +45,7 @@ struct FootprintTests {
             var node = Node()
             (node.id, node.name, node.role) = (NodeID(high: 9, low: UInt64(place)), "n\(place)", role)
             node.key = Bytes([UInt8](repeating: UInt8(place), count: 32))
-            var add = AddNode()
-            add.node = node
-            return hand.run(.addNode(add)).failure == nil
+            return hand.run(.addNode(AddNode { $0.node = node })).failure == nil
         }
         #expect(joined == [true, false, true])
         _ = hand.removeService("agent")

@@ -22,13 +22,14 @@ struct Hand {
         _ command: Command, sealed: Bytes = Bytes(), request: RequestID = .none, digest: Bytes = Bytes(),
         known: Index = .zero
     ) -> Outcome {
-        var proposal = Proposal()
-        proposal.time = Timestamp(seconds: 1000 + store.index.rawValue)
-        proposal.request = request
-        proposal.digest = digest
-        proposal.known = known
-        proposal.footprintBytes = footprintBytes
-        proposal.command = command
+        let proposal = Proposal {
+            $0.time = Timestamp(seconds: 1000 + store.index.rawValue)
+            $0.request = request
+            $0.digest = digest
+            $0.known = known
+            $0.footprintBytes = footprintBytes
+            $0.command = command
+        }
         let entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: sealed)
         return apply(entry).outcome
     }
@@ -47,9 +48,7 @@ struct Hand {
         number += 1
         var command = CreateSecret()
         command.id = SecretID(high: 9, low: number)
-        var spec = SecretSpec()
-        spec.name = name
-        command.spec = spec
+        command.spec = SecretSpec { $0.name = name }
         return run(.createSecret(command), sealed: sealed)
     }
 
@@ -57,9 +56,7 @@ struct Hand {
         number += 1
         var command = CreateConfig()
         command.id = ConfigID(high: 8, low: number)
-        var spec = ConfigSpec()
-        spec.name = name
-        command.spec = spec
+        command.spec = ConfigSpec { $0.name = name }
         command.data = Bytes([UInt8](repeating: 65, count: bytes))
         return run(.createConfig(command))
     }
@@ -68,33 +65,31 @@ struct Hand {
         var reference = SecretReference()
         reference.secretID = (try? store.findSecret(name))?.id ?? SecretID(high: 5, low: 5)
         reference.secretName = name
-        var file = FileTarget()
-        file.name = target ?? name
-        reference.target = file
+        reference.target = FileTarget { $0.name = target ?? name }
         reference.version = version
         return reference
     }
 
     func spec(_ name: String, _ secrets: [SecretReference] = [], replicas: UInt64 = 1) -> ServiceSpec {
-        var program = ProgramSpec()
-        program.command = ["/bin/sleep", "1"]
-        program.secrets = secrets
-        var task = TaskSpec()
-        task.program = program
-        var mode = ReplicatedMode()
-        mode.replicas = replicas
-        var spec = ServiceSpec()
-        spec.name = name
-        spec.task = task
-        spec.replicated = mode
-        return spec
+        let program = ProgramSpec {
+            $0.command = ["/bin/sleep", "1"]
+            $0.secrets = secrets
+        }
+        let task = TaskSpec { $0.program = program }
+        let mode = ReplicatedMode { $0.replicas = replicas }
+        return ServiceSpec {
+            $0.name = name
+            $0.task = task
+            $0.replicated = mode
+        }
     }
 
     mutating func service(_ spec: ServiceSpec) -> Outcome {
         number += 1
-        var command = CreateService()
-        command.id = ServiceID(high: 7, low: number)
-        command.spec = spec
+        let command = CreateService {
+            $0.id = ServiceID(high: 7, low: number)
+            $0.spec = spec
+        }
         return run(.createService(command))
     }
 
@@ -118,15 +113,14 @@ struct Hand {
         _ name: String, _ state: UpdateState, rollback: Bool = false, revision: Index? = nil
     ) throws {
         let service = try store.findService(name)
-        var progress = UpdateProgress()
-        progress.serviceID = service.id
-        progress.specRevision = revision ?? service.meta?.specRevision ?? .zero
-        progress.status = UpdateStatus()
-        progress.status?.state = state
-        progress.rollback = rollback
-        var command = ChangeTasks()
-        command.updates = [progress]
-        run(.changeTasks(command))
+        let progress = UpdateProgress {
+            $0.serviceID = service.id
+            $0.specRevision = revision ?? service.meta?.specRevision ?? .zero
+            $0.status = UpdateStatus()
+            $0.status?.state = state
+            $0.rollback = rollback
+        }
+        run(.changeTasks(ChangeTasks { $0.updates = [progress] }))
     }
 
     mutating func removeSecret(_ name: String) -> Outcome {
@@ -146,10 +140,11 @@ struct Hand {
         let service = try store.findService(name)
         let id = TaskID(high: 3, low: 3)
         change { change in
-            var task = StoredTask()
-            task.serviceID = service.id
-            task.slot = 1
-            task.serviceRevision = service.meta?.specRevision ?? .zero
+            let task = StoredTask {
+                $0.serviceID = service.id
+                $0.slot = 1
+                $0.serviceRevision = service.meta?.specRevision ?? .zero
+            }
             change.id = id
             change.create = task
             change.nodeID = NodeID(high: 1, low: 0)
@@ -161,9 +156,7 @@ struct Hand {
     mutating func change(_ edit: (inout TaskChange) -> Void) -> Outcome {
         var change = TaskChange()
         edit(&change)
-        var command = ChangeTasks()
-        command.changes = [change]
-        return run(.changeTasks(command))
+        return run(.changeTasks(ChangeTasks { $0.changes = [change] }))
     }
 }
 

@@ -27,13 +27,12 @@ import Testing
 
     private func pin(_ hand: inout Hand, _ digest: String, revision: Index? = nil) throws -> Service {
         let service = try hand.store.findService("web")
-        var pin = ImagePin()
-        pin.serviceID = service.id
-        pin.specRevision = revision ?? service.meta?.specRevision ?? .zero
-        pin.digest = digest
-        var command = ChangeTasks()
-        command.pins = [pin]
-        hand.run(.changeTasks(command))
+        let pin = ImagePin {
+            $0.serviceID = service.id
+            $0.specRevision = revision ?? service.meta?.specRevision ?? .zero
+            $0.digest = digest
+        }
+        hand.run(.changeTasks(ChangeTasks { $0.pins = [pin] }))
         return try hand.store.findService("web")
     }
 
@@ -107,11 +106,11 @@ import Testing
         let (id, service) = (TaskID(high: 3, low: 4), try hand.store.findService("web"))
         hand.change { change in
             change.id = id
-            var task = StoredTask()
-            task.serviceID = service.id
-            task.slot = 1
-            task.serviceRevision = service.meta?.specRevision ?? .zero
-            change.create = task
+            change.create = StoredTask {
+                $0.serviceID = service.id
+                $0.slot = 1
+                $0.serviceRevision = service.meta?.specRevision ?? .zero
+            }
         }
         _ = hand.update("web", spec(hand, "app:2"))
         _ = try pin(&hand, Self.second)

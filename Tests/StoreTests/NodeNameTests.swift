@@ -23,8 +23,7 @@ import Wire
     private func store(_ nodes: Node...) -> ReplicatedStore {
         var hand = Hand()
         for node in nodes {
-            var add = AddNode()
-            add.node = node
+            let add = AddNode { $0.node = node }
             #expect(hand.run(.addNode(add)).failure == nil)
         }
         return hand.store

@@ -55,11 +55,12 @@ import Wire
         var hand = Hand()
         _ = hand.config("conf")
         let config = try hand.store.findConfig("conf")
-        var reference = ConfigReference()
-        reference.configID = config.id
-        reference.configName = "conf"
-        reference.target = FileTarget()
-        reference.target?.name = "conf"
+        let reference = ConfigReference {
+            $0.configID = config.id
+            $0.configName = "conf"
+            $0.target = FileTarget()
+            $0.target?.name = "conf"
+        }
         for name in ["b", "a"] {
             var spec = hand.spec(name)
             spec.task?.program?.configs = [reference]

@@ -17,28 +17,29 @@ import Wire
     }
 
     private func bind(_ source: String, _ target: String) -> Mount {
-        var mount = Mount()
-        mount.type = .bind
-        mount.source = source
-        mount.target = target
-        return mount
+        Mount {
+            $0.type = .bind
+            $0.source = source
+            $0.target = target
+        }
     }
 
     /// The second task of `web`, on node m1.
     private func placeholders(_ spec: ServiceSpec) -> Placeholders {
-        var service = Service()
-        service.spec = spec
-        var task = StoredTask()
-        task.id = TaskID(high: 3, low: 2)
-        task.serviceID = ServiceID(high: 7, low: 1)
-        task.serviceName = spec.name
-        task.slot = 2
-        task.nodeID = NodeID(high: 1, low: 0)
-        var node = Node()
-        node.name = "m1"
-        node.description = NodeDescription()
-        node.description?.os = "linux"
-        node.description?.architecture = "x86_64"
+        let service = Service { $0.spec = spec }
+        let task = StoredTask {
+            $0.id = TaskID(high: 3, low: 2)
+            $0.serviceID = ServiceID(high: 7, low: 1)
+            $0.serviceName = spec.name
+            $0.slot = 2
+            $0.nodeID = NodeID(high: 1, low: 0)
+        }
+        let node = Node {
+            $0.name = "m1"
+            $0.description = NodeDescription()
+            $0.description?.os = "linux"
+            $0.description?.architecture = "x86_64"
+        }
         return Placeholders(task, service, on: node)
     }
 

@@ -248,13 +248,15 @@ import Wire
 
     @Test func `an unknown template driver is refused when the secret is created, not when a task starts`() {
         var hand = Hand()
-        var spec = SecretSpec()
-        spec.name = "x"
-        spec.templating = Driver()
-        spec.templating?.name = "bogus"
-        var command = CreateSecret()
-        command.id = SecretID(high: 1, low: 1)
-        command.spec = spec
+        let spec = SecretSpec {
+            $0.name = "x"
+            $0.templating = Driver()
+            $0.templating?.name = "bogus"
+        }
+        let command = CreateSecret {
+            $0.id = SecretID(high: 1, low: 1)
+            $0.spec = spec
+        }
         let failure = hand.run(.createSecret(command), sealed: [1]).failure
         #expect(failure?.message == "template driver 'bogus' is not known")
     }
@@ -316,11 +318,11 @@ import Wire
     }
 
     private func mount(_ type: MountType, _ source: String, _ target: String) -> Mount {
-        var mount = Mount()
-        mount.type = type
-        mount.source = source
-        mount.target = target
-        return mount
+        Mount {
+            $0.type = type
+            $0.source = source
+            $0.target = target
+        }
     }
 
     @Test func `mounts need absolute paths, a known type and distinct targets`() {
@@ -371,9 +373,7 @@ import Wire
         func networks(_ names: String...) -> String {
             container { task in
                 task.networks = names.map { name in
-                    var network = NetworkAttachment()
-                    network.network = name
-                    return network
+                    NetworkAttachment { $0.network = name }
                 }
             }
         }

@@ -37,9 +37,7 @@ import Wire
         spec.task?.program?.secrets = secrets.map { name in
             var reference = SecretReference()
             reference.secretName = name
-            var target = FileTarget()
-            target.name = name
-            reference.target = target
+            reference.target = FileTarget { $0.name = name }
             return reference
         }
         service.spec = spec
@@ -50,20 +48,22 @@ import Wire
     private static func stage(
         _ hand: inout Hand, _ piece: StagedPiece, _ sealed: Bytes, _ id: DeploymentID
     ) -> Outcome {
-        var stage = StagePiece()
-        stage.deployment = id
-        stage.piece = piece
+        let stage = StagePiece {
+            $0.deployment = id
+            $0.piece = piece
+        }
         return hand.run(.stagePiece(stage), sealed: sealed)
     }
 
     private static func publish(
         _ hand: inout Hand, pieces: UInt64, prune: Bool = false, _ id: DeploymentID = deployment
     ) -> Outcome {
-        var publish = PublishStack()
-        publish.deployment = id
-        publish.stack = "shop"
-        publish.pieces = pieces
-        publish.prune = prune
+        let publish = PublishStack {
+            $0.deployment = id
+            $0.stack = "shop"
+            $0.pieces = pieces
+            $0.prune = prune
+        }
         return hand.run(.publishStack(publish))
     }
 

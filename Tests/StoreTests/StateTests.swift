@@ -31,10 +31,8 @@ import Wire
         let levels = [UInt8](repeating: 0x5b, count: Limits.depth) + [UInt8](repeating: 0x5c, count: Limits.depth)
         var observation = NodeObservation()
         observation.description = try NodeDescription.decode(Bytes(levels))
-        var command = ObserveNodes()
-        command.nodes = [observation]
-        var proposal = Proposal()
-        proposal.command = .observeNodes(command)
+        let command = ObserveNodes { $0.nodes = [observation] }
+        let proposal = Proposal { $0.command = .observeNodes(command) }
         #expect(ReplicatedStore.canRead(proposal: proposal.encoded()))
         #expect(!ReplicatedStore.canRead(proposal: Proposal().encoded()))
     }
@@ -115,9 +113,7 @@ import Wire
         let id = RequestID(high: 2, low: 2)
         var command = CreateSecret()
         command.id = SecretID(high: 1, low: 1)
-        var spec = SecretSpec()
-        spec.name = "db"
-        command.spec = spec
+        command.spec = SecretSpec { $0.name = "db" }
         let first = hand.run(.createSecret(command), sealed: [1], request: id, digest: [1])
         #expect(first.failure == nil)
         #expect(hand.run(.createSecret(command), sealed: [1], request: id, digest: [1]) == first)
@@ -285,9 +281,10 @@ import Wire
         }
         let spec = hand.spec("web", references)
         for number in 1...300 as ClosedRange<UInt64> {
-            var command = CreateService()
-            command.id = ServiceID(high: 7, low: number)
-            command.spec = spec
+            let command = CreateService {
+                $0.id = ServiceID(high: 7, low: number)
+                $0.spec = spec
+            }
             let outcome = hand.run(.createService(command), request: RequestID(high: 1, low: number))
             #expect(outcome.failure?.code == .notFound)
             #expect(outcome.encodedSize < 4 * Limits.sentenceBytes)

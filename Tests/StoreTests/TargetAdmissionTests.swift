@@ -6,18 +6,19 @@ import Testing
 private func refusal(_ targets: String..., propagation: String = "") -> String? {
     var program = ProgramSpec()
     program.secrets = targets.map { name in
-        var reference = SecretReference()
-        reference.target = FileTarget()
-        reference.target?.name = name
-        return reference
+        SecretReference {
+            $0.target = FileTarget()
+            $0.target?.name = name
+        }
     }
     var mount = Mount()
     (mount.type, mount.target, mount.propagation) = (.bind, "/srv/./data/", propagation)
     program.mounts = [mount]
-    var spec = ServiceSpec()
-    spec.task = TaskSpec()
-    spec.task?.container = ContainerSpec()
-    spec.task?.program = program
+    let spec = ServiceSpec {
+        $0.task = TaskSpec()
+        $0.task?.container = ContainerSpec()
+        $0.task?.program = program
+    }
     do { try Targets.admitTargets(spec) } catch { return error.message }
     return nil
 }

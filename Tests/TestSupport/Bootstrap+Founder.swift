@@ -1,19 +1,22 @@
 import Bytes
 import Model
+import Wire
 
 extension Bootstrap {
     /// The first command of a cluster that has one manager: `m1`, member 1.
     package static var founder: Bootstrap {
-        var cluster = Cluster()
-        cluster.id = ClusterID(high: 1, low: 1)
-        cluster.keyringCommitment = Bytes([UInt8](repeating: 7, count: 32))
-        var node = Node()
-        node.id = NodeID(high: 1, low: 0)
-        node.name = "m1"
-        node.member = MemberID(1)
-        var bootstrap = Bootstrap()
-        bootstrap.cluster = cluster
-        bootstrap.node = node
-        return bootstrap
+        let cluster = Cluster {
+            $0.id = ClusterID(high: 1, low: 1)
+            $0.keyringCommitment = Bytes([UInt8](repeating: 7, count: 32))
+        }
+        let node = Node {
+            $0.id = NodeID(high: 1, low: 0)
+            $0.name = "m1"
+            $0.member = MemberID(1)
+        }
+        return Bootstrap {
+            $0.cluster = cluster
+            $0.node = node
+        }
     }
 }

@@ -21,9 +21,10 @@ struct DumpTests {
     }
 
     @Test func `a frame is shown as its header and its message`() throws {
-        var heartbeat = Heartbeat()
-        heartbeat.session = SessionID(high: 0, low: 35)
-        heartbeat.applied = 7
+        let heartbeat = Heartbeat {
+            $0.session = SessionID(high: 0, low: 35)
+            $0.applied = 7
+        }
         #expect(
             try dump(frame(.heartbeat, heartbeat.encoded()) + frame(FrameType.unknown, [1], flags: .end)) == [
                 "@0 Heartbeat (35) stream 0 class 1, 20 bytes",
@@ -52,13 +53,9 @@ struct DumpTests {
 
     @Test func `only the length is shown of a secret and of data that may contain one`() throws {
         let mark = Array("canarycanary".utf8)
-        var put = PutSecret()
-        put.value = SecretBox(SecretBytes(copying: Bytes(mark)))
-        var request = Request()
-        request.operation = .putSecret(put)
-        let body = request.encodedForWiping()
-        var output = ExecOutput()
-        output.data = Bytes(mark)
+        let put = PutSecret { $0.value = SecretBox(SecretBytes(copying: Bytes(mark))) }
+        let body = Request { $0.operation = .putSecret(put) }.encodedForWiping()
+        let output = ExecOutput { $0.data = Bytes(mark) }
         let text = try dump(
             frame(.request, body, flags: .end, stream: 1) + frame(.execOutput, output.encoded(), stream: 3)
         ).joined(separator: "\n")

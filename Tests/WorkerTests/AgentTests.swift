@@ -19,10 +19,10 @@ private struct Bench {
     }
 
     static func manager(_ number: UInt64) -> ManagerAddress {
-        var manager = ManagerAddress()
-        manager.nodeID = NodeID(high: 9, low: number)
-        manager.address = "127.0.0.1:\(number)"
-        return manager
+        ManagerAddress {
+            $0.nodeID = NodeID(high: 9, low: number)
+            $0.address = "127.0.0.1:\(number)"
+        }
     }
 
     func task(_ number: UInt64, desired: TaskState = .running, secrets: Int = 1) -> StoredTask {
@@ -32,44 +32,41 @@ private struct Bench {
         var program = ProgramSpec()
         program.command = ["/bin/true"]
         for _ in 0..<secrets {
-            var reference = SecretReference()
-            reference.secretID = secret
-            reference.secretName = "db"
+            let reference = SecretReference {
+                $0.secretID = secret
+                $0.secretName = "db"
+            }
             program.secrets.append(reference)
         }
-        var spec = TaskSpec()
-        spec.program = program
-        task.spec = spec
+        task.spec = TaskSpec { $0.program = program }
         return task
     }
 
     func value(_ task: StoredTask, version: UInt64 = 1) -> AssignmentChange {
-        var value = AssignedValue()
-        value.taskID = task.id
-        value.secretID = secret
-        value.version = version
-        value.sealed = [1]
-        var change = AssignmentChange()
-        change.thing = .value(value)
-        return change
+        let value = AssignedValue {
+            $0.taskID = task.id
+            $0.secretID = secret
+            $0.version = version
+            $0.sealed = [1]
+        }
+        return AssignmentChange { $0.thing = .value(value) }
     }
 
     func change(_ task: StoredTask) -> AssignmentChange {
-        var change = AssignmentChange()
-        change.thing = .task(task)
-        return change
+        AssignmentChange { $0.thing = .task(task) }
     }
 
     func assignment(
         _ number: UInt64, _ kind: AssignmentKind, _ changes: [AssignmentChange], more: Bool = false
     ) -> Agent.Event {
-        var assignment = Assignment()
-        assignment.session = session
-        assignment.kind = kind
-        assignment.appliesTo = number &- 1
-        assignment.number = number
-        assignment.changes = changes
-        assignment.more = more
+        let assignment = Assignment {
+            $0.session = session
+            $0.kind = kind
+            $0.appliesTo = number &- 1
+            $0.number = number
+            $0.changes = changes
+            $0.more = more
+        }
         return .assigned(assignment)
     }
 
@@ -81,9 +78,10 @@ private struct Bench {
     mutating func activate(adopted: [AdoptedTask] = []) {
         _ = step(.started(adopted: adopted, managers: [Self.manager(1), Self.manager(2)]))
         _ = step(.connected)
-        var registered = Registered()
-        registered.session = session
-        registered.leaseMilliseconds = 3_000
+        let registered = Registered {
+            $0.session = session
+            $0.leaseMilliseconds = 3_000
+        }
         _ = step(.registered(registered))
     }
 
@@ -99,9 +97,10 @@ private struct Bench {
         _ = step(.wake)
         _ = step(.connected)
         meanwhile(&self)
-        var registered = Registered()
-        registered.session = session
-        registered.leaseMilliseconds = 3_000
+        let registered = Registered {
+            $0.session = session
+            $0.leaseMilliseconds = 3_000
+        }
         reported = step(.registered(registered)).report
     }
 
@@ -303,11 +302,12 @@ extension [Agent.Effect] {
     @Test func `an assignment of another session is refused and ends the connection`() {
         var bench = Bench()
         bench.activate()
-        var assignment = Assignment()
-        assignment.session = SessionID(high: 8, low: 8)
-        assignment.kind = .complete
-        assignment.number = 1
-        assignment.changes = [bench.change(bench.task(1, secrets: 0))]
+        let assignment = Assignment {
+            $0.session = SessionID(high: 8, low: 8)
+            $0.kind = .complete
+            $0.number = 1
+            $0.changes = [bench.change(bench.task(1, secrets: 0))]
+        }
         #expect(bench.step(.assigned(assignment)).names == ["hangUp"])
         #expect(bench.agent.liveTasks.isEmpty)
     }
@@ -372,9 +372,10 @@ extension [Agent.Effect] {
         _ = bench.step(.started(adopted: [], managers: [Bench.manager(1)]))
         _ = bench.step(.connected)
         bench.now = Moment(milliseconds: 1_900)
-        var registered = Registered()
-        registered.session = bench.session
-        registered.leaseMilliseconds = 3_000
+        let registered = Registered {
+            $0.session = bench.session
+            $0.leaseMilliseconds = 3_000
+        }
         _ = bench.step(.registered(registered))
         #expect(bench.agent.holdsLease(at: Moment(milliseconds: 3_799)))
         #expect(!bench.agent.holdsLease(at: Moment(milliseconds: 3_800)))
@@ -405,9 +406,10 @@ extension [Agent.Effect] {
         }
         #expect(longest == Agent.longestPause)
         _ = bench.step(.connected)
-        var registered = Registered()
-        registered.session = bench.session
-        registered.leaseMilliseconds = 3_000
+        let registered = Registered {
+            $0.session = bench.session
+            $0.leaseMilliseconds = 3_000
+        }
         _ = bench.step(.registered(registered))
         _ = bench.step(.lost)
         #expect(pause() <= Agent.firstPause)
@@ -416,9 +418,10 @@ extension [Agent.Effect] {
     @Test func `a redirected agent dials the leader at once, and the other managers if it does not answer`() {
         var bench = Bench()
         bench.activate()
-        var redirect = Redirect()
-        redirect.leader = Bench.manager(3)
-        redirect.managers = [Bench.manager(1), Bench.manager(2), Bench.manager(3)]
+        let redirect = Redirect {
+            $0.leader = Bench.manager(3)
+            $0.managers = [Bench.manager(1), Bench.manager(2), Bench.manager(3)]
+        }
         #expect(bench.step(.redirected(redirect)).names == ["remember", "hangUp"])
         func dialled() -> String? {
             for case .dial(let manager) in bench.step(.wake) { return manager.address }
@@ -464,13 +467,15 @@ extension [Agent.Effect] {
         bench.activate()
         let config = ConfigID(high: 6, low: 1)
         var task = bench.task(1, secrets: 0)
-        var reference = ConfigReference()
-        reference.configID = config
-        reference.configName = "motd"
+        let reference = ConfigReference {
+            $0.configID = config
+            $0.configName = "motd"
+        }
         task.spec?.program?.configs = [reference]
-        var assigned = AssignedConfig()
-        assigned.configID = config
-        assigned.data = [1]
+        let assigned = AssignedConfig {
+            $0.configID = config
+            $0.data = [1]
+        }
         var change = AssignmentChange()
         change.thing = .config(assigned)
         // The config arrives before the task that needs it, and stays for later tasks.
@@ -500,10 +505,10 @@ extension [Agent.Effect] {
     @Test func `an adopted task that had already ended keeps its status and is cleaned up again`() {
         var bench = Bench()
         var task = bench.task(1)
-        var status = TaskStatus()
-        status.state = .shutdown
-        status.exitCode = 143
-        task.status = status
+        task.status = TaskStatus {
+            $0.state = .shutdown
+            $0.exitCode = 143
+        }
         let effects = bench.step(
             .started(adopted: [AdoptedTask(task: task, found: .over, shown: [])], managers: [Bench.manager(1)]))
         #expect(effects.names == ["cleanUp", "dial"])
@@ -533,9 +538,7 @@ extension [Agent.Effect] {
         let first = bench.step(bench.assignment(1, .complete, [bench.change(task)]))
         #expect(first.report?.number == 1)
         #expect(bench.step(.runner(task.id, .prepared(PreparedTask()))).report == nil)
-        var answer = ReportTasksAnswer()
-        answer.number = 1
-        let next = bench.step(.reported(answer))
+        let next = bench.step(.reported(ReportTasksAnswer { $0.number = 1 }))
         #expect(next.report?.number == 2)
         #expect(next.report?.tasks.map { $0.status?.state } == [.starting])
     }
@@ -562,9 +565,10 @@ extension [Agent.Effect] {
         _ = bench.step(.wake)
         bench.now = bench.now + .milliseconds(1_000)
         #expect(!bench.step(.runner(task.id, .prepared(PreparedTask()))).names.contains("start"))
-        var answer = HeartbeatAnswer()
-        answer.session = bench.session
-        answer.leaseMilliseconds = 3_000
+        let answer = HeartbeatAnswer {
+            $0.session = bench.session
+            $0.leaseMilliseconds = 3_000
+        }
         #expect(bench.step(.heartbeatAnswered(answer)).names.contains("start"))
     }
 
@@ -578,9 +582,10 @@ extension [Agent.Effect] {
         bench.now = bench.now + .seconds(9)
         _ = bench.step(.wake)
         _ = bench.step(.connected)
-        var registered = Registered()
-        registered.session = bench.session
-        registered.leaseMilliseconds = 3_000
+        let registered = Registered {
+            $0.session = bench.session
+            $0.leaseMilliseconds = 3_000
+        }
         _ = bench.step(.registered(registered))
         // Meanwhile its slot may have moved to another node.
         #expect(!bench.step(.runner(task.id, .prepared(PreparedTask()))).names.contains("start"))
@@ -604,11 +609,11 @@ extension [Agent.Effect] {
 
     private static func watched(_ bench: Bench, _ number: UInt64 = 1) -> StoredTask {
         var task = bench.task(number)
-        var check = HealthCheck()
-        check.test = ["CMD", "probe"]
-        check.intervalMilliseconds = 1_000
-        check.retries = 1
-        task.spec?.program?.health = check
+        task.spec?.program?.health = HealthCheck {
+            $0.test = ["CMD", "probe"]
+            $0.intervalMilliseconds = 1_000
+            $0.retries = 1
+        }
         return task
     }
 
@@ -741,8 +746,7 @@ extension [Agent.Effect] {
         // A further change waits for the answer, and a late assignment of the old session is not a protocol error.
         description.runners = []
         #expect(bench.step(.described(description)).names.isEmpty)
-        var late = Assignment()
-        late.session = bench.agent.lastSession
+        let late = Assignment { $0.session = bench.agent.lastSession }
         #expect(bench.step(.assigned(late)).names.isEmpty)
         var answer = Registered()
         answer.session = SessionID(high: 9, low: 9)

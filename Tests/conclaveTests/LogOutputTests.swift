@@ -12,11 +12,12 @@ import Wire
     private func output(_ flags: [String] = [], node: String = "w1") throws -> LogOutput {
         let command = try session(["service", "logs"] + flags + ["web"])
         var output = LogOutput(command.parsed)
-        var source = LogsSource()
-        source.taskID = task
-        source.service = "web"
-        source.slot = 1
-        source.node = node
+        let source = LogsSource {
+            $0.taskID = task
+            $0.service = "web"
+            $0.slot = 1
+            $0.node = node
+        }
         try output.show(.source(source), command)
         return output
     }
@@ -25,10 +26,10 @@ import Wire
         var chunk = LogsChunk()
         chunk.taskID = task
         chunk.lines = lines.map { text in
-            var line = LogLine()
-            line.data = Bytes(utf8: text)
-            line.error = isError
-            return line
+            LogLine {
+                $0.data = Bytes(utf8: text)
+                $0.error = isError
+            }
         }
         return chunk
     }

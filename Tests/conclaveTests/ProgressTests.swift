@@ -32,20 +32,19 @@ private struct Shown {
         _ slot: UInt64, _ state: TaskState, desired: TaskState = .running, error: String = "",
         revision: Index = Index(7)
     ) {
-        var task = StoredTask()
-        task.id = TaskID(high: 1, low: UInt64(tasks.count))
-        task.serviceName = "web"
-        task.slot = slot
-        task.spec = TaskSpec()
-        task.spec?.forceUpdate = revision == Index(7) ? 0 : 1
-        task.serviceRevision = revision
-        task.desired = desired
-        task.status = TaskStatus()
-        task.status?.state = state
-        task.status?.error = error
-        var shown = ShownTask()
-        shown.task = task
-        tasks.append(shown)
+        let task = StoredTask {
+            $0.id = TaskID(high: 1, low: UInt64(tasks.count))
+            $0.serviceName = "web"
+            $0.slot = slot
+            $0.spec = TaskSpec()
+            $0.spec?.forceUpdate = revision == Index(7) ? 0 : 1
+            $0.serviceRevision = revision
+            $0.desired = desired
+            $0.status = TaskStatus()
+            $0.status?.state = state
+            $0.status?.error = error
+        }
+        tasks.append(ShownTask { $0.task = task })
     }
 
     func progress(wasAsked: Bool = false) -> ServiceProgress {

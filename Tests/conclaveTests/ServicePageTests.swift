@@ -13,19 +13,21 @@ private func service() throws -> Service {
     program.usesInit = false
     program.secrets = try FileReference.parseAll(["zz-sec", "source=zz-sec2,target=two"], kind: "secret").map(\.secret)
     program.configs = try FileReference.parseAll(["zz-conf"], kind: "config").map(\.config)
-    var task = TaskSpec()
-    task.program = program
-    task.container = ContainerSpec()
-    task.container?.image = "centos:latest"
-    var spec = ServiceSpec()
-    spec.name = "zz-svc"
-    spec.replicated = ReplicatedMode()
-    spec.replicated?.replicas = 1
-    spec.task = task
-    var service = Service()
-    service.id = ServiceID(high: 1, low: 2)
-    service.spec = spec
-    return service
+    let task = TaskSpec {
+        $0.program = program
+        $0.container = ContainerSpec()
+        $0.container?.image = "centos:latest"
+    }
+    let spec = ServiceSpec {
+        $0.name = "zz-svc"
+        $0.replicated = ReplicatedMode()
+        $0.replicated?.replicas = 1
+        $0.task = task
+    }
+    return Service {
+        $0.id = ServiceID(high: 1, low: 2)
+        $0.spec = spec
+    }
 }
 
 @Test func `a service's page matches Docker's`() throws {

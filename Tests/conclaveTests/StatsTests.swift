@@ -5,24 +5,25 @@ import Text
 @testable import conclave
 
 private func shown(limit: UInt64 = 0) -> ShownTask {
-    var task = StoredTask()
-    task.serviceName = "web"
-    task.slot = 1
-    task.spec = TaskSpec()
-    task.spec?.limits = Resources()
-    task.spec?.limits?.memoryBytes = limit
-    var shown = ShownTask()
-    shown.task = task
-    shown.nodeName = "w1"
-    return shown
+    let task = StoredTask {
+        $0.serviceName = "web"
+        $0.slot = 1
+        $0.spec = TaskSpec()
+        $0.spec?.limits = Resources()
+        $0.spec?.limits?.memoryBytes = limit
+    }
+    return ShownTask {
+        $0.task = task
+        $0.nodeName = "w1"
+    }
 }
 
 private func usage(at milliseconds: UInt64, processor: UInt64?, memory: UInt64? = nil) -> TaskUsage {
-    var usage = TaskUsage()
-    usage.clockMilliseconds = milliseconds
-    usage.processorNanoseconds = processor
-    usage.memoryBytes = memory
-    return usage
+    TaskUsage {
+        $0.clockMilliseconds = milliseconds
+        $0.processorNanoseconds = processor
+        $0.memoryBytes = memory
+    }
 }
 
 @Test func `CPU use is the share of the time between two readings`() {

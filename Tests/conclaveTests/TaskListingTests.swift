@@ -8,11 +8,11 @@ import Testing
         var task = StoredTask()
         task.desired = state == .pending ? .running : .shutdown
         task.startAfter = Timestamp(seconds: seconds)
-        var status = TaskStatus()
-        status.state = state
-        status.error = error
-        status.message = message
-        task.status = status
+        task.status = TaskStatus {
+            $0.state = state
+            $0.error = error
+            $0.message = message
+        }
         return TaskListing.reason(task, now: 1_000_500_000_000)
     }
     #expect(reason(.pending, error: "no suitable node", after: 1010) == "no suitable node")

@@ -2,6 +2,7 @@ import Bytes
 import HTTP
 import Model
 import Text
+import Wire
 
 /// Parses a container's output into lines, however the engine's stream is split into chunks. Does no I/O.
 ///
@@ -114,10 +115,11 @@ private struct Line {
     }
 
     private mutating func emitLine(_ lines: inout [LogLine]) {
-        var line = LogLine()
-        line.time = data.isEmpty ? newest : time
-        line.data = Bytes(data)
-        line.error = isError
+        let line = LogLine {
+            $0.time = data.isEmpty ? newest : time
+            $0.data = Bytes(data)
+            $0.error = isError
+        }
         data = []
         lines.append(line)
     }

@@ -1,5 +1,6 @@
 import Glibc
 import Model
+import Wire
 
 /// The resource limits of the engine's process. An engine without the capability to raise them can't give a container
 /// more, yet engines ask for more by default.
@@ -37,10 +38,11 @@ struct EngineLimits: Equatable {
         let files = min(openFiles ?? Self.usualOpenFiles, Self.usualOpenFiles)
         for (name, value) in [("nofile", Int64(files)), ("nproc", processes.map { Int64(clamping: $0) } ?? -1)]
         where !given.contains(where: { $0.name == name }) {
-            var limit = Ulimit()
-            limit.name = name
-            limit.soft = value
-            limit.hard = value
+            let limit = Ulimit {
+                $0.name = name
+                $0.soft = value
+                $0.hard = value
+            }
             all.append(limit)
         }
         return all

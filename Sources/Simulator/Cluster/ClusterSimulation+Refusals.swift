@@ -4,6 +4,7 @@ import Node
 import Primitives
 import Raft
 import Store
+import Wire
 
 // MARK: - News of a node that the log refuses at first
 
@@ -52,9 +53,10 @@ extension ClusterSimulation {
 
     /// Lets a node leave and join again, and returns its new ID as soon as it has one.
     private func rejoin(_ node: SimulatedNode, as role: Role) throws(Failure) -> NodeID {
-        var delete = DeleteNode()
-        delete.reference = "\(node.daemon?.inspectedNode ?? .none)"
-        delete.force = true
+        let delete = DeleteNode {
+            $0.reference = "\(node.daemon?.inspectedNode ?? .none)"
+            $0.force = true
+        }
         try awaitReply(node, .leaveCluster(LeaveCluster()))
         try awaitReply(managers[0], .deleteNode(delete))
         try send(try joinRequest(as: role), to: node)
@@ -81,18 +83,18 @@ extension ClusterSimulation {
 
     /// Sends a request without waiting for its answer.
     private func send(_ operation: Operation, to node: SimulatedNode) throws(Failure) {
-        var request = Request()
-        request.operation = operation
+        let request = Request { $0.operation = operation }
         guard let process = node.clientProcess() else { throw failure("\(node.host.name) has no power") }
         _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { _ in }
     }
 
     /// Half a segment that does not compress: the log has room for a few segments beyond a full disk.
     private func largeConfig() -> Operation {
-        var put = PutConfig()
-        put.spec = ConfigSpec()
-        put.spec?.name = "filler-\(world.now)"
-        put.data = Random.bytes(120_000, from: &world.random)
+        let put = PutConfig {
+            $0.spec = ConfigSpec()
+            $0.spec?.name = "filler-\(world.now)"
+            $0.data = Random.bytes(120_000, from: &world.random)
+        }
         return .putConfig(put)
     }
 

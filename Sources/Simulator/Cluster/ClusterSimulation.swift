@@ -221,9 +221,10 @@ package final class ClusterSimulation {
 
     @discardableResult
     func awaitReply(_ node: SimulatedNode, _ operation: Operation) throws(Failure) -> Reply {
-        var request = Request()
-        request.id = RequestID(random: &world.random)
-        request.operation = operation
+        let request = Request {
+            $0.id = RequestID(random: &world.random)
+            $0.operation = operation
+        }
         var answer: SimulatedClient.Answer?
         guard let process = node.clientProcess() else { throw failure("\(node.host.name) has no power") }
         _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { answer = $0 }
@@ -237,9 +238,7 @@ package final class ClusterSimulation {
 
     /// Creates the cluster at the first manager; the other nodes join with its tokens.
     private func formCluster() throws(Failure) {
-        var spec = InitCluster()
-        spec.name = managers[0].host.name
-        _ = try awaitReply(managers[0], .initCluster(spec))
+        _ = try awaitReply(managers[0], .initCluster(InitCluster { $0.name = managers[0].host.name }))
         for (role, joiners) in [(Role.manager, managers.dropFirst()), (.worker, workers[...])] {
             let join = try joinRequest(as: role)
             for node in joiners { try awaitReply(node, join) }
@@ -258,14 +257,14 @@ package final class ClusterSimulation {
 
     /// A request to join by the first manager, with its token for `role`.
     func joinRequest(as role: Role) throws(Failure) -> Operation {
-        var get = GetJoinToken()
-        get.role = role
+        let get = GetJoinToken { $0.role = role }
         guard case .token(let shown)? = try awaitReply(managers[0], .getJoinToken(get)).result else {
             throw failure("there is no join token")
         }
-        var join = JoinCluster()
-        join.token = shown.token
-        join.managers = [managers[0].address]
+        let join = JoinCluster {
+            $0.token = shown.token
+            $0.managers = [managers[0].address]
+        }
         return .joinCluster(join)
     }
 

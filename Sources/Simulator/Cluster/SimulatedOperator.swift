@@ -90,8 +90,7 @@ final class SimulatedOperator {
     }
 
     private func requestLeave(_ replacement: Replacement) {
-        var leave = LeaveCluster()
-        leave.force = replacement.isForced
+        let leave = LeaveCluster { $0.force = replacement.isForced }
         sendRequest(replacement.node, .leaveCluster(leave)) { [self] answer in
             guard case .failure(let failure) = answer, failure.code == .conflict else { return }
             self.replacement?.isForced = world.below(3) == 0
@@ -99,9 +98,10 @@ final class SimulatedOperator {
     }
 
     private func removeOldNode(_ old: NodeID, at other: SimulatedNode) {
-        var delete = DeleteNode()
-        delete.reference = "\(old)"
-        delete.force = true
+        let delete = DeleteNode {
+            $0.reference = "\(old)"
+            $0.force = true
+        }
         sendRequest(other, .deleteNode(delete)) { [self] answer in
             if case .failure(let failure) = answer, failure.code != .notFound { return }
             replacement?.isForgotten = true
@@ -109,13 +109,13 @@ final class SimulatedOperator {
     }
 
     private func requestJoin(_ node: SimulatedNode, by other: SimulatedNode) {
-        var get = GetJoinToken()
-        get.role = .manager
+        let get = GetJoinToken { $0.role = .manager }
         sendRequest(other, .getJoinToken(get)) { [self] answer in
             guard case .success(let reply) = answer, case .token(let shown)? = reply.result else { return }
-            var join = JoinCluster()
-            join.token = shown.token
-            join.managers = [other.address]
+            let join = JoinCluster {
+                $0.token = shown.token
+                $0.managers = [other.address]
+            }
             sendRequest(node, .joinCluster(join)) { _ in }
         }
     }
@@ -125,9 +125,10 @@ final class SimulatedOperator {
         _ node: SimulatedNode, _ operation: Operation, done: @escaping (SimulatedClient.Answer) -> Void
     ) {
         guard let process = node.clientProcess() else { return }
-        var request = Request()
-        request.id = RequestID(random: &world.random)
-        request.operation = operation
+        let request = Request {
+            $0.id = RequestID(random: &world.random)
+            $0.operation = operation
+        }
         isAsking = true
         _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { [self] answer in
             isAsking = false

@@ -25,9 +25,7 @@ final class SimulatedReader {
         var request = Request()
         request.id = RequestID(random: &world.random)
         request.timeoutMilliseconds = 5000
-        var list = ListObjects()
-        list.references = [name]
-        request.operation = .listSecrets(list)
+        request.operation = .listSecrets(ListObjects { $0.references = [name] })
         let ticket = cluster.history.recordRequest(name, client: number, .read)
         _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { [self] answer in
             cluster.history.recordAnswer(ticket, Self.historyAnswer(answer))

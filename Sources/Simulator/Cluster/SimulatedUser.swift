@@ -93,11 +93,11 @@ final class SimulatedUser {
     }
 
     private func request(_ operation: Operation) -> Request {
-        var request = Request()
-        request.id = RequestID(random: &world.random)
-        request.timeoutMilliseconds = 5000
-        request.operation = operation
-        return request
+        Request {
+            $0.id = RequestID(random: &world.random)
+            $0.timeoutMilliseconds = 5000
+            $0.operation = operation
+        }
     }
 
     /// A value that is unique to this secret's next version.
@@ -115,9 +115,7 @@ final class SimulatedUser {
         named.append(name)
         let (box, bytes) = value(of: name)
         var put = PutSecret()
-        var spec = SecretSpec()
-        spec.name = name
-        put.spec = spec
+        put.spec = SecretSpec { $0.name = name }
         put.value = box
         return Asked(
             request: request(.putSecret(put)), what: "create secret \(name)",
@@ -132,9 +130,10 @@ final class SimulatedUser {
     private func updateSecret(_ place: Int) -> Asked {
         let (name, version, _) = secrets[place]
         let (box, bytes) = value(of: name)
-        var replace = ReplaceSecret()
-        replace.reference = name
-        replace.value = box
+        let replace = ReplaceSecret {
+            $0.reference = name
+            $0.value = box
+        }
         return Asked(
             request: request(.replaceSecret(replace)), what: "update secret \(name)",
             done: { [self] reply in
@@ -148,8 +147,7 @@ final class SimulatedUser {
 
     private func removeSecret(_ place: Int) -> Asked {
         let name = secrets[place].name
-        var delete = DeleteObject()
-        delete.reference = name
+        let delete = DeleteObject { $0.reference = name }
         return Asked(
             request: request(.deleteSecret(delete)), what: "remove secret \(name)",
             done: { [self] _ in
@@ -168,19 +166,16 @@ final class SimulatedUser {
         program.secrets = believed.secrets.map { secret in
             var reference = SecretReference()
             reference.secretName = secret
-            var target = FileTarget()
-            target.name = secret
-            reference.target = target
+            reference.target = FileTarget { $0.name = secret }
             return reference
         }
-        var restart = RestartPolicy()
-        restart.delayMilliseconds = 500
-        var task = TaskSpec()
-        task.program = program
-        task.restart = restart
-        task.onPartition = number % 2 == 0 ? .stop : .keep
-        var mode = ReplicatedMode()
-        mode.replicas = believed.replicas
+        let restart = RestartPolicy { $0.delayMilliseconds = 500 }
+        let task = TaskSpec {
+            $0.program = program
+            $0.restart = restart
+            $0.onPartition = number % 2 == 0 ? .stop : .keep
+        }
+        let mode = ReplicatedMode { $0.replicas = believed.replicas }
         var spec = ServiceSpec()
         spec.name = name
         spec.task = task
@@ -199,8 +194,7 @@ final class SimulatedUser {
         var believed = BelievedService(replicas: 1 + world.below(4), secrets: someSecrets())
         if cluster.load == .all, world.below(3) == 0 { believed.order = .startFirst }
         let name = "\(believed.order == .startFirst ? Self.startFirst : "web")\(number)-\(made)"
-        var put = PutService()
-        put.spec = spec(name, believed)
+        let put = PutService { $0.spec = spec(name, believed) }
         return Asked(
             request: request(.putService(put)), what: "create service \(name)",
             done: { [self, believed] _ in services.append((name, believed)) }, refusals: [])
@@ -209,9 +203,10 @@ final class SimulatedUser {
     private func scaleService(_ place: Int) -> Asked {
         var (name, believed) = services[place]
         believed.replicas = world.below(6)
-        var replace = ReplaceService()
-        replace.reference = name
-        replace.replicas = believed.replicas
+        let replace = ReplaceService {
+            $0.reference = name
+            $0.replicas = believed.replicas
+        }
         return Asked(
             request: request(.replaceService(replace)), what: "scale service \(name) to \(believed.replicas)",
             done: { [self, believed] _ in services[place].believed = believed }, refusals: [])
@@ -221,9 +216,10 @@ final class SimulatedUser {
         made += 1
         var (name, believed) = services[place]
         believed.secrets = someSecrets()
-        var replace = ReplaceService()
-        replace.reference = name
-        replace.spec = spec(name, believed)
+        let replace = ReplaceService {
+            $0.reference = name
+            $0.spec = spec(name, believed)
+        }
         return Asked(
             request: request(.replaceService(replace)), what: "update service \(name)",
             done: { [self, believed] _ in services[place].believed = believed }, refusals: [])
@@ -231,8 +227,7 @@ final class SimulatedUser {
 
     private func removeService(_ place: Int) -> Asked {
         let name = services[place].name
-        var delete = DeleteObject()
-        delete.reference = name
+        let delete = DeleteObject { $0.reference = name }
         return Asked(
             request: request(.deleteService(delete)), what: "remove service \(name)",
             done: { [self] _ in services.remove(at: place) }, refusals: [])

@@ -202,14 +202,10 @@ package final class MemberSimulation {
         } else if store.secrets[id] == nil {
             var command = CreateSecret()
             command.id = id
-            var spec = SecretSpec()
-            spec.name = "secret-\(number)"
-            command.spec = spec
+            command.spec = SecretSpec { $0.name = "secret-\(number)" }
             proposal.command = .createSecret(command)
         } else {
-            var command = UpdateSecret()
-            command.id = id
-            proposal.command = .updateSecret(command)
+            proposal.command = .updateSecret(UpdateSecret { $0.id = id })
         }
         openRequests += 1
         sendUntilAnswered(KnownRequest(proposal, sealed, id), at: leader)
@@ -244,17 +240,16 @@ package final class MemberSimulation {
         var cluster = Cluster()
         cluster.id = SimulatedMember.cluster
         cluster.keyringCommitment = Bytes([UInt8](repeating: 7, count: 32))
-        var spec = ClusterSpec()
-        spec.snapshotEntries = snapshotEntries
-        cluster.spec = spec
-        var node = Node()
-        node.id = NodeID(high: 1, low: 0)
-        node.name = "m1"
-        node.member = MemberID(1)
-        var bootstrap = Bootstrap()
-        bootstrap.cluster = cluster
-        bootstrap.node = node
-        return bootstrap
+        cluster.spec = ClusterSpec { $0.snapshotEntries = snapshotEntries }
+        let node = Node {
+            $0.id = NodeID(high: 1, low: 0)
+            $0.name = "m1"
+            $0.member = MemberID(1)
+        }
+        return Bootstrap {
+            $0.cluster = cluster
+            $0.node = node
+        }
     }
 
     // MARK: - At rest

@@ -75,9 +75,10 @@ extension ClusterClient {
     private func forwardResizes(_ stream: UInt32) -> (any Seams.Timer)? {
         try? loop.onSignal(SIGWINCH) { [self] in
             guard let size = TerminalMode.windowSize(STDOUT_FILENO) else { return }
-            var resize = ExecResize()
-            resize.rows = UInt32(size.rows)
-            resize.columns = UInt32(size.columns)
+            let resize = ExecResize {
+                $0.rows = UInt32(size.rows)
+                $0.columns = UInt32(size.columns)
+            }
             connection.sendFrame(.execResize, stream: stream, resize.encoded())
         }
     }
@@ -86,14 +87,13 @@ extension ClusterClient {
         guard let source = try? loop.standardStream(STDIN_FILENO, writes: false) else { return nil }
         let pump = InputPump(
             kill: { [self] in
-                var signal = ExecSignal()
-                signal.number = UInt32(SIGKILL)
-                connection.sendFrame(.execSignal, stream: stream, signal.encoded())
+                connection.sendFrame(.execSignal, stream: stream, ExecSignal { $0.number = UInt32(SIGKILL) }.encoded())
             }
         ) { [self] data, isEnd in
-            var input = ExecInput()
-            input.data = data
-            input.end = isEnd
+            let input = ExecInput {
+                $0.data = data
+                $0.end = isEnd
+            }
             connection.sendFrame(.execInput, stream: stream, input.encoded())
             return connection.heldBytes(of: stream) > Limits.initialCredit
         }

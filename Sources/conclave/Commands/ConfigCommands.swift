@@ -22,9 +22,10 @@ enum ConfigCommands {
         flags: [Flags.label], refused: RefusedFlags.value,
         arguments: [Argument("CONFIG"), Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in
-        var spec = ConfigSpec()
-        spec.name = session.parsed.arguments[0]
-        spec.labels = session.labels(session.parsed.list("label"))
+        let spec = ConfigSpec {
+            $0.name = session.parsed.arguments[0]
+            $0.labels = session.labels(session.parsed.list("label"))
+        }
         var put = PutConfig()
         put.spec = spec
         put.data = try ValueInput.config(session.parsed.arguments[1])

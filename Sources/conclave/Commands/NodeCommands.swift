@@ -87,9 +87,10 @@ enum NodeCommands {
         arguments: [Argument("NODE", .several, offering: [.nodes])]
     ) { session throws(Failure) in
         session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
-            var delete = DeleteNode()
-            delete.reference = reference
-            delete.force = session.parsed.has("force")
+            let delete = DeleteNode {
+                $0.reference = reference
+                $0.force = session.parsed.has("force")
+            }
             _ = try session.askDaemon(.deleteNode(delete))
             session.print(reference)
         }

@@ -5,9 +5,7 @@ import Wire
 
 extension DeleteObject {
     static func named(_ reference: String) -> DeleteObject {
-        var delete = DeleteObject()
-        delete.reference = reference
-        return delete
+        DeleteObject { $0.reference = reference }
     }
 }
 

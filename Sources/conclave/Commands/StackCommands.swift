@@ -205,8 +205,7 @@ enum StackCommands {
 
     /// The services of one stack, or of all.
     static func stackServices(_ stack: String?, _ session: Session) throws(Failure) -> [Service] {
-        var list = ListObjects()
-        list.filters = [namespaceFilter(stack)]
+        let list = ListObjects { $0.filters = [namespaceFilter(stack)] }
         guard case .services(let answer)? = try session.askDaemon(.listServices(list)).result else { throw .unexpected }
         return answer.services.compactMap(\.service)
     }

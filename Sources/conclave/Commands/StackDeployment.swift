@@ -31,11 +31,12 @@ struct StackDeployment {
             discardPieces(after: error)
             throw error
         }
-        var deploy = DeployStack()
-        deploy.deployment = id
-        deploy.stack = stack
-        deploy.pieces = pieces
-        deploy.prune = session.parsed.has("prune")
+        let deploy = DeployStack {
+            $0.deployment = id
+            $0.stack = stack
+            $0.pieces = pieces
+            $0.prune = session.parsed.has("prune")
+        }
         do throws(Failure) {
             _ = try session.askDaemon(.deployStack(deploy))
         } catch {
@@ -80,8 +81,7 @@ struct StackDeployment {
             }
         }
         for service in try withLogins() {
-            var put = PutService()
-            put.spec = service
+            let put = PutService { $0.spec = service }
             try naming(piece: "service \(service.name)") { () throws(Failure) in
                 try self.stagePiece(.service(put))
             }
@@ -103,9 +103,10 @@ struct StackDeployment {
     }
 
     private mutating func stagePiece(_ piece: PieceContent) throws(Failure) {
-        var put = PutPiece()
-        put.deployment = id
-        put.piece = piece
+        let put = PutPiece {
+            $0.deployment = id
+            $0.piece = piece
+        }
         _ = try session.askDaemon(.putPiece(put))
         pieces += 1
     }

@@ -58,8 +58,7 @@ enum StatsCommand {
     }
 
     private static func findTasks(_ reference: String, _ session: Session) throws(Failure) -> [ShownTask] {
-        var request = ListTasks()
-        request.services = [reference]
+        let request = ListTasks { $0.services = [reference] }
         do throws(Failure) {
             return try TaskCommands.listTasks(request, session).filter(isRunning)
         } catch  where error.code == .notFound {

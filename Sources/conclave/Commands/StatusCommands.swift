@@ -92,8 +92,7 @@ enum StatusCommands {
     }
 
     private static func fetchLocalStatus(_ session: Session) throws(Failure) -> ClusterStatus {
-        var request = GetStatus()
-        request.local = true
+        let request = GetStatus { $0.local = true }
         guard case .status(let status)? = try session.askDaemon(.getStatus(request)).result else { throw .unexpected }
         return status
     }

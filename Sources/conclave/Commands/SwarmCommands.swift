@@ -121,9 +121,7 @@ enum SwarmCommands {
         "leave", "Leave the cluster and erase this node's copy of its state",
         flags: [.truth("force", "f", "Leave even if the cluster loses its quorum, or this is its last manager")]
     ) { session throws(Failure) in
-        var request = LeaveCluster()
-        request.force = session.parsed.has("force")
-        _ = try session.askDaemon(.leaveCluster(request))
+        _ = try session.askDaemon(.leaveCluster(LeaveCluster { $0.force = session.parsed.has("force") }))
         session.print("Node left the swarm.")
         return 0
     }

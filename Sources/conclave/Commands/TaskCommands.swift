@@ -37,8 +37,7 @@ enum TaskCommands {
     }
 
     static func findTask(_ reference: String, _ session: Session) throws(Failure) -> ShownTask {
-        var request = ListTasks()
-        request.references = [reference]
+        let request = ListTasks { $0.references = [reference] }
         guard let shown = try listTasks(request, session).first else { throw .unexpected }
         return shown
     }

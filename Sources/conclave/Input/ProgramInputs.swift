@@ -1,6 +1,7 @@
 import Glibc
 import Model
 import Text
+import Wire
 
 /// Parsers for the option values that make up a program's spec.
 enum ProgramInputs {
@@ -12,11 +13,11 @@ enum ProgramInputs {
         guard (1...2).contains(limits.count), let soft = limits[0], let hard = limits[limits.count - 1] else {
             throw Failure(.invalid, "invalid ulimit value: \(parts[1].printable)", try: "\(parts[0])=SOFT:HARD")
         }
-        var ulimit = Ulimit()
-        ulimit.name = parts[0].lowercased()
-        ulimit.soft = soft
-        ulimit.hard = hard
-        return ulimit
+        return Ulimit {
+            $0.name = parts[0].lowercased()
+            $0.soft = soft
+            $0.hard = hard
+        }
     }
 
     /// `net_admin` as `CAP_NET_ADMIN`.

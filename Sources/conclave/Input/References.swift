@@ -1,5 +1,6 @@
 import Model
 import Text
+import Wire
 
 /// Parses `--secret` and `--config`: a name, or `source=,target=,uid=,gid=,mode=`.
 struct FileReference {
@@ -73,17 +74,17 @@ struct FileReference {
     }
 
     var secret: SecretReference {
-        var reference = SecretReference()
-        reference.secretName = source
-        reference.target = target
-        reference.version = version
-        return reference
+        SecretReference {
+            $0.secretName = source
+            $0.target = target
+            $0.version = version
+        }
     }
 
     var config: ConfigReference {
-        var reference = ConfigReference()
-        reference.configName = source
-        reference.target = target
-        return reference
+        ConfigReference {
+            $0.configName = source
+            $0.target = target
+        }
     }
 }

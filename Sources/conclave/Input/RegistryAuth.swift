@@ -30,9 +30,10 @@ enum RegistryAuth {
         _ login: SecretBox, to registry: String, _ name: String, _ session: Session
     ) throws(Failure) {
         guard let held = try findLoginSecret(name, session) else {
-            var put = PutSecret()
-            put.spec = spec(registry, name)
-            put.value = login
+            let put = PutSecret {
+                $0.spec = spec(registry, name)
+                $0.value = login
+            }
             _ = try session.askDaemon(.putSecret(put))
             return
         }
@@ -41,9 +42,10 @@ enum RegistryAuth {
                 .conflict, "secret \(name) exists and is not a login for \(registry.printable)",
                 try: "conclave secret inspect \(name)")
         }
-        var replace = ReplaceSecret()
-        replace.reference = held.id.description
-        replace.value = login
+        let replace = ReplaceSecret {
+            $0.reference = held.id.description
+            $0.value = login
+        }
         _ = try session.askDaemon(.replaceSecret(replace))
     }
 
@@ -82,9 +84,7 @@ enum RegistryAuth {
     }
 
     static func reference(_ name: String) -> SecretReference {
-        var reference = SecretReference()
-        reference.secretName = name
-        return reference
+        SecretReference { $0.secretName = name }
     }
 
     /// Keeps a service's login while its image stays at the same registry: no other registry is ever sent that login.

@@ -136,9 +136,7 @@ struct Convergence {
     private var advice: String { "conclave service ps --no-trunc \(name)" }
 
     private static func tasks(of shown: ShownService, _ session: Session) throws(Failure) -> [ShownTask] {
-        var request = ListTasks()
-        request.services = [shown.service?.id.description ?? ""]
-        return try TaskCommands.listTasks(request, session)
+        return try TaskCommands.listTasks(ListTasks { $0.services = [shown.service?.id.description ?? ""] }, session)
     }
 
     /// The monotonic time in milliseconds.

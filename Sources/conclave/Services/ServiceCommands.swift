@@ -74,9 +74,7 @@ enum ServiceCommands {
         ], arguments: [Argument("SERVICE", .several, offering: [.services])]
     ) { session throws(Failure) in
         try TaskListing.showTasks(each: session.parsed.arguments, session) { (reference) throws(Failure) in
-            var request = ListTasks()
-            request.services = [reference]
-            return request
+            return ListTasks { $0.services = [reference] }
         }
     }
 

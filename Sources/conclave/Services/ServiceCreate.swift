@@ -96,9 +96,7 @@ enum ServiceCreate {
             }
             spec.global = GlobalMode()
         case "replicated":
-            var mode = ReplicatedMode()
-            mode.replicas = parsed.number("replicas") ?? 1
-            spec.replicated = mode
+            spec.replicated = ReplicatedMode { $0.replicas = parsed.number("replicas") ?? 1 }
         case let other:
             throw session.invalid(other, "mode", "give replicated or global; for a job use --restart-condition none")
         }

@@ -122,9 +122,10 @@ enum ServiceUpdate {
         var scaled: [String] = []
         let code = session.tryEach(session.parsed.arguments) { (argument) throws(Failure) in
             let (name, count) = try parseScaleArgument(argument)
-            var replace = ReplaceService()
-            replace.reference = name
-            replace.replicas = count
+            let replace = ReplaceService {
+                $0.reference = name
+                $0.replicas = count
+            }
             do throws(Failure) {
                 _ = try session.askDaemon(.replaceService(replace))
             } catch {

@@ -147,9 +147,10 @@ extension Session {
             if !isLabel, let place = filters.firstIndex(where: { $0.key == parts[0] }) {
                 filters[place].values.append(parts[1])
             } else {
-                var filter = Filter()
-                filter.key = parts[0]
-                filter.values = [parts[1]]
+                let filter = Filter {
+                    $0.key = parts[0]
+                    $0.values = [parts[1]]
+                }
                 filters.append(filter)
             }
         }
@@ -165,9 +166,7 @@ extension Session {
 
     /// A request for one object.
     func objectRequest(_ reference: String) -> ListObjects {
-        var list = ListObjects()
-        list.references = [reference]
-        return list
+        ListObjects { $0.references = [reference] }
     }
 
     /// `15 seconds ago`.

@@ -113,9 +113,7 @@ struct Dialler {
             guard !bytes.isEmpty else { return (false, said) }
             guard case .responder? = try handshake.receiveHandshakeBytes(Bytes(bytes)) else { continue }
             var payload = InitiatorPayload()
-            var parameters = LinkParameters()
-            parameters.incarnation = identity.incarnation
-            payload.parameters = parameters
+            payload.parameters = LinkParameters { $0.incarnation = identity.incarnation }
             payload.certificate = identity.certificate
             payload.issuer = identity.issuer
             records = try handshake.acceptResponder(payload).records

@@ -47,14 +47,12 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
     func launch(_ script: String, image: String = "centos", value: String = "hello") throws -> TaskLaunch {
         var launch = newTask()
         launch.logPath = "\(launch.stateDirectory)/log"
-        var container = ContainerSpec()
-        container.image = image
-        launch.spec.container = container
-        var program = ProgramSpec()
-        program.command = ["/bin/sh", "-c", script]
-        program.environment = ["GREETING=good day"]
-        program.secrets = [SecretReference(target: "db")]
-        launch.spec.program = program
+        launch.spec.container = ContainerSpec { $0.image = image }
+        launch.spec.program = ProgramSpec {
+            $0.command = ["/bin/sh", "-c", script]
+            $0.environment = ["GREETING=good day"]
+            $0.secrets = [SecretReference(target: "db")]
+        }
         var none = NetworkAttachment()
         none.network = "none"
         launch.spec.networks = [none]

@@ -78,10 +78,10 @@ import Testing
 
     @Test func `each line is new exactly once, whichever source replays it`() {
         func line(_ second: UInt64, _ text: String) -> LogLine {
-            var line = LogLine()
-            line.time = Timestamp(seconds: second)
-            line.data = Bytes(utf8: text)
-            return line
+            LogLine {
+                $0.time = Timestamp(seconds: second)
+                $0.data = Bytes(utf8: text)
+            }
         }
         let all = [line(1, "a"), line(2, "b"), line(2, "b"), line(1, "late"), line(2, "c"), line(3, "d")]
         for seen in 0...all.count {

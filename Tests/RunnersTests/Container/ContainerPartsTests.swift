@@ -44,10 +44,11 @@ import Wire
         let given = limits.ulimits(of: [])
         #expect(given.map(\.name) == ["nofile", "nproc"])
         #expect(given.map(\.hard) == [20_000, 95_000])
-        var own = Ulimit()
-        own.name = "nofile"
-        own.soft = 10
-        own.hard = 20
+        let own = Ulimit {
+            $0.name = "nofile"
+            $0.soft = 10
+            $0.hard = 20
+        }
         #expect(limits.ulimits(of: [own]).map(\.hard) == [20, 95_000])
         let free = EngineLimits(parsing: "Max processes  unlimited  unlimited  processes\n").ulimits(of: [])
         #expect(free.map(\.hard) == [1_048_576, -1])
@@ -93,10 +94,10 @@ import Wire
         launch.name = "web.1"
         launch.hostname = "web-1"
         launch.secretsDirectory = "/r/secrets"
-        var container = ContainerSpec()
-        container.image = "centos"
-        container.labels = ["tier": "front"]
-        launch.spec.container = container
+        launch.spec.container = ContainerSpec {
+            $0.image = "centos"
+            $0.labels = ["tier": "front"]
+        }
         var program = ProgramSpec()
         change(&launch, &program)
         launch.spec.program = program
@@ -134,14 +135,16 @@ import Wire
             program.capabilitiesAdded = ["CAP_NET_ADMIN"]
             program.capabilitiesDropped = ["ALL"]
             launch.limits = TaskLimits(memoryBytes: 1 << 26, processes: 20, nanoCPUs: 500_000_000)
-            var mount = Mount()
-            mount.type = .tmpfs
-            mount.target = "/cache"
+            let mount = Mount {
+                $0.type = .tmpfs
+                $0.target = "/cache"
+            }
             program.mounts = [mount]
             for name in ["front", "back"] {
-                var network = NetworkAttachment()
-                network.network = name
-                network.aliases = ["web"]
+                let network = NetworkAttachment {
+                    $0.network = name
+                    $0.aliases = ["web"]
+                }
                 launch.spec.networks.append(network)
             }
         }
@@ -194,9 +197,7 @@ import Wire
         var program = ProgramSpec()
         for name in ["/etc/app.conf", "app", "/run/configs/x"] {
             var config = ConfigReference()
-            var target = FileTarget()
-            target.name = name
-            config.target = target
+            config.target = FileTarget { $0.name = name }
             program.configs.append(config)
         }
         launch.spec.program = program

@@ -11,9 +11,10 @@ extension ContainerNode {
     /// A task with one config at `target`, of value `v0`.
     fileprivate func launchWithConfig(_ script: String = "sleep 1000") throws -> TaskLaunch {
         var task = try launch(script)
-        var config = ConfigReference()
-        config.target = FileTarget()
-        config.target?.name = Self.target
+        let config = ConfigReference {
+            $0.target = FileTarget()
+            $0.target?.name = Self.target
+        }
         task.spec.program?.configs = [config]
         try writeConfig("v0", task)
         return task

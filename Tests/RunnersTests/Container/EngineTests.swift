@@ -376,9 +376,10 @@ struct EngineTests {
         var tasks: [TaskLaunch] = []
         for number in 1...2 {
             var task = try node.launch("sleep 1000")
-            var network = NetworkAttachment()
-            network.network = name
-            network.aliases = ["web\(number)"]
+            let network = NetworkAttachment {
+                $0.network = name
+                $0.aliases = ["web\(number)"]
+            }
             task.spec.networks = [network]
             try node.run(task)
             tasks.append(task)
@@ -565,9 +566,7 @@ struct EngineTests {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         var task = try node.launch("sleep 1000")
         task.spec.networks = ["conclave-front", "conclave-back"].map { name in
-            var network = NetworkAttachment()
-            network.network = name
-            return network
+            NetworkAttachment { $0.network = name }
         }
         try node.run(task)
         let interfaces = node.exec(task, ExecLaunch("ip addr")).output
@@ -579,10 +578,11 @@ struct EngineTests {
     func `ulimits are applied, and exceeding the memory limit ends the program`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         var task = try node.launch("sleep 1000")
-        var limit = Ulimit()
-        limit.name = "core"
-        limit.soft = 0
-        limit.hard = 0
+        let limit = Ulimit {
+            $0.name = "core"
+            $0.soft = 0
+            $0.hard = 0
+        }
         task.spec.program?.ulimits = [limit]
         try node.run(task)
         #expect(node.exec(task, ExecLaunch("ulimit -c")).output == "0\n")

@@ -153,10 +153,11 @@ extension GoldenVectors {
         heartbeat.kind = .heartbeat
         heartbeat.entries = []
         heartbeat.life = 4
-        var position = MemberPosition()
-        position.member = MemberID(2)
-        position.term = Term(3)
-        position.index = Index(7)
+        let position = MemberPosition {
+            $0.member = MemberID(2)
+            $0.term = Term(3)
+            $0.index = Index(7)
+        }
         heartbeat.positions = [position]
         return [append, heartbeat]
     }

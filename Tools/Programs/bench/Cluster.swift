@@ -159,9 +159,7 @@ final class Cluster {
         for node in nodes where node.process != nil {
             // A node that leaves stops its tasks cleanly.
             if node.name.hasPrefix("w") {
-                var leave = LeaveCluster()
-                leave.force = true
-                _ = try? ask(node, .leaveCluster(leave), timeout: .seconds(15))
+                _ = try? ask(node, .leaveCluster(LeaveCluster { $0.force = true }), timeout: .seconds(15))
             }
             node.connection?.closeConnection()
             node.connection = nil
@@ -264,9 +262,7 @@ extension Cluster {
     func form(managers: Int, workers: Int = 0) throws(Failure) {
         let names = (1...managers).map { "m\($0)" } + (0..<workers).map { "w\($0 + 1)" }
         for name in names { try start(name) }
-        var found = InitCluster()
-        found.availability = .drain
-        try ask(nodes[0], .initCluster(found), timeout: .seconds(20))
+        try ask(nodes[0], .initCluster(InitCluster { $0.availability = .drain }), timeout: .seconds(20))
         for node in nodes.dropFirst() { try join(node) }
         try settle(managers: managers, nodes: names.count)
     }
@@ -274,15 +270,15 @@ extension Cluster {
     /// Joins a started node through the first node; the first letter of its name gives its role.
     func join(_ node: Node) throws(Failure) {
         let isManager = node.name.hasPrefix("m")
-        var get = GetJoinToken()
-        get.role = isManager ? .manager : .worker
+        let get = GetJoinToken { $0.role = isManager ? .manager : .worker }
         guard case .token(let token)? = try ask(nodes[0], .getJoinToken(get)).result else {
             throw Failure(.integrity, "no token")
         }
-        var join = JoinCluster()
-        join.token = token.token
-        join.managers = [nodes[0].address]
-        join.availability = isManager ? .drain : .active
+        let join = JoinCluster {
+            $0.token = token.token
+            $0.managers = [nodes[0].address]
+            $0.availability = isManager ? .drain : .active
+        }
         try ask(node, .joinCluster(join), timeout: .seconds(30))
     }
 

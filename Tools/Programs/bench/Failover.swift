@@ -57,8 +57,7 @@ struct Failover {
                 cluster.pause(.milliseconds(Int64.random(in: 200...400)))
                 let begin = Clock.nanoseconds
                 try cluster.lose(leader, loss)
-                var spec = SecretSpec()
-                spec.name = "failover-\(number)"
+                let spec = SecretSpec { $0.name = "failover-\(number)" }
                 var put = PutSecret()
                 put.spec = spec
                 put.value = SecretBox(unsafe SecretBytes(count: 16) { _ in })

@@ -65,25 +65,22 @@ struct PlannerRate {
         apply(.bootstrap(bootstrap))
         for number in 1...Self.nodes {
             if number > 1 {
-                var add = AddNode()
-                add.node = Self.node(number)
-                apply(.addNode(add))
+                apply(.addNode(AddNode { $0.node = Self.node(number) }))
             }
             observe(number, .ready)
         }
         for number in 1...Self.services {
-            var program = ProgramSpec()
-            program.command = ["/bin/sleep", "1000000"]
-            var restart = RestartPolicy()
-            restart.delayMilliseconds = 0
-            var task = TaskSpec()
-            task.program = program
-            task.restart = restart
-            var mode = ReplicatedMode()
-            mode.replicas = Self.replicas
-            var create = CreateService()
-            create.id = ServiceID(high: number, low: 1)
-            create.spec = ServiceSpec("service-\(number)", mode, task)
+            let program = ProgramSpec { $0.command = ["/bin/sleep", "1000000"] }
+            let restart = RestartPolicy { $0.delayMilliseconds = 0 }
+            let task = TaskSpec {
+                $0.program = program
+                $0.restart = restart
+            }
+            let mode = ReplicatedMode { $0.replicas = Self.replicas }
+            let create = CreateService {
+                $0.id = ServiceID(high: number, low: 1)
+                $0.spec = ServiceSpec("service-\(number)", mode, task)
+            }
             apply(.createService(create))
         }
     }
@@ -109,12 +106,12 @@ struct PlannerRate {
         case .report: news = [store.tasks(of: service)[round % 100].id]
         case .failure:
             guard let task = store.tasks(of: service).first(where: { !$0.hasEnded }) else { return }
-            var failed = TaskChange()
-            failed.id = task.id
-            failed.status = status(.failed)
-            failed.status?.started = now
-            var command = ChangeTasks()
-            command.changes = [failed]
+            let failed = TaskChange {
+                $0.id = task.id
+                $0.status = status(.failed)
+                $0.status?.started = now
+            }
+            let command = ChangeTasks { $0.changes = [failed] }
             observed[task.id] = nil
             news = [task.id]
             apply(.changeTasks(command))
@@ -141,23 +138,19 @@ struct PlannerRate {
     private mutating func observe(_ number: UInt64, _ state: NodeState) {
         var observation = NodeObservation()
         observation.id = NodeID(high: number, low: 0)
-        var status = NodeStatus()
-        status.state = state
-        status.since = now
-        observation.status = status
-        var description = NodeDescription()
-        description.runners = ["process"]
-        observation.description = description
-        var command = ObserveNodes()
-        command.nodes = [observation]
-        apply(.observeNodes(command))
+        observation.status = NodeStatus {
+            $0.state = state
+            $0.since = now
+        }
+        observation.description = NodeDescription { $0.runners = ["process"] }
+        apply(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
     }
 
     private func status(_ state: TaskState) -> TaskStatus {
-        var status = TaskStatus()
-        status.state = state
-        status.since = now
-        return status
+        TaskStatus {
+            $0.state = state
+            $0.since = now
+        }
     }
 
     // MARK: - Planning
@@ -172,9 +165,10 @@ struct PlannerRate {
             plans += 1
             news = []
             guard !plan.isEmpty else { if plan.isPartial { continue } else { break } }
-            var command = ChangeTasks()
-            command.changes = plan.changes
-            command.updates = plan.updates
+            let command = ChangeTasks {
+                $0.changes = plan.changes
+                $0.updates = plan.updates
+            }
             apply(.changeTasks(command))
         }
         for node in store.allNodes where node.status?.state == .down { observe(node.id.high, .ready) }
@@ -185,9 +179,10 @@ struct PlannerRate {
     }
 
     private mutating func apply(_ command: Command) {
-        var proposal = Proposal()
-        proposal.time = now
-        proposal.command = command
+        let proposal = Proposal {
+            $0.time = now
+            $0.command = command
+        }
         let entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded())
         do throws(StoreError) {
             let applied = try store.apply(entry)

@@ -24,9 +24,10 @@ struct Rotate {
             var (committed, read) = (Sample(), Sample())
             for number in 1...bench.rotations {
                 let begin = Clock.nanoseconds
-                var replace = ReplaceSecret()
-                replace.reference = "bench"
-                replace.value = Self.value(number, begin)
+                let replace = ReplaceSecret {
+                    $0.reference = "bench"
+                    $0.value = Self.value(number, begin)
+                }
                 try cluster.ask(asked, .replaceSecret(replace))
                 committed.add(Clock.nanoseconds - begin)
                 var (oldest, missing) = (UInt64(0), outputs)
@@ -83,29 +84,28 @@ struct Rotate {
 
     /// Creates secret and service, and waits until all tasks have read the first value; returns their outputs' paths.
     private func startTasks(_ cluster: Cluster) throws(Failure) -> [String] {
-        var secret = SecretSpec()
-        secret.name = "bench"
-        var put = PutSecret()
-        put.spec = secret
-        put.value = Self.value(0, Clock.nanoseconds)
+        let secret = SecretSpec { $0.name = "bench" }
+        let put = PutSecret {
+            $0.spec = secret
+            $0.value = Self.value(0, Clock.nanoseconds)
+        }
         try cluster.ask(cluster.nodes[0], .putSecret(put))
         var reference = SecretReference()
         reference.secretName = "bench"
-        var target = FileTarget()
-        target.name = "bench"
-        target.mode = 0o444
-        reference.target = target
-        var program = ProgramSpec()
-        program.command = [bench.program, "watch", "/run/secrets/bench"]
-        program.secrets = [reference]
-        var task = TaskSpec()
-        task.program = program
-        task.memory = .preferred
-        var mode = ReplicatedMode()
-        mode.replicas = UInt64(bench.tasks)
-        var make = PutService()
-        make.spec = ServiceSpec("bench", mode, task)
-        try cluster.ask(cluster.nodes[0], .putService(make))
+        reference.target = FileTarget {
+            $0.name = "bench"
+            $0.mode = 0o444
+        }
+        let program = ProgramSpec {
+            $0.command = [bench.program, "watch", "/run/secrets/bench"]
+            $0.secrets = [reference]
+        }
+        let task = TaskSpec {
+            $0.program = program
+            $0.memory = .preferred
+        }
+        let mode = ReplicatedMode { $0.replicas = UInt64(bench.tasks) }
+        try cluster.ask(cluster.nodes[0], .putService(PutService { $0.spec = ServiceSpec("bench", mode, task) }))
         var outputs: [String] = []
         let worker = cluster.nodes[cluster.nodes.count - 1]
         try cluster.eventually(within: .seconds(120), "the tasks did not start:\n\(smallFile(worker.log))") {

@@ -55,11 +55,11 @@ struct Secrets {
                 for place in 0..<buffer.count { unsafe buffer[place] = UInt8(truncatingIfNeeded: place &* 167 &+ 13) }
             })
         return { number in
-            var spec = SecretSpec()
-            spec.name = "bench-\(number)"
-            var put = PutSecret()
-            put.spec = spec
-            put.value = value
+            let spec = SecretSpec { $0.name = "bench-\(number)" }
+            let put = PutSecret {
+                $0.spec = spec
+                $0.value = value
+            }
             return .putSecret(put)
         }
     }

@@ -79,20 +79,17 @@ struct Services {
     private func start(
         _ kind: Kind, _ tasks: Int, _ cluster: Cluster, _ engine: EngineHost
     ) throws(Failure) -> UInt64 {
-        var program = ProgramSpec()
-        program.command = Self.command
-        program.stopGraceMilliseconds = 0
+        let program = ProgramSpec {
+            $0.command = Self.command
+            $0.stopGraceMilliseconds = 0
+        }
         var task = TaskSpec()
         task.program = program
         if kind == .container {
-            var container = ContainerSpec()
-            container.image = "centos:latest"
-            task.container = container
+            task.container = ContainerSpec { $0.image = "centos:latest" }
         }
-        var mode = ReplicatedMode()
-        mode.replicas = UInt64(tasks)
-        var make = PutService()
-        make.spec = ServiceSpec("bench", mode, task)
+        let mode = ReplicatedMode { $0.replicas = UInt64(tasks) }
+        let make = PutService { $0.spec = ServiceSpec("bench", mode, task) }
         let asked = try cluster.follower()
         let begin = Clock.nanoseconds
         try cluster.ask(asked, .putService(make))
@@ -100,9 +97,7 @@ struct Services {
             try cluster.tasks(asked, of: "bench").count { $0.status?.state == .running }
         }
         let taken = Clock.nanoseconds - begin
-        var delete = DeleteObject()
-        delete.reference = "bench"
-        try cluster.ask(asked, .deleteService(delete))
+        try cluster.ask(asked, .deleteService(DeleteObject { $0.reference = "bench" }))
         try cluster.eventually(within: .seconds(120), "the service's tasks stay") {
             try cluster.tasks(asked, of: nil).isEmpty && engine.containers() == 0
         }

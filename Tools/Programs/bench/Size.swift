@@ -5,6 +5,7 @@ import Linux
 import Model
 import Primitives
 import Seams
+import Wire
 
 /// The cost of a large state: whether clients notice snapshots being taken and sent, and how long a start takes.
 ///
@@ -74,8 +75,7 @@ struct Size {
             try cluster.stop(node)
             let begin = Clock.nanoseconds
             try cluster.start(node.name)
-            var list = ListObjects()
-            list.references = ["bench-\(count)"]
+            let list = ListObjects { $0.references = ["bench-\(count)"] }
             try cluster.eventually("the secrets are not there") {
                 guard case .secrets(let found)? = try cluster.ask(node, .listSecrets(list)).result else { return false }
                 return found.secrets.count == 1
@@ -103,11 +103,11 @@ struct Size {
         var random = SystemRandomNumberGenerator()
         let data = Random.bytes(1_000_000, from: &random)
         return { number in
-            var spec = ConfigSpec()
-            spec.name = "config-\(number)"
-            var put = PutConfig()
-            put.spec = spec
-            put.data = data
+            let spec = ConfigSpec { $0.name = "config-\(number)" }
+            let put = PutConfig {
+                $0.spec = spec
+                $0.data = data
+            }
             return .putConfig(put)
         }
     }

@@ -96,9 +96,7 @@ struct Swaps {
             return try engine.createSwarmService(try swarmService(way, number, beats))
         }
         try putSecret(way == .update ? "key" : "key-0", 0, asked)
-        var make = PutService()
-        make.spec = service(way, number, beats)
-        try cluster.ask(asked, .putService(make))
+        try cluster.ask(asked, .putService(PutService { $0.spec = service(way, number, beats) }))
     }
 
     private func change(
@@ -106,15 +104,17 @@ struct Swaps {
     ) throws(Failure) {
         switch way {
         case .update:
-            var replace = ReplaceSecret()
-            replace.reference = "key"
-            replace.value = Self.value(number)
+            let replace = ReplaceSecret {
+                $0.reference = "key"
+                $0.value = Self.value(number)
+            }
             try cluster.ask(asked, .replaceSecret(replace))
         case .stopFirst, .startFirst:
             try putSecret("key-\(number)", number, asked)
-            var replace = ReplaceService()
-            replace.reference = "bench"
-            replace.spec = service(way, number, beats)
+            let replace = ReplaceService {
+                $0.reference = "bench"
+                $0.spec = service(way, number, beats)
+            }
             try cluster.ask(asked, .replaceService(replace))
         case .swarmStopFirst, .swarmStartFirst:
             try engine.updateSwarmService(try swarmService(way, number, beats), version: version)
@@ -125,16 +125,13 @@ struct Swaps {
         if way.isSwarm {
             try engine.removeSwarmService()
         } else {
-            var delete = DeleteObject()
-            delete.reference = "bench"
-            try cluster.ask(asked, .deleteService(delete))
+            try cluster.ask(asked, .deleteService(DeleteObject { $0.reference = "bench" }))
         }
         try cluster.eventually("the service's container stays") { try engine.containers() == 0 }
         guard !way.isSwarm else { return }
         // The next way begins with secrets of the same names.
         for number in 0...(way == .update ? 0 : bench.swaps) {
-            var delete = DeleteObject()
-            delete.reference = way == .update ? "key" : "key-\(number)"
+            let delete = DeleteObject { $0.reference = way == .update ? "key" : "key-\(number)" }
             try cluster.eventually("a secret stays in use") {
                 try cluster.ask(asked, .deleteSecret(delete))
                 return true
@@ -143,28 +140,28 @@ struct Swaps {
     }
 
     private func service(_ way: Way, _ number: Int, _ beats: Beats) -> ServiceSpec {
-        var target = FileTarget()
-        target.name = "key"
-        var reference = SecretReference()
-        reference.secretName = way == .update ? "key" : "key-\(number)"
-        reference.target = target
-        var mount = Mount()
-        mount.type = .bind
-        mount.source = beats.folder
-        mount.target = "/beats"
-        var program = ProgramSpec()
-        program.command = ["/bin/sh", "-c", Self.loop]
-        program.secrets = [reference]
-        program.mounts = [mount]
-        var container = ContainerSpec()
-        container.image = "centos:latest"
-        var task = TaskSpec()
-        task.program = program
-        task.container = container
-        var mode = ReplicatedMode()
-        mode.replicas = 1
-        var update = UpdateConfig()
-        update.order = way.startsFirst ? .startFirst : .stopFirst
+        let target = FileTarget { $0.name = "key" }
+        let reference = SecretReference {
+            $0.secretName = way == .update ? "key" : "key-\(number)"
+            $0.target = target
+        }
+        let mount = Mount {
+            $0.type = .bind
+            $0.source = beats.folder
+            $0.target = "/beats"
+        }
+        let program = ProgramSpec {
+            $0.command = ["/bin/sh", "-c", Self.loop]
+            $0.secrets = [reference]
+            $0.mounts = [mount]
+        }
+        let container = ContainerSpec { $0.image = "centos:latest" }
+        let task = TaskSpec {
+            $0.program = program
+            $0.container = container
+        }
+        let mode = ReplicatedMode { $0.replicas = 1 }
+        let update = UpdateConfig { $0.order = way.startsFirst ? .startFirst : .stopFirst }
         var spec = ServiceSpec("bench", mode, task)
         spec.update = update
         return spec
@@ -182,11 +179,11 @@ struct Swaps {
     }
 
     private func putSecret(_ name: String, _ number: Int, _ asked: Cluster.Node) throws(Failure) {
-        var spec = SecretSpec()
-        spec.name = name
-        var put = PutSecret()
-        put.spec = spec
-        put.value = Self.value(number)
+        let spec = SecretSpec { $0.name = name }
+        let put = PutSecret {
+            $0.spec = spec
+            $0.value = Self.value(number)
+        }
         try cluster.ask(asked, .putSecret(put))
     }
 

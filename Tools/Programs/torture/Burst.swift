@@ -61,9 +61,10 @@ final class Burst {
             put.value = value
             return .putSecret(put)
         }
-        var replace = ReplaceSecret()
-        replace.reference = name(key)
-        replace.value = value
+        let replace = ReplaceSecret {
+            $0.reference = name(key)
+            $0.value = value
+        }
         return .replaceSecret(replace)
     }
 

@@ -242,9 +242,10 @@ extension Torture {
             manager.wake()
         }
         try persist("the row of \(manager.name) can't be removed") { () throws(Failure) in
-            var delete = DeleteNode()
-            delete.reference = "\(old)"
-            delete.force = true
+            let delete = DeleteNode {
+                $0.reference = "\(old)"
+                $0.force = true
+            }
             do throws(Failure) { try other.ask(.deleteNode(delete)) } catch {
                 guard error.code == .notFound else { throw error }
             }

@@ -111,33 +111,29 @@ final class Load {
         let (operation, request): (Operation, History.Request)
         switch chance.below(40) {
         case 0 where removes:
-            var delete = DeleteObject()
-            delete.reference = name(key)
-            (operation, request) = (.deleteSecret(delete), .remove)
+            (operation, request) = (.deleteSecret(DeleteObject { $0.reference = name(key) }), .remove)
         case 0...2,
             _ where floor == 0:
             var put = PutSecret()
-            var spec = SecretSpec()
-            spec.name = name(key)
-            put.spec = spec
+            put.spec = SecretSpec { $0.name = name(key) }
             put.value = value()
             (operation, request) = (.putSecret(put), .create)
         case 3...10:
-            var list = ListObjects()
-            list.references = [name(key)]
-            (operation, request) = (.listSecrets(list), .read)
+            (operation, request) = (.listSecrets(ListObjects { $0.references = [name(key)] }), .read)
         case let choice:
             if choice < 15 { expected = floor }
-            var replace = ReplaceSecret()
-            replace.reference = name(key)
-            replace.value = value()
-            replace.expected = Index(expected)
+            let replace = ReplaceSecret {
+                $0.reference = name(key)
+                $0.value = value()
+                $0.expected = Index(expected)
+            }
             (operation, request) = (.replaceSecret(replace), .update(expected: expected))
         }
-        var sent = Request()
-        sent.id = RequestID(random: &chance.random)
-        sent.timeoutMilliseconds = 5000
-        sent.operation = operation
+        let sent = Request {
+            $0.id = RequestID(random: &chance.random)
+            $0.timeoutMilliseconds = 5000
+            $0.operation = operation
+        }
         client.asked = Asked(
             key: key, request: sent, ticket: history.recordRequest(name(key), client: client.number, request),
             floor: floor,

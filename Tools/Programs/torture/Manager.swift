@@ -190,8 +190,7 @@ final class Manager {
 
     /// A secret as this manager knows it; `nil` if it has no secret of that name.
     func secret(_ name: String) throws(Failure) -> (version: UInt64, revision: UInt64)? {
-        var list = ListObjects()
-        list.references = [name]
+        let list = ListObjects { $0.references = [name] }
         do throws(Failure) {
             guard case .secrets(let found)? = try ask(.listSecrets(list), timeout: .seconds(15)).result,
                 let row = found.secrets.first, let secret = row.secret

@@ -183,14 +183,14 @@ final class Torture {
     func join(_ manager: Manager, through other: Manager) throws(Failure) {
         // An answer may have been lost.
         guard try manager.status().role != .manager else { return }
-        var get = GetJoinToken()
-        get.role = .manager
+        let get = GetJoinToken { $0.role = .manager }
         guard case .token(let token)? = try other.ask(.getJoinToken(get)).result else {
             throw Failure(.integrity, "there is no join token")
         }
-        var join = JoinCluster()
-        join.token = token.token
-        join.managers = [other.address]
+        let join = JoinCluster {
+            $0.token = token.token
+            $0.managers = [other.address]
+        }
         try manager.ask(.joinCluster(join), timeout: .seconds(20))
     }
 
