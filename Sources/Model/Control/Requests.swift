@@ -171,7 +171,7 @@ public struct GetStatus: Message {
 /// Makes a new cluster with this node as its first manager. `InitCluster` in `proto/control.proto`.
 @frozen
 public struct InitCluster: Message {
-    /// `host` or `host:port`; empty: the one address that is not loopback.
+    /// `host` or `host:port`; empty: the daemon chooses one of its addresses.
     public var advertise = ""
     public var availability = Availability.unspecified
     /// The node's name; empty: the daemon's default.
