@@ -3,7 +3,7 @@ import Glibc
 /// Bytes that must leave no trace: locked in memory, left out of core files, overwritten when released.
 ///
 /// The memory comes from `SecretArena`, never from the heap. There is nothing to print, compare with `==`,
-/// encode or iterate. `borrow` and `fill` are the only ways in and out; neither pointer may escape.
+/// encode or iterate. The initialisers and `borrow` are the only ways in and out; no pointer may escape.
 public struct SecretBytes: ~Copyable, Sendable {
     /// The number of bytes. External input may be empty.
     public let count: Int

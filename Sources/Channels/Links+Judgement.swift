@@ -7,7 +7,7 @@ import Primitives
 import Seams
 import Wire
 
-// MARK: - Who may come in
+// MARK: - Admitting peers
 
 extension Links {
     private func parameters() -> LinkParameters {

@@ -8,22 +8,22 @@ import Sealing
 import Seams
 import Wire
 
-/// What the links tell the node. On the loop.
+/// The events that the links report to their node. Called on the loop.
 package protocol LinksEvents: AnyObject, NodeTable {
-    /// The token that a handle names, at a manager.
+    /// The join token that a handle names; only a manager has one.
     func joinToken(_ handle: Handle) -> JoinSecret?
-    /// The cluster's link key of an epoch, at a manager.
+    /// The cluster's link key of an epoch; only a manager has one.
     func linkKey(_ epoch: UInt32) -> SecretBox?
-    /// A manager that has no row is not let in.
+    /// A manager without a row in the node table was refused.
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer)
     func linkOpened(_ peer: Peer)
     func linkClosed(_ peer: Peer)
     func frameReceived(_ message: FramedMessage, from peer: Peer)
-    /// A joiner came by a token: it gets one answer.
+    /// A joiner has connected with a token; it gets one answer.
     func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer)
 }
 
-/// The links of one node: who dials whom, which channel to a node is the current one, who may come in.
+/// The links of one node: dials peers, admits them, and keeps the current channel to each node.
 package final class Links: LinkAuthority {
     let environment: any Environment
     let logger: Logger
@@ -34,9 +34,9 @@ package final class Links: LinkAuthority {
     private let ticket: LinkTicket
     /// The newest open channel to each node; its bulk connection, if there is one, is beside it.
     package private(set) var peers: [NodeID: Peer] = [:]
-    /// Connections that this end dialled and that are not open.
+    /// Connections that this end dialled and that are not open yet.
     private var opening: [UInt64: Peer] = [:]
-    /// Those that knocked here and have not proven who they are.
+    /// Accepted connections whose peers have not authenticated yet.
     private var strangers: [UInt64: Peer] = [:]
     private var dialling: Set<NodeID> = []
     /// Why the last attempt to dial a manager failed, for people; forgotten when a channel to it opens.
@@ -44,13 +44,14 @@ package final class Links: LinkAuthority {
     private var diallingBulk: Set<NodeID> = []
     var gate = Gate()
     private var isStopped = false
-    /// What all channels held when they were last weighed.
+    /// The bytes that all channels held when they were last weighed.
     private var heldBytes = 0
-    /// And may hold; beyond it the worker who holds most goes, since a thousand who each keep within bounds are too many.
+    /// The limit of `heldBytes`, since the bounds of a thousand channels add up; beyond it the worker that holds the
+    /// most is disconnected.
     var mostHeldBytes = 1 << 30
 
     package static let dialTimeout = Duration.seconds(3)
-    /// Strangers at once, 512 bytes of each; a further one takes the place of the oldest, who had his time.
+    /// The limit on unauthenticated connections, which buffer 512 bytes each; a further one evicts the oldest.
     static let mostStrangers = 256
 
     package init(
@@ -77,7 +78,7 @@ package final class Links: LinkAuthority {
         strangers = [:]
     }
 
-    /// A connection came in at the listening port.
+    /// Handles a connection that arrived at the listening port.
     package func acceptConnection(_ connection: any Connection) {
         guard !isStopped, events?.isManager == true, gate.admitsConnection(connection.peer, at: environment.time.now)
         else {
@@ -99,7 +100,7 @@ package final class Links: LinkAuthority {
         }
     }
 
-    /// Dials a node, unless that is under way; the outcome is `opened`, or `failed`.
+    /// Dials a node; the outcome is `linkOpened` or `failed`. Fails at once if the node is already being dialled.
     package func dialNode(_ node: NodeID, _ address: String, failed: @escaping () -> Void = {}) {
         guard !isStopped, !dialling.contains(node), let target = SocketAddress(address) else { return failed() }
         dialling.insert(node)
@@ -119,7 +120,7 @@ package final class Links: LinkAuthority {
         }
     }
 
-    /// Dials one connection; `done` once, when it is open or will not be.
+    /// Dials one connection; calls `done` once, when it has opened or failed.
     private func dialConnection(
         _ node: NodeID, _ target: SocketAddress, isBulk: Bool = false, done: @escaping (Bool) -> Void
     ) {
@@ -150,7 +151,7 @@ package final class Links: LinkAuthority {
         }
     }
 
-    /// What became of a connection whose handshake did not finish.
+    /// Why a connection's handshake did not finish, for people.
     private static func refusal(by peer: Peer?) -> String {
         guard let failure = peer?.failure, failure != .cut else {
             return "closed the connection: it is not a manager of this cluster, or it does not accept this node"
@@ -173,12 +174,12 @@ package final class Links: LinkAuthority {
             events?.frameReceived(message, from: peer)
         }
         if peer.isBulk {
-            // Of a link alone: it has no life of its own.
+            // A bulk connection can't exist without its link's control connection.
             guard let control = peers[peer.node] else { return peer.closeChannel() }
             return control.adoptBulk(peer)
         }
         dialFailures[peer.node] = nil
-        // Of duplicates the newest authenticated one stays.
+        // Of two channels to one node, the newer one stays.
         let old = peers.updateValue(peer, forKey: peer.node)
         events?.linkOpened(peer)
         old?.closeChannel()
@@ -209,7 +210,7 @@ package final class Links: LinkAuthority {
         peers[peer.node]?.lostBulk(peer)
     }
 
-    /// Says in the log why a link ended.
+    /// Logs why a link ended.
     private func logLinkEnd(_ peer: Peer) {
         let sentence: String
         if let goodbye = peer.goodbye {
@@ -220,12 +221,12 @@ package final class Links: LinkAuthority {
             return
         }
         guard gate.isWorthLogging(sentence, of: peer.connection.peer, at: environment.time.now) else { return }
-        // Of strangers there are many at an open port.
+        // An open port attracts many unauthenticated peers, so they are not worth a warning.
         guard peer.certified != .none else { return logger.info(sentence, ["address": peer.address]) }
         logger.warning(sentence, ["node": peer.certified.description, "address": peer.address])
     }
 
-    /// A node's row is gone or another: its channel ends now, not at some expiry.
+    /// Applies a change of a node's row to its channel: without a row the channel closes now, not at some expiry.
     package func recheck(_ node: NodeID, otherwise reason: String = "this node was removed from the cluster") {
         guard let peer = peers[node], let row = events?.row(of: node) else {
             peers[node]?.closeChannel(Failure(.denied, reason))
@@ -235,7 +236,7 @@ package final class Links: LinkAuthority {
         peer.beside.peer?.role = row.role
     }
 
-    /// Holds every channel against the node table. A manager may have been admitted before this one had caught up.
+    /// Checks every channel against the node table. A manager may have been admitted before this one had caught up.
     package func recheckAll() {
         for node in peers.filter({ events?.row(of: $0.key)?.role != $0.value.role }).keys.sorted() {
             recheck(node, otherwise: "this cluster has no such node")

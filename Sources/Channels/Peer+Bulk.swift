@@ -3,26 +3,26 @@ import Model
 import Seams
 import Wire
 
-/// The second connection of a link, for snapshots and programs: consensus, sessions and requests never wait behind
-/// them. `proto/README.md` §2.5.
+/// The second connection of a link, for snapshots and streams to tasks: consensus, sessions and requests never wait
+/// behind them. `proto/README.md` §2.5.
 ///
 ///     none ──wanted──▶ dialled, or asked for by `DialBulk` ──opened──▶ open ──no stream for 30 s──▶ none
 ///                                    └──────refused, 5 s──────▶ none
 ///
-/// The end that dialled the link dials it, and closes it when it is idle. The other end begins no stream on one that
-/// has been idle for 20 s, since its dialler may be about to close it, but asks first. The dialler then keeps the
-/// connection and says so. It never dials while it has one, so no stream is lost to a newer connection.
+/// The end that dialled the link also dials the bulk connection, and closes it when it is idle. After 20 s of idleness
+/// the other end asks before it opens a stream, since the dialler may be about to close the connection. The dialler
+/// then keeps the connection and says so. It never dials while it has one, so no stream is lost to a newer connection.
 struct BulkConnection {
     fileprivate(set) var peer: Peer?
     /// In the bulk connection's own `Peer`: the control connection that it belongs to.
     fileprivate weak var control: Peer?
-    /// Who waits for it, while it is being opened.
+    /// The callbacks that wait for the connection to open.
     fileprivate var waiting: [(Port?) -> Void] = []
     fileprivate var timer: (any Timer)?
 }
 
 extension Peer {
-    /// For how many seconds a bulk connection is waited for.
+    /// How many seconds to wait for a bulk connection.
     private static let bulkSeconds = 5
 
     func wantBulk(_ done: @escaping (Port?) -> Void) {
@@ -32,7 +32,7 @@ extension Peer {
         if beside.waiting.count == 1 { askForBulk(secondsLeft: Self.bulkSeconds) }
     }
 
-    /// Asks once a second: a dialler may learn only from its own answer that its bulk connection is broken.
+    /// Asks once a second: a dialler may find out that its bulk connection is broken only when it answers on it.
     private func askForBulk(secondsLeft: Int) {
         guard secondsLeft > 0 else { return settleBulk(nil) }
         beside.timer = environment.time.after(.seconds(1)) { [weak self] in
@@ -41,7 +41,8 @@ extension Peer {
         if isDialler { authority?.dialBulk(beside: self) } else { sendFrame(.dialBulk, DialBulk().encoded()) }
     }
 
-    /// On a control connection `DialBulk` asks the dialler; on a bulk connection it answers that this one stays.
+    /// On a control connection `DialBulk` is a request to the dialler; on a bulk connection it confirms that the
+    /// connection stays open.
     func receivedDialBulk() {
         if isDialler, !isBulk {
             if let kept = beside.peer, kept.isOpen {
@@ -61,7 +62,7 @@ extension Peer {
         isOpen && (isDialler || multiplexer.idleTime(at: environment.time.now) < staleLimit)
     }
 
-    /// It opened; an older one that is still here has ended at its dialler.
+    /// Takes a bulk connection that has just opened; any older one has already ended at its dialler.
     func adoptBulk(_ peer: Peer) {
         let old = beside.peer
         beside.peer = peer
@@ -70,12 +71,12 @@ extension Peer {
         settleBulk(peer)
     }
 
-    /// It ended.
+    /// Forgets a bulk connection that has ended.
     func lostBulk(_ peer: Peer) {
         if beside.peer === peer { beside.peer = nil }
     }
 
-    /// Tells those who wait; `nil`: it could not be opened.
+    /// Passes the bulk connection to the waiting callbacks; `nil`: it could not be opened.
     func settleBulk(_ peer: Peer?) {
         beside.timer?.cancel()
         let waiting = beside.waiting
@@ -83,7 +84,7 @@ extension Peer {
         for done in waiting { done(peer) }
     }
 
-    /// The link ends, with all of it.
+    /// Closes the bulk connection, because its link ends.
     func closeBulk() {
         let peer = beside.peer
         beside.peer = nil

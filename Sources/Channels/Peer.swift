@@ -5,28 +5,29 @@ import Primitives
 import Seams
 import Wire
 
-/// What a link asks of the node that it belongs to: keys, and whether the peer may come in. On the loop, at once.
+/// The node behind a link, which supplies keys and decides whether a peer is admitted. Called on the loop; answers at
+/// once.
 package protocol LinkAuthority: AnyObject {
     var localKey: AgreementKey { get }
-    /// Whether this end is a worker, of whom only small frames are taken.
+    /// Whether this end is a worker, which may send only small frames.
     var isWorker: Bool { get }
-    /// The pre-shared key that a hello names, with what this end says of itself; `nil`: refused.
+    /// The pre-shared key that a hello names, and this end's handshake payload; `nil`: refused.
     func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)?
-    /// Whether the one that was dialled is who it must be.
+    /// Checks the identity of the dialled peer, and returns this end's handshake payload.
     func judgeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload
-    /// Whether the one that dialled may come in.
+    /// Checks whether the dialling peer may be admitted.
     func judgeInitiator(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError)
-    /// Whether this ephemeral key opens a link for the first time; remembered.
+    /// Whether this ephemeral key opens a link for the first time; remembers the key.
     func isFreshOpening(_ ephemeral: Bytes) -> Bool
-    /// A link's bulk connection is wanted, which this end must dial.
+    /// Dials a link's bulk connection, which is this end's job.
     func dialBulk(beside control: Peer)
-    /// Once a second: what the channel holds may have changed.
+    /// Recounts the bytes that a channel holds; called once a second.
     func weighChannel(_ peer: Peer)
 }
 
-/// A channel over a connection: handshake, records and frames, carried out.
+/// A channel over a connection: drives the handshake, records and frames.
 ///
-/// Over a unix socket there are neither handshake nor records, and the peer is known by its credentials.
+/// Over a unix socket there is no handshake and there are no records; the peer is known by its credentials.
 package final class Peer: Port, ConnectionEvents {
     let environment: any Environment
     let connection: any Connection
@@ -35,7 +36,7 @@ package final class Peer: Port, ConnectionEvents {
     var handshake: LinkHandshake?
     var hello: LinkHello?
     private(set) weak var authority: (any LinkAuthority)?
-    /// While a step of the handshake runs nothing is read, so that a stranger fills no memory.
+    /// Nothing is read while a handshake step runs, so that an unauthenticated peer can't fill memory.
     var isComputing = false {
         didSet { if isComputing { connection.pause() } else { connection.resume() } }
     }
@@ -43,11 +44,11 @@ package final class Peer: Port, ConnectionEvents {
     private var isFlushing = false
     private(set) var isClosed = false
     var keepalive: (any Timer)?
-    /// What it held when it was last weighed, in bytes.
+    /// The bytes that the channel held when it was last weighed.
     var weight = 0
-    /// A bulk connection without a stream for so long is closed by its dialler.
+    /// The dialler closes a bulk connection that has had no stream for this long.
     var idleLimit = Duration.seconds(30)
-    /// On a bulk connection without a stream for so long the other end begins none before it has asked the dialler.
+    /// After this long without a stream on a bulk connection, the other end asks the dialler before it opens one.
     var staleLimit = Duration.seconds(20)
     /// The bulk connection beside this one.
     var beside = BulkConnection()
@@ -55,22 +56,22 @@ package final class Peer: Port, ConnectionEvents {
     let isDialler: Bool
     /// Called once, when the handshake is done.
     var onOpen: (() -> Void)?
-    /// Why it ended, if by this end's judgement or before it opened.
+    /// Why the channel failed; `nil`: it has not failed, or it ended with a goodbye.
     private(set) var failure: LinkError?
-    /// Why the other end said goodbye, if it told.
+    /// The reason that the other end gave in its goodbye, if any.
     private(set) var goodbye: Failure?
-    /// Whose certificate it showed, let in or not.
+    /// The node whose certificate the peer presented, whether admitted or not.
     var certified = NodeID.none
-    /// What the handshake said of an enrolling joiner.
+    /// A joiner's enrolment request, from its handshake.
     var enrol: Enrol?
     var enrolledBy: LinkHello?
-    /// What the peer said of itself.
+    /// The parameters that the peer sent in its handshake.
     package var parameters = LinkParameters()
     package override var credentials: Credentials? { connection.credentials }
     package override var claimedMember: MemberID? { parameters.member }
     package var remoteAddress: SocketAddress { connection.peer }
 
-    /// How long a handshake may take in all, and its first 32 bytes, which a stranger needs nothing for.
+    /// The time limits for a whole handshake and for its hello: the first 32 bytes, which need no key.
     static let handshakeLimit = Duration.seconds(10)
     static let helloLimit = Duration.seconds(2)
 
@@ -141,7 +142,7 @@ package final class Peer: Port, ConnectionEvents {
         }
     }
 
-    /// Ends it without a word: somebody else needs its place.
+    /// Aborts the connection without a goodbye, to make room for another one.
     func evict() { failChannel(.refused) }
 
     package override var address: String { "\(connection.peer)" }
@@ -151,7 +152,7 @@ package final class Peer: Port, ConnectionEvents {
     package override var queuedBytes: Int { multiplexer.queuedBytes }
     package override var isBulk: Bool { hello?.wantsBulk == true }
     package override func openBulkPort(_ done: @escaping (Port?) -> Void) {
-        // A control socket has one connection for all.
+        // A control socket has one connection for everything.
         if hello == nil { done(self) } else { wantBulk(done) }
     }
     package override func openStream() -> UInt32 { multiplexer.openStream() }
@@ -237,7 +238,7 @@ extension Peer {
         guard !isClosed else { return }
         do throws(LinkError) {
             if let failure = multiplexer.failure { throw failure }
-            // What waits here consensus can pass; what was handed over it can't.
+            // Consensus frames can overtake what is queued here, but not what the connection already has.
             while connection.pendingBytes < Multiplexer.aheadBytes {
                 let pieces = multiplexer.takeFrames(Multiplexer.aheadBytes - connection.pendingBytes)
                 guard !pieces.isEmpty else { return }
@@ -259,7 +260,7 @@ extension Peer {
     func failChannel(_ error: LinkError) {
         guard !isClosed else { return }
         failure = error
-        // A stranger learns nothing; one that was let in may be told that it broke the framing.
+        // An unauthenticated peer learns nothing; an admitted one may be told that it broke the framing.
         if isOpen {
             switch error {
             case .malformed, .tooLarge:
@@ -283,7 +284,8 @@ extension Peer {
         onClosed = nil
         onMessage = nil
         onOpen = nil
-        // Never inside the call that found it out; until then it is kept, also if whoever had it has let it go.
+        // The handler never runs inside the call that noticed the end. The peer stays alive until then, even if its
+        // owner has released it.
         environment.time.atEndOfTurn { [self] in withExtendedLifetime(self) { closed?() } }
     }
 }

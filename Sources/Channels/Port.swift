@@ -7,29 +7,29 @@ import Wire
 
 /// One end of a channel that carries frames: over a connection (`Peer`), or inside this process (`LocalPort`).
 package class Port {
-    /// Numbered in this process, never again.
+    /// Unique in this process; never reused.
     package let number: UInt64
-    /// Who is at the other end; none on the control socket.
+    /// The node at the other end; `.none` on the control socket.
     package var node = NodeID.none
     package var role = Role.unspecified
-    /// Whether it carries snapshots and programs alone, beside another one to the same node.
+    /// Whether this is a bulk connection, which carries only snapshots and streams to tasks.
     package var isBulk: Bool { false }
     package var onMessage: ((FramedMessage) -> Void)?
-    /// The port is of no more use; called once.
+    /// Called once, when the port has closed.
     package var onClosed: (() -> Void)?
     package var isOpen = false
 
     private static nonisolated(unsafe) var last: UInt64 = 0
 
     init() {
-        // The loop's thread alone makes ports.
+        // Only the loop's thread creates ports.
         unsafe Self.last += 1
         number = unsafe Self.last
     }
 
-    /// Where the other end is, for people.
+    /// The address of the other end, for people.
     package var address: String { "" }
-    /// The same without a port, which is another one at each connection.
+    /// The address without its TCP port, which changes with each connection.
     package var host: String { address }
 
     /// The user at the other end of a control socket.
@@ -41,18 +41,18 @@ package class Port {
 
     package func openStream() -> UInt32 { preconditionFailure("a port without streams") }
     package func sendFrame(_ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], _ body: Bytes) {}
-    /// Data of a stream was taken: its sender may go on.
+    /// Returns credit for consumed data of a stream, so that its sender may continue.
     package func returnCredit(_ bytes: Int, of stream: UInt32) {}
     /// Data that waits for credit, in bytes.
     package func heldBytes(of stream: UInt32) -> Int { 0 }
     package var isFull: Bool { false }
     /// Bytes of all streams that the connection has not taken yet.
     package var queuedBytes: Int { 0 }
-    /// Whether large messages must wait: many at once would pass what a peer may leave unread, and end the channel.
+    /// Whether large messages must wait: many at once would exceed what a peer may leave unread, and end the channel.
     package var isCongested: Bool { queuedBytes >= Multiplexer.mostQueuedBytes / 4 }
     package func closeStream(_ stream: UInt32) {}
-    /// The port for snapshots and programs to the same node: this one, unless it has one for them or can get it.
-    /// `done` is called once, perhaps at once; `nil`: there is none to be had now.
+    /// Provides the port for snapshots and streams to tasks: the link's bulk connection, or this port if it carries
+    /// everything. `done` is called once, perhaps at once; `nil`: no port is available now.
     package func openBulkPort(_ done: @escaping (Port?) -> Void) { done(self) }
     /// Says goodbye and closes.
     package func closeChannel(_ failure: Failure? = nil) {}
@@ -89,7 +89,7 @@ package final class LocalPort: Port {
     private let advertised: String
     private weak var other: LocalPort?
     private var nextStream: UInt32
-    /// Data that the other end was given and has not taken, by stream.
+    /// The bytes that were sent and that the other end has not consumed yet, by stream.
     private var lent: [UInt32: Int] = [:]
 
     private init(_ environment: any Environment, isFirst: Bool, node: NodeID, address: String) {

@@ -157,7 +157,7 @@ extension ControlConnection {
     package func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags = [], _ body: Bytes) {
         guard isOpen, body.count <= Limits.messageBytes else {
             if type.isSecret { body.wipe() }
-            // Answered here as a daemon would, if so much could be sent to it.
+            // Answered here as a daemon would answer, if so large a request could be sent.
             let failure = Failure(
                 .invalid, "the request has \(body.count) bytes; at most \(Limits.messageBytes) are allowed",
                 try: "put large data into a config")

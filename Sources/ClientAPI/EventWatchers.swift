@@ -16,7 +16,7 @@ package struct EventWatchers {
 
     package enum Effect: Equatable {
         case reply(Reply, to: StreamAddress, isLast: Bool)
-        /// Asks for `wake` in a later turn, at this moment or after it.
+        /// Asks for `wake` in a later turn, at this moment or before it.
         case wakeAt(Moment)
     }
 
@@ -39,7 +39,7 @@ package struct EventWatchers {
     private static let replyBytes = 1 << 17
     /// Events for one watcher in one turn of the loop: a few milliseconds of work.
     private static let turnEvents = 1024
-    /// How often watchers are checked that do not read, or that stop at a given time.
+    /// The polling interval for watchers that do not read, or that stop at a given time.
     private static let pause = Duration.milliseconds(100)
 
     private var watchers: [Watcher] = []

@@ -31,11 +31,11 @@ struct OpenRequest {
     var state = State.waiting
     /// Each page of a list gets the whole timeout again.
     var deadline = Moment.zero
-    /// Whether another node sent it on.
+    /// Whether another node forwarded the request.
     var isForwarded = false
     /// How often a leader, or this manager as the leader, was given the request: each time it may have been executed.
     var attempts = 0
-    /// Why it waits; `nil`: for a leader.
+    /// Why the request waits; `nil`: for a leader.
     var reason: Failure?
     /// Whether this manager filled in `request.known`.
     var isKnownOwn = false

@@ -82,7 +82,7 @@ package struct RequestBook {
         case wakeAt(Moment)
     }
 
-    /// Requests that wait or are forwarded, of all connections together; one more is answered `busy`. A single
+    /// Requests that wait or are forwarded, of all connections together; one more gets `managerIsBusy`. A single
     /// connection's requests are bounded by its multiplexer.
     static let mostInFlight = 4096
     /// A forwarded request gives up quickly: the manager that forwarded it tries again.
@@ -96,7 +96,7 @@ package struct RequestBook {
     /// The IDs of requests that are in the log and not yet applied.
     var proposedIDs: Set<RequestID> = []
     var generator: any RandomNumberGenerator
-    /// The effects of the event that is being taken.
+    /// The effects of the current event.
     var effects: [Effect] = []
     private var lastNumber: Number = 0
     private var isStopped = false
@@ -153,7 +153,8 @@ extension RequestBook {
     }
 
     private func refusal(of request: Request, by origin: Origin) -> Failure? {
-        // A leaving manager whose vote is gone is a worker by its row, and still asks whether it may go.
+        // A leaving manager that has lost its vote is a worker according to its row, and still asks whether it may
+        // leave.
         if case .worker = origin, !request.isLeaving { return Failure(.denied, "only a manager may make that request") }
         if isStopped { return .managerStops }
         if waiting.count + forwards.count >= Self.mostInFlight { return .managerIsBusy }
@@ -176,7 +177,8 @@ extension RequestBook {
         // With an ID a change is executed once, also when this manager has to ask a second leader.
         if asked.request.isChange, asked.request.id == .none { asked.request.id = RequestID(random: &generator) }
         asked.request.digest = view.digest(of: asked.request)
-        // A client that has seen no index asks for the first time. Index 0 would look older than the store's memory.
+        // A client that has seen no index is making its first attempt. Index 0 would look older than the store's
+        // memory.
         asked.isKnownOwn = asked.request.known == .zero
         if asked.isKnownOwn { asked.request.known = store.index }
         asked.deadline = view.now + asked.request.effectiveTimeout
@@ -221,7 +223,7 @@ extension RequestBook {
         effects.append(.forward(asked.number, asked.request, over: channel))
     }
 
-    /// A manager that is no member any more hears from no leader, so it asks any manager whether it may leave.
+    /// A manager that is no longer a member hears from no leader, so it asks any manager whether it may leave.
     private mutating func fallbackLink(
         for request: Request, _ view: some RequestView
     ) -> (node: NodeID, channel: ChannelID)? {

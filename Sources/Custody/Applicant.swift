@@ -10,7 +10,7 @@ package struct Applicant {
     package let token: JoinSecret
     package let nodeKey: AgreementKey
     package let enrol: Enrol
-    /// Of a manager alone.
+    /// Only a manager has one.
     private let issuingSeed: SecretBox?
     private let logKey: SecretBox
 
@@ -32,7 +32,7 @@ package struct Applicant {
     /// Checks a manager's chain against the root in the token, before the node says anything about itself.
     ///
     /// - Returns: the node's own part of the handshake, with its request.
-    /// - Throws: `IdentityError` if the other end is no current manager of the token's cluster.
+    /// - Throws: `IdentityError` if the other end is not a current manager of the token's cluster.
     package func judgeManager(
         _ payload: ResponderPayload, key: PublicKey, at time: Timestamp
     ) throws(IdentityError) -> InitiatorPayload {

@@ -60,7 +60,7 @@ package struct Enrolment {
 
     /// Takes one event of the joiner on `channel`, and returns the next step for it.
     ///
-    /// Bug: `probed` or `applied` for a joiner that does not wait for it.
+    /// Bug: `probed` or `applied` for a joiner that is not waiting for that event.
     package mutating func step(
         _ event: Event, of channel: ChannelID, keys: ManagerKeys, _ view: some ManagerView
     ) -> Effect {
@@ -95,7 +95,7 @@ package struct Enrolment {
         try Self.checkLoopback(of: row, arrival, view)
         let joiner = Joiner(row: row, issuingKey: issuingKey, source: arrival.source)
         guard row.role == .manager else { return try proposeRow(of: joiner, on: channel, view) }
-        // A manager that nobody can dial would vote over its own links to this leader, and be missing when the others
+        // A manager that can't be dialled would vote over its own links to this leader, and be missing when the others
         // need it to elect the next one.
         guard let address = SocketAddress(row.address) else {
             throw Failure(.invalid, "\(row.address) is not a valid address", try: "--advertise-addr host:port")
@@ -167,7 +167,8 @@ extension Enrolment {
         return IssuingKey { ($0.nodeID, $0.certificate) = (row.id, certificate) }
     }
 
-    /// Of two managers with one address only one could be dialled. A host that has lost its state has no link any more.
+    /// Of two managers with one address, only one could be dialled. A host that has lost its state no longer has a
+    /// link.
     private static func checkAddressIsFree(_ address: String, _ view: some ManagerView) throws(Failure) {
         let store = view.store
         let other = store.memberRows.first { $0.role == .manager && $0.address == address && view.isReachable($0.id) }

@@ -7,9 +7,9 @@ import Seams
 import Store
 import Wire
 
-/// Draws the keys, identity and first command of a cluster's first manager.
+/// Generates the keys, identity and first command of a cluster's first manager.
 package enum Founding {
-    /// A new cluster with one node: all keys drawn here, nothing said to anybody.
+    /// Founds a cluster of one node: generates all its keys, and contacts no other node.
     package static func foundCluster(
         name: String, address: String, at now: Timestamp, from generator: inout SecureGenerator
     ) -> (NodeIdentity, Keyring) {
@@ -25,7 +25,7 @@ package enum Founding {
         return (identity, keyring)
     }
 
-    /// The first manager of a cluster that begins anew from `store`, as a node that there never was.
+    /// The first manager of a cluster that is refounded from `store`; it is a new node.
     package static func foundAnew(
         _ store: ReplicatedStore, cluster: ClusterKeyring, name: String, address: String, at now: Timestamp,
         from generator: inout SecureGenerator
@@ -48,7 +48,7 @@ package enum Founding {
         let (identity, defaults) = (keys.identity, ClusterSpec())
         var cluster = Cluster()
         cluster.id = identity.clusterID
-        // The defaults are written out, so that a later version with other ones does not change this cluster.
+        // The defaults are written out, so that a later version with other defaults does not change this cluster.
         cluster.spec = ClusterSpec {
             $0.name = "default"
             $0.taskHistory = UInt32(defaults.effectiveTaskHistory)
@@ -73,7 +73,7 @@ package enum Founding {
         return Bootstrap { ($0.cluster, $0.node) = (cluster, identity.row(keys.keyring, availability: availability)) }
     }
 
-    /// A node's own keys, and an identity that they are not certified in yet.
+    /// Generates a node's own keys, and an identity without certificates.
     private static func drawNodeKeys(
         for cluster: ClusterKeyring, of known: ClusterID?, from generator: inout SecureGenerator
     ) -> (NodeIdentity, Keyring) {
@@ -101,14 +101,15 @@ package enum Founding {
 }
 
 extension ClusterKeyring {
-    /// Whether a cluster can begin anew with these keys; what comes from outside may lack some.
+    /// Whether these keys suffice to refound a cluster; keys from outside, such as a backup's, may be incomplete.
     package var canFound: Bool {
         rootSeed?.count == 32 && linkKeys.key(of: linkEpoch) != nil && payloadKeys.key(of: payloadEpoch) != nil
     }
 }
 
 extension NodeIdentity {
-    /// Makes the node a first manager: a fresh incarnation, its keys certified by the cluster's root, and nobody else known.
+    /// Makes the node a first manager: it gets a fresh incarnation and certificates from the cluster's root, and knows
+    /// no other manager.
     ///
     /// Bug: a keyring without the keys of a manager.
     package mutating func certify(
@@ -136,7 +137,7 @@ extension NodeIdentity {
         managers = [own]
     }
 
-    /// The row of a first manager, as its identity and keys have it.
+    /// The row of a first manager, made from its identity and keys.
     package func row(_ keyring: Keyring, availability: Availability) -> Node {
         var node = Node()
         node.id = nodeID

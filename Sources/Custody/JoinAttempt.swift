@@ -9,7 +9,7 @@ package struct JoinAttempt {
     package enum Event {
         /// The first event, and the answer to `wakeAfter`.
         case wake
-        /// - Parameter isReset: the other end hung up at once, as a node does that is no manager.
+        /// - Parameter isReset: the other end hung up at once, as a node that is not a manager does.
         case dialFailed(String, isReset: Bool)
         case connected
         /// The other end has proved that it is a manager of the token's cluster.
@@ -145,7 +145,7 @@ package struct JoinAttempt {
                 ? "the manager's own address: a loopback address always means this host" : checkPort)
     }
 
-    /// The other end hung up before it proved its identity; it gives a stranger no reason.
+    /// The other end hung up before it proved its identity; it gives an unauthenticated peer no reason.
     private func tokenRefusal(by target: SocketAddress) -> Failure {
         Failure(
             .denied, "A valid join token is necessary to join this cluster",

@@ -3,7 +3,7 @@ import Store
 
 /// Decides when a manager dials each of the others that it has no link to.
 ///
-/// The lower node ID dials at once. The other end dials only when that does not happen.
+/// The manager with the lower node ID dials at once. The other one dials only if that does not happen.
 package struct ManagerDialler {
     private var dueAt: [NodeID: Moment] = [:]
 

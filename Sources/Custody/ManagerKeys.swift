@@ -5,7 +5,7 @@ import Primitives
 import Sealing
 import Wire
 
-/// What a manager can do with its keys; the store never sees any of it.
+/// A manager's keys and the operations on them; the store never sees the keys.
 package final class ManagerKeys {
     let identity: NodeIdentity
     private(set) var keyring: Keyring
@@ -23,7 +23,7 @@ package final class ManagerKeys {
 
     package var cluster: ClusterKeyring? { keyring.cluster }
 
-    /// The cluster's keys arrived: the keyring with them, to be written before anything is acknowledged.
+    /// Adds the cluster's keys and returns the keyring, which must be written before anything is acknowledged.
     package func adoptClusterKeys(_ cluster: ClusterKeyring) -> Keyring {
         keyring.cluster = cluster
         keyring.generation += 1
@@ -53,10 +53,10 @@ package final class ManagerKeys {
         return Root.digest(clusterID: identity.clusterID, rootKey: key)
     }
 
-    /// A token's envelope stands in the place of a secret named by the token's handle.
+    /// The secret ID to which a token's envelope is bound: the token's handle.
     static func place(of handle: Handle) -> SecretID { SecretID(high: handle.high, low: handle.low) }
 
-    /// The token that a handle names, opened once.
+    /// The token that a handle names; opened once, then cached.
     package func joinToken(_ handle: Handle, in cluster: Cluster?) -> JoinSecret? {
         guard let row = cluster?.tokens.first(where: { $0.handle == handle }) else {
             tokens[handle] = nil
@@ -87,7 +87,7 @@ package final class ManagerKeys {
         return row
     }
 
-    /// Seals a value for its place under the current payload key.
+    /// Seals a value for a secret ID under the current payload key.
     private func sealValue(
         _ value: SecretBox, _ secret: SecretID, from generator: inout SecureGenerator
     ) throws(Failure) -> Bytes {
@@ -95,13 +95,13 @@ package final class ManagerKeys {
         return sealer.sealValue(value, secret, from: &generator)
     }
 
-    /// What a job needs to seal values; `nil` before the cluster's keys arrived.
+    /// The keys that a job needs to seal values; `nil` until the cluster's keys arrive.
     package var sealer: Sealer? {
         guard let keys = keyring.cluster, let key = keys.payloadKeys.key(of: keys.payloadEpoch) else { return nil }
         return Sealer(clusterID: identity.clusterID, keys: keys, key: key, nodeKey: nodeKey)
     }
 
-    /// A digest that only managers can make, so that a request is bound to its content without showing it.
+    /// A digest that only managers can compute, so that a request is bound to its content without revealing it.
     package func digest(of request: Request) -> Bytes {
         guard let key = sealer?.key else { return Bytes() }
         let encoded = Request { $0.operation = request.operation }.encodedSecret()

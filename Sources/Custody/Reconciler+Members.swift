@@ -28,7 +28,7 @@ extension Reconciler {
             let isMember = members.contains(row.member)
             if Self.isReplaced(row, among: rows, view) {
                 if isMember { return .changeMembers(.remove(row.member)) }
-                // Its tasks are given up only when its lease is over.
+                // The node's tasks are given up only when its lease is over.
                 guard row.status?.state != .ready else { continue }
                 let remove = RemoveNode { ($0.id, $0.force) = (row.id, true) }
                 return .propose(.removeNode(remove), as: .replacedRow(row.id, address: row.address))
@@ -38,7 +38,7 @@ extension Reconciler {
         if let stray = members.members.first(where: { member in !rows.contains { $0.member == member } }) {
             return .changeMembers(.remove(stray))
         }
-        // A learner that is gone, or far behind, keeps no other one waiting.
+        // A learner that is gone, or far behind, does not hold up other learners.
         let ready = rows.first {
             $0.memberState == .voter && members.learners.contains($0.member) && view.isCaughtUp($0.member)
         }

@@ -4,9 +4,9 @@ import Raft
 import Store
 import Wire
 
-/// The leader's duties to nodes and members, held against the state.
+/// The leader's duties to nodes and members, derived from the state.
 ///
-/// At each tick it compares what is with what should be, and asks for the difference:
+/// At each tick the reconciler compares the actual state with the desired one, and asks for corrections:
 ///
 /// | This                      | follows this                                        |
 /// |---------------------------|-----------------------------------------------------|
@@ -111,7 +111,7 @@ package struct Reconciler {
         case .members, .ownAddress, .replacedRow: isChangingMembers = false
         case .approval(let node):
             approving.remove(node)
-            // The manager may hold other keys than the cluster's, so it is sent them again.
+            // The manager's keys may differ from the cluster's, so they are sent again.
             if isRefused { confirmedKeys[node] = nil }
         }
         return []

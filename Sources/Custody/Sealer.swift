@@ -12,7 +12,7 @@ package struct Sealer: Sendable {
     let nodeKey: AgreementKey
 
     /// - Parameter current: an envelope of the same secret; when it holds the same value, nothing is sealed.
-    /// - Returns: the envelope; empty: `current` will do.
+    /// - Returns: the envelope; empty: `current` already holds the value.
     package func sealValue(
         _ value: SecretBox, _ secret: SecretID, unless current: Bytes? = nil, from generator: inout SecureGenerator
     ) -> Bytes {
@@ -26,7 +26,7 @@ package struct Sealer: Sendable {
         }.encoded()
     }
 
-    /// The last of `older` that has the value, while `current` has another one.
+    /// The number of the last version in `older` that holds the value; `nil`: there is none, or `current` holds it.
     package func outdatedVersion(
         of value: SecretBox, _ secret: SecretID, among older: [SecretVersion], but current: Bytes?
     )

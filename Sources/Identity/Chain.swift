@@ -36,7 +36,7 @@ package struct Anchor: Equatable, Sendable {
 
     /// Checks a node's encoded certificate and its issuer's certificate; two signatures, 75 µs.
     ///
-    /// Expiry is reported in `isExpired`, not thrown. The node table decides on admission (`check(against:)`).
+    /// Expiry is reported in `isExpired`, not thrown. The node table decides on admission (`checkListed`).
     ///
     /// - Throws: `IdentityError.certificate` naming the check.
     package func checkChain(

@@ -1,21 +1,20 @@
 import Bytes
 import Model
 
-/// What stands before a manager's port: how many strangers may knock, in a while and at once, and which openings were
-/// seen before.
+/// Guards a manager's port: limits the rate and number of unauthenticated connections, and detects replayed openings.
 ///
-/// A bucket for each address, so that one of them can't keep the others out. A repeated opening is dropped before it
-/// costs an agreement: two generations are remembered, of half a minute or 8192 openings each.
+/// Each address has its own token bucket, so that one address can't keep the others out. A replayed opening is dropped
+/// before it costs a key agreement: two generations are remembered, of half a minute or 8192 openings each.
 package struct Gate {
-    /// Connections a second from one address, and how many at once.
+    /// Connections per second from one address, and the largest burst.
     static let rate = 50.0
     static let burst = 200.0
     static let mostAddresses = 4096
-    /// Handshakes under way from one address.
+    /// The limit on unfinished handshakes from one address.
     static let mostOpening = 64
     static let rememberedOpenings = 8192
     static let generation = Duration.seconds(30)
-    /// The same of the same address is logged no more often, and no more than so many such lines in that time.
+    /// A sentence about an address is logged at most once in this period, and at most `mostTold` such lines in all.
     static let tellEvery = Duration.seconds(60)
     static let mostTold = 32
 
@@ -33,7 +32,7 @@ package struct Gate {
 
     package init() {}
 
-    /// Whether a connection may begin; `handshakeEnded` says that it opened or ended.
+    /// Whether a connection may begin its handshake; if so, `handshakeEnded` must follow.
     package mutating func admitsConnection(_ address: SocketAddress, at now: Moment) -> Bool {
         guard case .tcp(let host, _) = address else { return true }
         if sources.count > Self.mostAddresses { sources = sources.filter { $0.value.opening > 0 } }
@@ -49,10 +48,10 @@ package struct Gate {
         return isAdmitted
     }
 
-    /// A connection that was admitted has opened, or ended.
+    /// Records that an admitted connection has opened, or closed before that.
     ///
-    /// - Parameter isKnown: it proved who it is. That costs its address nothing: behind one there may be a thousand nodes,
-    ///   which all come back at once when the leader changes.
+    /// - Parameter isKnown: the peer has authenticated, so its address gets the token back: a thousand nodes may share
+    ///   an address, and all reconnect at once when the leader changes.
     package mutating func handshakeEnded(_ address: SocketAddress, isKnown: Bool = false) {
         guard case .tcp(let host, _) = address, var source = sources[host], source.opening > 0 else { return }
         source.opening -= 1
@@ -72,7 +71,7 @@ package struct Gate {
         return current.insert(ephemeral.copied()).inserted
     }
 
-    /// Whether a sentence about an address is worth a line of the log: a node that is refused comes again at once.
+    /// Whether a sentence about an address is worth logging: a refused node tries again at once.
     package mutating func isWorthLogging(_ sentence: String, of address: SocketAddress, at now: Moment) -> Bool {
         if told.count >= Self.mostTold { told = told.filter { now - $0.value < Self.tellEvery } }
         guard told.count < Self.mostTold else { return false }

@@ -4,10 +4,10 @@ import Wire
 
 /// Frames of many streams over one channel: priorities, parts, credits and keepalive. A core without sockets.
 ///
-/// Bytes enter through `receive`, cut anywhere, and come out as whole messages. Messages enter through `send` and come
-/// out of `take` as bytes: consensus first, bulk last, each class in the order queued. A message larger than one frame
-/// travels in frames marked MORE, which the other end reassembles up to `Limits.messageBytes`. Streams of data
-/// (`FrameType.isStreamed`) stop at the credit that the receiver gave.
+/// Bytes enter through `receiveBytes`, cut anywhere, and come out as whole messages. Messages enter through
+/// `queueMessage` and come out of `takeFrames` as bytes: consensus first, bulk last, each class in the order queued. A
+/// message larger than one frame travels in frames marked MORE, which the other end reassembles up to
+/// `Limits.messageBytes`. Streams of data (`FrameType.isStreamed`) stop at the credit that the receiver gave.
 ///
 /// The end that opens a stream numbers it: odd from the dialler, even from the acceptor; 0 is the link itself.
 ///

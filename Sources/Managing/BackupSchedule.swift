@@ -8,12 +8,12 @@ import Store
 import Text
 import Wire
 
-/// Where a manager stores backups by itself, how often, and for whom: the daemon's flags.
+/// A manager's automatic backups, from the daemon's flags: where, how often, and for which recipient.
 package struct BackupPlan: Equatable, Sendable {
     package var directory: String
     package var every: Duration
     package var recipient: BackupRecipient
-    /// How many are kept, at least 1.
+    /// How many backups are kept, at least 1.
     package var keep: Int
 
     package init(directory: String, every: Duration, recipient: BackupRecipient, keep: Int) {
@@ -24,10 +24,10 @@ package struct BackupPlan: Equatable, Sendable {
     }
 }
 
-/// Stores a backup whenever the last one of this cluster in the folder is old enough, whichever manager stored it.
+/// Stores a backup whenever this cluster's latest backup in the folder is old enough, whichever manager stored it.
 ///
-/// A new one counts once it was read back; only then older ones go, so that the last good one always stays. What
-/// became of it is noted in the cluster, for everybody's `status`.
+/// A new backup counts once it was read back; only then are older ones removed, so the last good one always stays. The
+/// outcome is recorded in the cluster, for `status` on every manager.
 final class BackupSchedule {
     private unowned let manager: Manager
     private let plan: BackupPlan
@@ -36,16 +36,16 @@ final class BackupSchedule {
     /// Counts the outcomes so far; only the newest one is recorded in the cluster.
     private var outcomes = 0
     private var isStopped = false
-    /// Failures one after the other.
+    /// Consecutive failures.
     private var failures = 0
     private var againAt = Moment.zero
-    /// How often a backup that is due found no leader to ask, one after the other.
+    /// Consecutive attempts at a due backup that found no leader, or no complete state.
     private var missed = 0
 
-    /// How long after a failure it is tried again, unless backups are due more often; twice as long after each further one, up
-    /// to an hour: what does not fit takes all space for a while.
+    /// The delay after a failure, unless backups are due more often. It doubles with each further failure, up to an
+    /// hour: a backup that does not fit fills the disk for a while.
     private static let pause = Duration.seconds(300)
-    /// Seconds without a leader that are no failure: a cluster that starts, or whose leader is gone, needs some.
+    /// Seconds without a leader that do not count as a failure: a cluster needs time to start or to elect a leader.
     private static let patience = 60
     /// The wait before an outcome that the cluster did not record is sent again.
     private static let recordPause = Duration.seconds(10)
@@ -90,7 +90,7 @@ final class BackupSchedule {
             guard let self, !isStopped else { return }
             do throws(Failure) {
                 _ = try result.get()
-                // Backups that lack something would push out the whole ones.
+                // Incomplete backups would push out the complete ones.
                 guard manager.store.skippedSavingDuties(manager.environment.caution).isEmpty else {
                     throw Failure(.unavailable, "this manager skips part of the state after repeated crashes")
                 }
@@ -161,10 +161,10 @@ struct BackupFolder: Sendable {
     let files: any Files
     let path: String
     let keep: Int
-    /// What the names of this cluster's backups begin with.
+    /// The prefix of the names of this cluster's backups.
     let cluster: String
     let member: MemberID
-    /// A file that says where a backup was stored before.
+    /// The path of a file that records where the last backup was stored.
     let memory: String
 
     /// `CLUSTER-2026-12-17T181942Z-MEMBER.backup`: without colons, which some file systems refuse.
@@ -173,8 +173,8 @@ struct BackupFolder: Sendable {
         return "\(cluster)-\(Moments.timestamp(second).filter { $0 != ":" })-\(member).backup"
     }
 
-    /// When a file's backup was taken, by its name; `nil`: it is none that a manager of this cluster stored. Those from before
-    /// the cluster began anew are another one's: they may hold what was lost with that.
+    /// When a backup was taken, by its file name; `nil`: no manager of this cluster stored the file. Backups from
+    /// before a restore or recovery count as another cluster's: they may hold data that was lost then.
     private func backupTime(_ name: String) -> Timestamp? {
         guard name.hasPrefix("\(cluster)-") else { return nil }
         var stamp = Array(name.dropFirst(cluster.count + 1).prefix(18))
@@ -190,16 +190,17 @@ struct BackupFolder: Sendable {
 
     private var names: [String] { ((try? files.list(path)) ?? []).filter { backupTime($0) != nil } }
 
-    /// Those that go when there is one of `time`: the oldest. One from later than that was stored while a clock was
-    /// wrong, then or now, and is older, too. Those for another key stay: nobody has shown yet that the new one opens.
+    /// The oldest backups, to be removed once the backup of `time` exists. A backup dated later than that was stored
+    /// while a clock was wrong, then or now, and counts as older. Backups for another key stay: the new key is not yet
+    /// proven to open its backups.
     private func surplusBackups(at time: Timestamp, for recipient: BackupRecipient) -> [String] {
         let names = names.filter { isSealed($0, to: recipient) }
         let (later, earlier) = (names.filter { backupTime($0)! > time }, names.filter { backupTime($0)! <= time })
         return (later.sorted() + earlier.sorted()).dropLast(keep)
     }
 
-    /// How long it is until the last one is `every` old, of those that `recipient` can open. Who did not store that one waits
-    /// a little longer: of several managers, one goes on.
+    /// The time until the latest backup that `recipient` can open is `every` old. A manager that did not store that
+    /// backup waits a little longer, so that only one of several managers takes the next.
     func timeUntilDue(of every: Duration, for recipient: BackupRecipient, at now: Timestamp) -> Duration {
         let newest = names.sorted().last { backupTime($0)! <= now && isSealed($0, to: recipient) }
         guard let newest, let taken = backupTime(newest) else { return .zero }
@@ -208,7 +209,7 @@ struct BackupFolder: Sendable {
     }
 
     private func isSealed(_ name: String, to recipient: BackupRecipient) -> Bool {
-        // One that is protected from being written is taken for one of these.
+        // A write-protected backup can't be opened here, and is assumed to be sealed to this recipient.
         guard let file = try? files.open("\(path)/\(name)", create: false) else { return true }
         defer { file.close() }
         let head = (try? file.read(at: 0, count: BackupHeader.byteCount)) ?? Bytes()
@@ -217,11 +218,11 @@ struct BackupFolder: Sendable {
 
     struct Stored: Sendable {
         var path: String
-        /// Why one that should have gone could not be removed.
+        /// Why a surplus backup could not be removed.
         var surplus: String?
     }
 
-    /// Writes one, reads it back, and removes the oldest above `keep`, as far as that can be done.
+    /// Writes a backup, reads it back, and tries to remove the oldest ones beyond `keep`.
     func storeBackup(
         _ writer: BackupWriter, taken: Timestamp, for recipient: BackupRecipient
     ) throws(Failure) -> Stored {
@@ -250,8 +251,8 @@ struct BackupFolder: Sendable {
 
     private var place: Bytes { Bytes(utf8: "\(cluster) \(path)") }
 
-    /// Makes the folder, the first time. Later one that is not there, or is empty, is a disk that is not mounted: backups would
-    /// be stored beside what they are to outlive.
+    /// Creates the folder the first time. Later, a missing or empty folder means that its disk is not mounted: backups
+    /// would be stored next to the data that they must outlive.
     private func prepareFolder() throws(SystemError) {
         let isThere = try files.status(path) != nil
         let isEmpty = isThere ? try files.list(path).isEmpty : true

@@ -10,15 +10,15 @@ import Storage
 import Store
 import Wire
 
-/// What a backup is made from: the store at one index, taken at once, and the cluster's keys.
+/// The contents of a backup: the store at one index, captured at once, and the cluster's keys.
 struct BackupSource: Sendable {
     let head: BackupHead
-    /// What a careful manager leaves out of it; empty: nothing.
+    /// Names the services that a careful manager leaves out; empty: none.
     let warning: String
     private let saved: SavedStore
     private let keys: ClusterKeyring
 
-    /// - Throws: `Failure`: without a cluster, or without its keys yet.
+    /// - Throws: `Failure` if the manager lacks the cluster's state or keys, or the backup could not be restored.
     init(_ manager: Manager) throws(Failure) {
         guard manager.store.cluster != nil, let keys = manager.keys.cluster else {
             throw Failure(
@@ -41,7 +41,7 @@ struct BackupSource: Sendable {
         warning = names.isEmpty ? "" : "this backup lacks the services that the manager crashed on: \(names)"
     }
 
-    /// Off the loop.
+    /// Called off the loop.
     func makeWriter(for recipient: BackupRecipient, _ generator: SecureGenerator) throws(BackupError) -> BackupWriter {
         var generator = generator
         return try BackupWriter(saved, head: head, keys: keys, for: recipient, random: &generator)
@@ -49,7 +49,7 @@ struct BackupSource: Sendable {
 }
 
 extension Manager {
-    /// Backups that are sent at once: each holds what the store has changed since it began.
+    /// The limit on backups being sent at once: each retains the objects that have changed since it began.
     private static let mostBackups = 4
 
     /// Sends a client the cluster's state as it is now.
@@ -82,9 +82,9 @@ private final class BackupSender {
 
     /// Bytes that may wait for the client's credit.
     private static let ahead = 512 * 1024
-    /// A client that takes nothing for so long no longer keeps others from theirs.
+    /// A client that reads nothing for this long is dropped, so that other clients can get their backups.
     private static let patience = Duration.seconds(600)
-    /// How much waited when the client last took something, and when that was; `nil`: nothing has to wait.
+    /// The bytes that were queued when the client last read, and when that was; `nil`: the stream is not stalled.
     private var stalled: (bytes: Int, since: Moment)?
 
     init(
@@ -119,7 +119,7 @@ private final class BackupSender {
 
     private func sendNextPortion(_ writer: BackupWriter) {
         guard port.isOpen else {
-            // What the store has changed since is let go where that holds up nobody.
+            // The retained objects are freed off the loop.
             return environment.work.job({ writer.abandonBackup() }, done: done)
         }
         let held = port.heldBytes(of: stream)

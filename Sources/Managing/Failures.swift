@@ -4,11 +4,11 @@ import Raft
 import Segments
 
 extension Failure {
-    /// What is done with a manager that knows something else than its leader: it may be the last one that knows it.
+    /// The advice for a manager whose state contradicts its leader's: it may hold the last copy of some data.
     static let wayOfTwo =
         "copy this state directory in case a secret is missing later; then remove it and join this manager again"
 
-    /// A refusal of consensus, for a person.
+    /// Describes a refusal of consensus, for people.
     init(refusal: Consensus.Refusal) {
         switch refusal {
         case .notLeader: self = .notLeader
@@ -59,7 +59,7 @@ extension Failure {
         }
     }
 
-    /// What became of a log on disk, with the way out.
+    /// Describes an error of the log on disk, with advice.
     package init(logError: LogError, stateDirectory: String) {
         let recover = "conclaved recover --accept-data-loss --state-dir \(stateDirectory)"
         let way = """
@@ -69,7 +69,8 @@ extension Failure {
         switch logError {
         case .full: self.init(.unavailable, "the disk is full", try: "free some space on it")
         case .failed(let file, let code):
-            // Weather, such as a disk that is read-only for a while: the process ends, and the next one may be luckier.
+            // A transient fault, such as a disk that is read-only for a while: the process ends, and the next may
+            // succeed.
             self.init(
                 .unspecified, "\(file) could not be written or read", why: unsafe String(cString: strerror(code)),
                 try: code == EMFILE

@@ -12,7 +12,8 @@ import Wire
 // MARK: - Sessions and assignments
 
 extension Leading {
-    /// The values that one job seals, a few milliseconds of work: the processors share what one node waits for.
+    /// The number of values that one job seals, a few milliseconds of work: one node's values spread over all
+    /// processors.
     private static let sealedTogether = 16
 
     func sessionEvent(_ event: Dispatcher.Event, on port: Port) {

@@ -17,7 +17,7 @@ package final class Leading {
     let reconcilerEffects = EffectQueue<Reconciler.Effect>()
     private var planner: Planner
     private var pacer = PlanPacer()
-    /// The channels on which agents have spoken in this term.
+    /// The channels on which agents have sent messages in this term.
     var sessionPorts: [ChannelID: Port] = [:]
     private(set) var isStopped = false
     /// Whether a failure to found the cluster was logged; it is tried again twice a second.

@@ -2,7 +2,7 @@ import Bytes
 import Seams
 import Segments
 
-/// The log's folder over the system's files: what the log's writer thread calls. One thread at a time.
+/// The log's folder on the system's files, as the log's thread uses it. For one thread at a time.
 ///
 /// Files stay open between calls, since the log syncs the same one again and again.
 package final class LogFolder: SegmentFiles, @unchecked Sendable {
@@ -15,12 +15,12 @@ package final class LogFolder: SegmentFiles, @unchecked Sendable {
         self.folder = folder
     }
 
-    /// The same folder without the files that are open here: one that was removed or replaced meanwhile shows as such.
+    /// The same folder without its cached open files, so that a removed or replaced file is noticed.
     var reopened: LogFolder { LogFolder(files, folder) }
 
-    /// Makes the folder again, if somebody has removed it; an empty parent is a disk that is no longer mounted.
+    /// Recreates the folder if it was removed, unless its parent is empty: then the disk is no longer mounted.
     ///
-    /// - Throws: when it can't be made, as on a full disk; the next file would only say that it is missing.
+    /// - Throws: when the folder can't be created, as on a full disk; the next file would only be reported as missing.
     func recreateFolder() throws(LogError) {
         let parent = String(folder[..<(folder.lastIndex(of: "/") ?? folder.startIndex)])
         guard let names = try? files.list(parent), !names.isEmpty,

@@ -51,7 +51,7 @@ extension Manager {
 extension Manager {
     package func receiveReply(_ frame: FramedMessage, from port: Port) {
         let stream = port.streamAddress(frame.stream)
-        // Only the answer to a request of this manager's is worth decoding without a bound on its elements.
+        // Only the answer to this manager's own request is decoded without a bound on its elements.
         guard requests.awaitsReply(on: stream) else { return frame.wipeSecret() }
         guard let reply = try? Reply.decode(wiping: frame.body, elements: .max) else { return }
         stepRequests(.replied(reply, on: stream))

@@ -8,7 +8,7 @@ import Storage
 import Store
 
 extension Manager {
-    /// How the cluster is, as its leader sees it.
+    /// The cluster's status, as its leader sees it.
     package var clusterStatus: ClusterStatus {
         var status = ClusterStatus()
         let consensus = member.consensus
@@ -35,7 +35,7 @@ extension Manager {
         return status
     }
 
-    /// The same with what is this manager's own to say.
+    /// Adds this manager's own fields to a cluster's status.
     package func addingOwnStatus(to status: ClusterStatus) -> ClusterStatus {
         var status = status
         let consensus = member.consensus

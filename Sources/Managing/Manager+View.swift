@@ -15,7 +15,7 @@ extension Manager: RequestView {
 
     package var isLeading: Bool { leading != nil }
     package var leader: NodeID? { member.store.nodeID(of: member.leader) }
-    /// A manager that may not stand for election remembers a leader that is long gone.
+    /// A manager that may not stand for election can remember a leader that is long gone.
     package var isLed: Bool { leader != nil && member.consensus.hearsLeader }
     package var members: Configuration { member.consensus.configuration }
     package var hasRoom: Bool { member.consensus.hasRoom }

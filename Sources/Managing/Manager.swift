@@ -19,7 +19,7 @@ package protocol ManagerHost: AnyObject {
     func rememberManagers(_ managers: [ManagerAddress])
     /// Writes the keyring to the state directory, durably.
     func saveKeyring(_ keyring: Keyring) throws(SystemError)
-    /// Ends the process, which can't go on.
+    /// Ends the process, which can't continue.
     func haltProcess(_ failure: Failure)
 }
 
@@ -63,7 +63,7 @@ package final class Manager {
     private(set) var ports: [ChannelID: Port] = [:]
     /// The values of this turn that wait to be sealed.
     var unsealed: [(number: RequestBook.Number, plan: Gateway.Planned)] = []
-    /// Backups that clients are being sent.
+    /// The number of backups being sent to clients.
     var backupsUnderWay = 0
     private var schedule: BackupSchedule?
     /// Whether the keys in memory are also on disk.
@@ -72,12 +72,12 @@ package final class Manager {
     /// The store's time and last member when this manager began to lead; `nil`: it has had other members since.
     private var knownAlone: (time: Timestamp, lastMember: MemberID)?
 
-    /// How often duties are held against the state, and waiting requests are tried again.
+    /// How often the leader's duties are checked against the state, and waiting requests are retried.
     private static let tickInterval = Duration.milliseconds(100)
 
     /// Recovers the member from the state directory.
     ///
-    /// - Parameter backups: `nil`: this manager stores none by itself.
+    /// - Parameter backups: `nil`: this manager stores no automatic backups.
     /// - Throws: `Failure` of code `integrity` for a keyring or a log that can't be used.
     package init(
         environment: any Environment, logger: Logger, identity: NodeIdentity, keyring: Keyring, stateDirectory: String,
@@ -96,7 +96,7 @@ package final class Manager {
         guard keyring.logKeys.contains(where: { $0.key != nil }) else {
             throw Failure(.integrity, "the keyring has no log key")
         }
-        // A manager that knows no other one has nobody to wait for, also when its log no longer says so.
+        // A manager that knows no other manager waits for none, even if its log has lost the configuration.
         let knowsOthers = identity.managers.contains { $0.nodeID != identity.nodeID }
         member = try Member.open(
             environment: environment, logger: logger, identity: LogIdentity(identity), keys: LogKeys(keyring),
@@ -165,7 +165,7 @@ extension Manager {
     package func linkOpened(_ peer: Peer) {
         guard peer.role == .manager else { return }
         registerPort(peer)
-        // The other manager first learns how far its log once went: that exposes a start from an old copy.
+        // The other manager first learns how far its log once reached: that exposes a start from an old copy.
         if peer.parameters.member != .none { member.memberReached(peer.parameters.member) }
     }
 
@@ -191,7 +191,7 @@ extension Manager {
         haltProcess(Failure(missing: other.nodeID, fromCopy: stateDirectory))
     }
 
-    /// A member's link: by the node table, or, before that has the member, by the peer's own claim.
+    /// A member's link, found by the node table or, until the table has the member, by the peer's own claim.
     private func peer(of member: MemberID) -> Peer? {
         if let row = store.node(of: member) { return links.peers[row.id] }
         return links.managerPeers.first { $0.parameters.member == member }
@@ -227,7 +227,7 @@ extension Manager: MemberEvents {
         stepWatchers(.storeChanged)
     }
 
-    /// Entries that are applied again after a start, or are from before this node joined, are older than its own list.
+    /// Skips entries that are replayed after a start or predate this node's join: they are older than its own list.
     private func rememberManagers() {
         guard member.leader != .none, store.node(identity.nodeID) != nil else { return }
         host?.rememberManagers(store.managerAddresses)

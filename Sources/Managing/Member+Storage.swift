@@ -7,7 +7,7 @@ import Segments
 import Storage
 import Store
 
-// MARK: - What storage decides, carried out
+// MARK: - The effects of storage
 
 extension Member {
     func carryOut(_ effect: Persistence.Effect) {
@@ -69,7 +69,7 @@ extension Member {
 
     private func syncTail() {
         let writer = writer
-        // Only who votes can be counted on: who has left, or learns, may have nothing.
+        // Only voters can be counted on: a former member or a learner may have nothing.
         let configuration = consensus.configuration
         let others = consensus.known.filter { configuration.voters.isEmpty || configuration.isVoter($0.member) }
         let known = Dictionary(uniqueKeysWithValues: others.map { ($0.member, $0.position) })
@@ -83,7 +83,7 @@ extension Member {
         snapshotting.submit({ logError { () throws(LogError) in try SnapshotCopy.removeAll(files) } }, done: { _ in })
     }
 
-    /// Work on the log's thread that nobody waits for.
+    /// Runs work on the log's thread without waiting for it.
     private func runOnLogThread(_ work: @escaping @Sendable () throws(LogError) -> Void) {
         writing.submit(
             { logError(of: work) },
@@ -116,7 +116,7 @@ extension Member {
     // MARK: - Own snapshots
 
     private func takeSnapshot() {
-        // A snapshot replaces the log: it is whole, or there is none.
+        // A snapshot replaces the log, so an incomplete one is never taken.
         guard store.skippedSavingDuties(environment.caution).isEmpty, let mark = consensus.mark(at: store.index) else {
             return stepStorage(.notTaken)
         }
@@ -126,7 +126,7 @@ extension Member {
         writeSnapshot(writing)
     }
 
-    /// A portion at a time, so that what else there is to do with snapshots gets its turn.
+    /// Writes one portion at a time, so that other work on snapshots gets its turn.
     private func writeSnapshot(_ snapshot: SnapshotWriting) {
         snapshotting.submit(
             { [caution = environment.caution] in caution.during(Duty(.saving)) { snapshot.writeNextPortion() } },
@@ -141,7 +141,7 @@ extension Member {
                     logger.warning("no space for a snapshot; the log is not compacted yet")
                     stepStorage(.notTaken)
                 case .failed(.corrupt(let file, let offset)):
-                    // Nothing was given up for it yet: the log and the snapshot before it have all of it.
+                    // Nothing is lost: the log and the previous snapshot still hold all of the state.
                     logger.error(
                         "the data on disk differs from what was written; the log is not compacted yet",
                         ["file": file, "offset": "\(offset)"])
@@ -160,8 +160,8 @@ extension Member {
             })
     }
 
-    /// The snapshot before goes once this one is named. Where nobody else could send it, it is here twice by then; one that
-    /// can't even be copied is none.
+    /// The previous snapshot is removed once the log names this one. A lone member has no peer to send it a snapshot,
+    /// so it first makes a second copy; a snapshot that can't be read for copying counts as not taken.
     private func snapshotTaken(_ mark: LogMark) {
         guard persistence.isAlone, !persistence.isFull else { return stepStorage(.taken(mark)) }
         let name = SnapshotFile.name(mark)
@@ -177,7 +177,7 @@ extension Member {
     /// Copies the snapshot that the log names.
     private func copyNamed(_ name: String) {
         copySnapshot(SnapshotCopy(snapshots, of: name)) { [weak self] error in
-            // What can't be copied can't be loaded by the next start either.
+            // A snapshot that can't be read for copying can't be loaded at the next start either.
             guard let self, let error, error == .failed(file: name, code: FileError.unreadableCode),
                 let mark = persistence.named, SnapshotFile.name(mark) == name
             else { return }
@@ -185,7 +185,7 @@ extension Member {
         }
     }
 
-    /// - Parameter done: when there is a second file, or with why there is none.
+    /// - Parameter done: called with `nil` once the copy exists, or with the error.
     private func copySnapshot(_ copy: SnapshotCopy, done: @escaping (LogError?) -> Void) {
         snapshotting.submit(
             { () -> (isDone: Bool, error: LogError?) in
@@ -216,7 +216,7 @@ extension Member {
                 switch result {
                 case .success(.some): return scrubSnapshot(mark, source, upTo: offset + SnapshotWriting.portionBytes)
                 case .success(nil): break
-                // Too many open files, for one, say nothing of the snapshot.
+                // An error such as too many open files says nothing about the snapshot.
                 case .failure(.failed(_, let code)) where code != FileError.unreadableCode: break
                 case .failure(let error): foundUnreadable(mark, error)
                 }
@@ -257,7 +257,7 @@ extension Member {
     }
 }
 
-/// What `body` throws: for work on another thread, which tells its outcome as a value.
+/// The error that `body` throws, for work on another thread that returns its outcome as a value.
 func logError(of body: () throws(LogError) -> Void) -> LogError? {
     do throws(LogError) {
         try body()
@@ -267,15 +267,15 @@ func logError(of body: () throws(LogError) -> Void) -> LogError? {
     }
 }
 
-/// Something large, handed to another thread to be freed there.
+/// A large value, handed to another thread to be freed there.
 final class Discarded<Value>: @unchecked Sendable {
-    // The loop makes it, and one other thread takes it after that.
+    // Created on the loop, and then used by one other thread.
     private var value: Value?
     init(_ value: Value) { self.value = value }
     func free() { value = nil }
 }
 
-/// A snapshot on its way to the disk. Made on the loop, used on the snapshots' thread alone.
+/// A snapshot on its way to the disk. Created on the loop, used only on the snapshots' thread.
 private final class SnapshotWriting: @unchecked Sendable {
     enum Progress: Sendable {
         case more
@@ -291,7 +291,7 @@ private final class SnapshotWriting: @unchecked Sendable {
     private var store: SavedStore?
     private var writer: SnapshotWriter?
 
-    /// What is written before others get a turn.
+    /// The bytes that are written before other work gets a turn.
     static let portionBytes: UInt64 = 4 << 20
 
     init(
@@ -307,8 +307,8 @@ private final class SnapshotWriting: @unchecked Sendable {
     }
 
     func writeNextPortion() -> Progress {
-        // A state that nobody needs any more is freed here, not on the loop.
-        guard var saved = store.take() else { preconditionFailure("L5: a snapshot goes on behind its end") }
+        // A state that is no longer needed is freed here, not on the loop.
+        guard var saved = store.take() else { preconditionFailure("L5: a snapshot is written past its end") }
         do throws(LogError) {
             let writer = try openedWriter()
             let end = writer.count + Self.portionBytes

@@ -9,24 +9,24 @@ import Storage
 import Store
 import Wire
 
-/// What a member tells the manager that it is part of. On the loop.
+/// The events that a member reports to its manager. Called on the loop.
 package protocol MemberEvents: AnyObject {
-    /// Goes out to another member; may be lost.
+    /// Sends a message to another member; it may be lost.
     func sendRaftMessage(_ message: RaftMessage)
     /// An entry was applied.
     func entryApplied(_ applied: Applied)
     /// The store was replaced by a snapshot.
     func storeRestored()
     func roleChanged(_ role: Consensus.Role, _ term: Term, leader: MemberID)
-    /// What carries snapshots to another member, when it is there; `nil`: it can't be reached.
+    /// Provides the channel for snapshots to another member, once it is open; `nil`: the member can't be reached.
     func openSnapshotChannel(to member: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void)
-    /// The member can't go on: the process ends with these words.
+    /// Ends the process with this failure, because the member can't continue.
     func haltProcess(_ failure: Failure)
 }
 
-/// A manager's part in consensus, carried out: the cores of consensus and of storage, their threads, the store.
+/// Drives a manager's part in consensus: the cores of consensus and storage, their threads, and the store.
 ///
-/// Effects are carried out in order and never inside each other: what they cause is queued.
+/// Effects are carried out in order and never nested: the events that they cause are queued.
 package final class Member {
     package private(set) var consensus: Consensus
     package private(set) var persistence: Persistence
@@ -42,33 +42,33 @@ package final class Member {
     let writer: LogWriter
     let writing: any SerialWorker
     let snapshots: LogFolder
-    /// For what a person is told of it.
+    /// Used only in messages for people.
     let stateDirectory: String
     let snapshotting: any SerialWorker
 
-    /// Events that consensus took so far: while there is no other, it has not changed.
+    /// The number of events that consensus has taken; while it stays the same, consensus has not changed.
     package private(set) var steps: UInt64 = 0
     private var queue: [Consensus.Event] = []
     private var isStepping = false
     private var isTurnEnding = false
     private(set) var isStopped = false
 
-    /// What storage decided and is still to be carried out.
+    /// The effects of storage that are still to be carried out.
     private var storageEffects: [Persistence.Effect] = []
     private var isStoring = false
 
     private var nextContext: UInt64 = 1
     private var proposed: [UInt64: (Result<Applied, Failure>) -> Void] = [:]
-    /// What this leader has in its log, by index, until an entry of that index is applied: perhaps another leader's.
+    /// This leader's proposals in the log, by index, until an entry of that index is applied: perhaps another leader's.
     private var waiting: [UInt64: (term: Term, done: (Result<Applied, Failure>) -> Void)] = [:]
-    /// The place of the snapshot that each was last said to be sent.
+    /// The index of the last snapshot whose sending to each member was logged.
     private var snapshotsTold: [MemberID: Index] = [:]
     private var reads: [UInt64: (Result<Index, Failure>) -> Void] = [:]
     private var changes: [UInt64: (Result<Index, Failure>) -> Void] = [:]
 
     package private(set) lazy var transfers = SnapshotTransfers(self)
     var hashes: [(index: Index, hash: UInt64)] = []
-    /// What the log took on this disk after the last write: whole segments.
+    /// The log's size on disk after the last write, in whole segments.
     var logBytes: UInt64 = 0
 
     /// How often consensus ticks.
@@ -77,13 +77,13 @@ package final class Member {
     static let keptHashes = 1024
     /// Writes that may wait for the disk; far above what the core's own bounds allow.
     static let writesBound = 4096
-    /// Pieces of work on snapshots that may wait.
+    /// Jobs on snapshots that may be queued.
     static let snapshotsBound = 2 * SnapshotTransfers.mostPortions
 
     /// Recovers a member from its folders; synchronous, at the start of the process or of the membership.
     ///
-    /// - Parameter hasBegun: whether it was opened before.
-    /// - Throws: `Failure` of code `integrity` for a log that can't be used, with the file and the way out.
+    /// - Parameter hasBegun: whether the log was opened before.
+    /// - Throws: `Failure` of code `integrity` for a log that can't be used, with the file and advice.
     package static func open(
         environment: any Environment, logger: Logger, identity: LogIdentity, keys: LogKeys, stateDirectory: String,
         founding: Configuration?, hasBegun: Bool = false, segmentBytes: Int = LogLimits.segmentBytes
@@ -95,7 +95,7 @@ package final class Member {
                 log, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: segmentBytes,
                 founding: founding, hasBegun: hasBegun, random: { environment.makeGenerator() })
             if !hasBegun, recovered.log.configuration == nil, recovered.log.snapshot == nil {
-                // The first record is durable before anything else is: from then on a log without any has lost it.
+                // The first record is durable before anything else: from then on, an empty log means lost data.
                 try recovered.writer.append(
                     LogBatch(hardState: recovered.log.hardState(of: identity.member), configuration: founding))
             }
@@ -146,7 +146,7 @@ package final class Member {
         }
     }
 
-    /// How long a leader waits after a snapshot that a follower could not take in.
+    /// How long a leader waits after a failed transfer of a snapshot.
     static let pauseAfterTransfer = Duration.seconds(1)
 
     /// Begins to tick.
@@ -164,7 +164,7 @@ package final class Member {
         }
     }
 
-    /// Stops; `done` when the log's thread has finished what was queued.
+    /// Stops the member; calls `done` when the log's thread has finished its queue.
     package func stopMember(_ done: @escaping () -> Void) {
         stepStorage(.closing)
         isStopped = true
@@ -174,7 +174,7 @@ package final class Member {
     }
 
     private func failPending(all failure: Failure) {
-        // In the order in which they were asked, so that a run can be repeated.
+        // In the order of the requests, so that a run can be repeated.
         let all = (proposed, waiting, reads, changes)
         proposed = [:]
         waiting = [:]
@@ -187,19 +187,19 @@ package final class Member {
     }
 }
 
-// MARK: - What is asked of it
+// MARK: - Requests
 
 extension Member {
     var leader: MemberID { consensus.leader }
 
-    /// Proposes a command; `done` when it is applied here, or can't be known to be.
+    /// Proposes a command; calls `done` when it is applied here, is refused, or its outcome can't be known.
     package func proposeEntry(
         _ proposal: Proposal, sealed: Bytes = Bytes(), done: @escaping (Result<Applied, Failure>) -> Void
     ) {
         var proposal = proposal
         proposal.footprintBytes = StoreLimits.footprintBytes
         let body = proposal.encoded()
-        // What is in the log must be applied by every manager, and at every start.
+        // Every manager must be able to apply every entry of the log, at every start.
         guard ReplicatedStore.canRead(proposal: body) else {
             return done(.failure(Failure(.invalid, "the request can't be stored: it could not be decoded again")))
         }
@@ -210,7 +210,7 @@ extension Member {
         step(.propose(offer))
     }
 
-    /// Calls `done` once this store has applied all that was committed when it was asked.
+    /// Calls `done` once this store has applied everything that was committed at the time of the call.
     package func readIndex(_ done: @escaping (Result<Index, Failure>) -> Void) {
         let context = nextContext
         nextContext += 1
@@ -258,7 +258,7 @@ extension Member {
         isStepping = false
     }
 
-    /// Tells storage what happened.
+    /// Passes an event to storage, and carries out its effects.
     func stepStorage(_ event: Persistence.Event) {
         guard !isStopped else { return }
         persistence.step(event, &storageEffects)
@@ -297,7 +297,8 @@ extension Member {
         }
     }
 
-    /// Whether the next leader has it is unknown: who asked asks there, under the same request ID.
+    /// Fails the waiting proposals. The next leader may or may not have them, so callers retry there with the same
+    /// request ID.
     private func giveUpWaiting() {
         let all = waiting
         waiting = [:]
@@ -321,7 +322,7 @@ extension Member {
             }
             events?.entryApplied(applied)
             if let (term, done) = waiting.removeValue(forKey: entry.index.rawValue) {
-                // Another leader's entry may have taken the place of this one's before this one knew of it.
+                // Another leader's entry may have replaced the proposal before this member learned of that leader.
                 done(term == entry.term ? .success(applied) : .failure(Self.deposed))
             }
         }
@@ -333,8 +334,8 @@ extension Member {
         stepStorage(.applied(last, bytes: bytes, weight: store.savedBytes))
     }
 
-    /// Streams the newest snapshot to a follower. Which one that is, and whether this member leads still, is known only when
-    /// the channel is open: meanwhile an older one may have gone.
+    /// Streams the newest snapshot to a follower. The snapshot is chosen, and leadership checked, only once the channel
+    /// is open: an older snapshot may be removed meanwhile.
     private func sendSnapshot(to member: MemberID) {
         guard let events else { return snapshotSent(to: member, nil) }
         events.openSnapshotChannel(to: member) { [weak self] channel in
@@ -342,7 +343,7 @@ extension Member {
             guard let channel, !isStopped, consensus.isLeader, let mark = persistence.named else {
                 return snapshotSent(to: member, nil)
             }
-            // To one that can't take it in it is offered every second.
+            // Logged once: a follower that can't store the snapshot is offered it every second.
             if snapshotsTold.updateValue(mark.index, forKey: member) != mark.index {
                 logger.info("sending a snapshot", ["to": "\(member)", "index": "\(mark.index)"])
             }
@@ -352,7 +353,7 @@ extension Member {
         }
     }
 
-    /// A transfer ended, and the follower has all through the index, or `nil`: it is offered another one, a little later.
+    /// Ends a transfer. The follower has everything through `index`; `nil`: it gets another offer a little later.
     private func snapshotSent(to member: MemberID, _ index: Index?) {
         if let index { return step(.snapshotSent(to: member, index: index)) }
         environment.time.after(Self.pauseAfterTransfer) { [weak self] in

@@ -13,7 +13,7 @@ final class SnapshotReceiver: @unchecked Sendable {
     private let keys: LogKeys
     private let random: SecureGenerator
     private var writer: SnapshotWriter?
-    /// The state that it holds; there with the last portion.
+    /// The snapshot's state; set with the last portion.
     private(set) var store: ReplicatedStore?
 
     init(_ mark: SnapshotMark, files: LogFolder, identity: LogIdentity, keys: LogKeys, random: SecureGenerator) {
@@ -24,7 +24,7 @@ final class SnapshotReceiver: @unchecked Sendable {
         self.random = random
     }
 
-    /// Takes in a portion; with the last one the snapshot's mark.
+    /// Appends a portion; returns the snapshot's mark after the last one.
     func appendChunk(_ chunk: SnapshotChunk) -> Result<LogMark?, LogError> {
         do throws(LogError) {
             let writer = try openedWriter()

@@ -5,7 +5,7 @@ import Seams
 import Segments
 import Wire
 
-/// Streams one snapshot to one follower, a few portions ahead of its credit, and waits for what became of it.
+/// Streams one snapshot to one follower, a few portions ahead of its credit, and waits for the outcome.
 ///
 ///     offered ──answered with an offset──▶ sending ──last portion──▶ waiting ──answered──▶ done
 final class SnapshotSender {
@@ -23,7 +23,7 @@ final class SnapshotSender {
 
     /// Bytes that may wait for the follower's credit.
     static let ahead = 512 * 1024
-    /// After this long without an answer to the offer it is given up.
+    /// An offer without an answer is abandoned after this long.
     static let answerTimeout = Duration.seconds(10)
 
     init(
@@ -42,7 +42,7 @@ final class SnapshotSender {
 
     /// - Parameters:
     ///   - unreadable: the snapshot's own file is damaged.
-    ///   - done: called once, with whether the follower has all that the snapshot covers.
+    ///   - done: called once, with whether the follower has everything that the snapshot covers.
     func offerSnapshot(unreadable: @escaping (LogError) -> Void, _ done: @escaping (Bool) -> Void) {
         self.done = done
         self.unreadable = unreadable
@@ -65,10 +65,11 @@ final class SnapshotSender {
 
     func channelLost() { finishTransfer(false) }
 
-    /// The follower is told: it would wait for the rest, and meanwhile take no snapshot of its own and not stand for election.
+    /// Tells the follower, which would otherwise wait for the rest, and meanwhile neither take a snapshot nor stand for
+    /// election.
     private func abandonTransfer(_ why: String) {
         guard done != nil else { return }
-        // First: what waits for credit would be ahead of the word.
+        // The stream is closed first, or data that waits for credit would delay the failure.
         finishTransfer(false)
         port.sendFailure(Failure(.unavailable, why), stream: stream)
     }
@@ -102,7 +103,7 @@ final class SnapshotSender {
         chunk.data = portion ?? Bytes()
         chunk.last = portion == nil
         port.sendFrame(.snapshotChunk, stream: stream, flags: [], chunk.encoded())
-        // The follower says when it has loaded it.
+        // After the last chunk, the follower answers once it has loaded the snapshot.
         if !chunk.last { sendNextPortion(from: offset + UInt64(chunk.data.count)) }
     }
 
@@ -114,7 +115,7 @@ final class SnapshotSender {
     }
 }
 
-/// A snapshot's canonical stream from any place on. On the snapshots' thread alone.
+/// Reads a snapshot's canonical stream from any offset. Used only on the snapshots' thread.
 final class SnapshotSource: @unchecked Sendable {
     private let makeReader: @Sendable () throws(LogError) -> SnapshotReader
     private var reader: SnapshotReader?
@@ -130,7 +131,7 @@ final class SnapshotSource: @unchecked Sendable {
         return reader
     }
 
-    /// The next portion that begins at `offset` or, after a cut, holds it; `nil`: the stream ends there.
+    /// The next portion, cut to begin at `offset` if it starts earlier; `nil`: the stream ends there.
     func nextPortion(from offset: UInt64) throws(LogError) -> Bytes? {
         let reader = try openedReader()
         while let portion = try reader.nextPortion() {

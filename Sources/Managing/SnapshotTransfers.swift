@@ -10,9 +10,9 @@ import Storage
 import Store
 import Wire
 
-/// What carries the streams of snapshots to another manager: its bulk connection.
+/// The channel that carries snapshots to another manager: its bulk connection.
 package protocol SnapshotChannel: AnyObject {
-    /// Numbered in this process, never again.
+    /// Unique in this process; never reused.
     var number: UInt64 { get }
     var isOpen: Bool { get }
     /// Whether its other end leaves too much unread.
@@ -35,7 +35,7 @@ extension SnapshotChannel {
 
 /// The streams of snapshots between this manager and others: those that it sends, and the one that arrives.
 ///
-/// Storage decides what is taken; this carries it out. `proto/README.md` §3.1, types 17 to 19.
+/// Storage decides which offer is accepted; this class carries that out. `proto/README.md` §3.1, types 17 to 19.
 package final class SnapshotTransfers {
     /// A stream, by its port and number.
     private struct Key: Hashable {
@@ -53,21 +53,22 @@ package final class SnapshotTransfers {
     private var offers: [UInt64: Offer] = [:]
     private var numbers: [Key: UInt64] = [:]
     private var lastOffer: UInt64 = 0
-    /// What came so far; on the snapshots' thread but for its making.
+    /// The snapshot received so far; created on the loop, used on the snapshots' thread.
     private var receiver: SnapshotReceiver?
-    /// The state that came, until consensus installs it.
+    /// The received state, until consensus installs it.
     private var store: ReplicatedStore?
-    /// The portion that storage is being asked about, and who is told when it is taken in.
+    /// The portion that storage is deciding on, and the callback for when it is consumed.
     private var portion: (chunk: SnapshotChunk, consumed: () -> Void)?
 
-    /// How many portions of one snapshot may wait: all that its sender has credit for, unless it cuts them into crumbs.
+    /// How many portions of one snapshot may be queued: enough for the sender's whole credit, unless its chunks are
+    /// tiny.
     static let mostPortions = 512
 
     init(_ member: Member) { self.member = member }
 
     // MARK: - Sending
 
-    /// Sends the newest snapshot to a follower; `done` with whether the follower has it, when that is known.
+    /// Sends the newest snapshot to a follower; calls `done` with whether the follower has it, once that is known.
     package func sendSnapshot(
         _ mark: LogMark, term: Term, over port: any SnapshotChannel, done: @escaping (Bool) -> Void
     ) {
@@ -90,7 +91,7 @@ package final class SnapshotTransfers {
 
     package func receiveAnswer(_ answer: SnapshotAnswer, _ port: any SnapshotChannel, _ stream: UInt32) {
         if let sender = senders[Key(port: port.number, stream: stream)] { return sender.offerAnswered(answer) }
-        // It waits for what was given up meanwhile.
+        // The follower may be waiting for a transfer that was abandoned meanwhile.
         guard answer.outcome == .unspecified else { return }
         port.sendFailure(Failure(.unavailable, "the snapshot is no longer being sent"), stream: stream)
     }
@@ -107,7 +108,7 @@ package final class SnapshotTransfers {
         member.stepStorage(.offered(mark, offer: lastOffer, from: from, term: offer.term))
     }
 
-    /// A portion came; `consumed` is called when it may be forgotten, so that its sender goes on.
+    /// Handles a portion; calls `consumed` when it is no longer needed, so that its sender continues.
     package func receiveChunk(
         _ chunk: SnapshotChunk, _ port: any SnapshotChannel, _ stream: UInt32, consumed: @escaping () -> Void
     ) {
@@ -120,12 +121,12 @@ package final class SnapshotTransfers {
         portion = (chunk, consumed)
         member.stepStorage(
             .portion(offer: offer, offset: chunk.offset, count: chunk.data.count, isLast: chunk.last))
-        // One that nobody asked for, or of a stream that was given up.
+        // A portion that storage did not take was unsolicited, or belongs to an abandoned stream.
         portion?.consumed()
         portion = nil
     }
 
-    /// The stream, or all of the port's, ended.
+    /// Ends the transfer on `stream`, or without a stream all transfers of the port.
     package func streamsClosed(_ port: any SnapshotChannel, stream: UInt32? = nil) {
         for key in senders.keys.filter({ $0.port == port.number && (stream ?? $0.stream) == $0.stream }) {
             senders[key]?.channelLost()
@@ -138,7 +139,7 @@ package final class SnapshotTransfers {
         }
     }
 
-    // MARK: - What storage decides
+    // MARK: - The effects of storage
 
     func acceptOffer(_ offer: UInt64, _ offset: UInt64, isNew: Bool) {
         if isNew { receiver = nil }
@@ -199,7 +200,7 @@ package final class SnapshotTransfers {
             }, done: {})
     }
 
-    /// The state that came, for consensus to install.
+    /// Takes the received state, for consensus to install.
     func takeStore() -> ReplicatedStore? {
         defer { store = nil }
         return store

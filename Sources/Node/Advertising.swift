@@ -2,7 +2,7 @@ import Model
 import Seams
 import Store
 
-/// Chooses the address at which other nodes reach this one, and says what is doubtful about it.
+/// Chooses the address at which other nodes reach this one, and warns if it is doubtful.
 ///
 /// In this order: the address or interface that was asked for; the address that the daemon listens on; the host's only
 /// address; the one of several that its routes use.
@@ -10,20 +10,20 @@ struct Advertising {
     struct Choice: Equatable {
         /// `host:port`.
         var address: String
-        /// For the person who asked; empty: nothing is doubtful.
+        /// A warning for the user; empty: nothing is doubtful.
         var warning = ""
     }
 
     /// Where the daemon listens; `0.0.0.0` or `::` for every address.
     var listenHost: String
     var listenPort: UInt16
-    /// As `Network.addresses` lists them.
+    /// This host's addresses, as `Network.addresses` lists them.
     var own: [HostAddress]
     /// This host's address on the route to the cluster, or on the default route; `nil`: there is no route.
     var routed: String?
 
     /// - Parameter wish: `host`, `host:port`, an interface's name in the place of `host`, or empty.
-    /// - Throws: `invalid` for an address that nobody could dial, or when there is none to choose.
+    /// - Throws: `invalid` for an address that can't be dialled, or when there is none to choose.
     func chooseAddress(_ wish: String) throws(Failure) -> Choice {
         if !wish.isEmpty { return try checkWish(wish) }
         guard SocketAddress.isWildcard(listenHost) else { return Choice(address: endpoint(listenHost)) }
@@ -64,7 +64,7 @@ struct Advertising {
         return Choice(address: "\(address)", warning: address.isLoopback ? "" : addressWarning(host, port))
     }
 
-    /// Such an address is right behind a forwarded port, and else a mistake.
+    /// Warns of an address that the daemon may not serve: correct behind a forwarded port, and otherwise a mistake.
     private func addressWarning(_ host: String, _ port: UInt16) -> String {
         let isNumeric = IPAddress(endpoint: host) != nil
         guard isNumeric || host.contains(".") else {
@@ -83,7 +83,7 @@ struct Advertising {
             + "other hosts can reach it there only if that address is forwarded to \(endpoint(listenHost))"
     }
 
-    /// A daemon that listens on 0.0.0.0 is not reached by IPv6.
+    /// A daemon that listens on 0.0.0.0 can't be reached over IPv6.
     private var usable: [HostAddress] { own.filter { listenHost != "0.0.0.0" || !$0.address.contains(":") } }
 
     private func endpoint(_ host: String) -> String { "\(SocketAddress.tcp(host: host, port: listenPort))" }

@@ -11,10 +11,10 @@ import Seams
 import Store
 import Wire
 
-// MARK: - Coming in and going out
+// MARK: - Entering and leaving a cluster
 
 extension Daemon {
-    /// Why this node can't enter a cluster; it is not outside of one.
+    /// Why this node can't enter a cluster, in any phase but `outside`.
     private var obstacle: Failure {
         if case .entering = phase {
             return Failure(
@@ -29,7 +29,7 @@ extension Daemon {
                 : "\"conclave status\". Leaving would erase this manager's copy of the cluster's state")
     }
 
-    /// How this manager goes on alone; the lock of its state directory must be free for it.
+    /// The advice on how this manager can continue alone; recovery needs the lock of its state directory.
     private var recovery: String {
         "stop conclaved, then conclaved recover --force-new-cluster --state-dir \(state.path)"
     }
@@ -40,14 +40,15 @@ extension Daemon {
             try: "wait until \"conclave status\" shows that it has left")
     }
 
-    /// What this node is called: as asked, or as flagged.
+    /// This node's name: from the request, or else from the daemon's flag.
     private func nodeName(_ wish: String) throws(Failure) -> String {
         let name = wish.isEmpty ? settings.name : wish
         try Admission.checkNodeName(name: name)
         return name
     }
 
-    /// Where others reach this node: as asked, as flagged, or by `Advertising`.
+    /// The address at which other nodes reach this one: from the request, from the daemon's flag, or chosen by
+    /// `Advertising`.
     ///
     /// - Parameter manager: the address that the node joins at; its route decides between several addresses.
     func advertised(_ wish: String, toward manager: String? = nil) throws(Failure) -> Advertising.Choice {
@@ -119,7 +120,7 @@ extension Daemon {
         }
     }
 
-    /// The reply waits for the first command to be applied: only then is the cluster there.
+    /// The reply waits for the first command to be applied: only then does the cluster exist.
     private func awaitCluster(until deadline: Moment, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         guard let manager = currentManager else {
             return done(.failure(Failure(.unspecified, "the node stopped while the cluster was being created")))
@@ -142,7 +143,7 @@ extension Daemon {
         environment.time.after(.milliseconds(5)) { [weak self] in self?.awaitCluster(until: deadline, done) }
     }
 
-    /// Begins a cluster from the backup that follows on the same stream.
+    /// Restores a cluster from the backup that follows on the same stream.
     func restoreCluster(
         _ wish: RestoreCluster, from port: Port, stream: UInt32, _ done: @escaping (Result<Reply, Failure>) -> Void
     ) {
@@ -186,7 +187,7 @@ extension Daemon {
         }
     }
 
-    /// Whoever was told that it failed must not find the node in a cluster after its next start.
+    /// A user who was told of a failure must not find the node in a cluster after its next start.
     private func stayOutside(_ failure: Failure, _ done: (Result<Reply, Failure>) -> Void) {
         phase = .outside
         try? state.discardNode()
@@ -209,12 +210,12 @@ extension Daemon {
                     .invalid, "the address of a manager is needed", try: "conclave swarm join --token … HOST:PORT")
             }
             let choice = try advertised(wish.advertise, toward: wish.managers[0])
-            // Nobody dials a worker, so its address can't be wrong.
+            // No node dials a worker, so its address can't be wrong.
             let done = Self.addingWarning(token.role == .manager ? choice.warning : "", to: done)
             let deadline = environment.time.now + timeout
             let name = try nodeName(wish.name)
             let parts = makeParts()
-            // A row that the cluster has made for nothing would keep this name from the next attempt.
+            // If the join failed for lack of space, its unused row would block this name for the next attempt.
             try state.checkRoom(logBytes: token.role == .manager ? 2 * parts.logSizes.segmentBytes : 0)
             phase = .entering
             var enrol = Enrol { ($0.name, $0.address, $0.availability) = (name, choice.address, wish.availability) }
@@ -246,11 +247,11 @@ extension Daemon {
         }
     }
 
-    /// How long a joiner goes on dialling a manager that it can't reach before it says so.
+    /// How long a joiner keeps dialling an unreachable manager before it reports a failure.
     private static let dialPatience = Duration.seconds(10)
 
-    /// A joiner dials the addresses that the managers advertise, not the one that it joined at: only a session shows that
-    /// it is of use. Without one it stays a member, since the cluster has its row and may be about to answer.
+    /// A joiner dials the addresses that the managers advertise, not the one that it joined at, so only a session shows
+    /// that the join works. Without one the node stays in the cluster, which has its row and may be about to answer.
     private func awaitSession(since: Moment, until deadline: Moment, _ done: @escaping (Result<Reply, Failure>) -> Void)
     {
         guard let node else { return done(.failure(Failure(.unspecified, "the node stopped while it was joining"))) }
@@ -321,7 +322,7 @@ extension Daemon {
         }
     }
 
-    /// How long the others are asked to count this manager no more.
+    /// How long a leaving manager waits for the others to remove it from the quorum.
     private static let resign = Duration.seconds(10)
     private static let resignForced = Duration.seconds(3)
 

@@ -11,7 +11,7 @@ import Seams
 import Store
 import Wire
 
-/// The whole process: the control socket, the port, and the node that lives here once there is one.
+/// The whole process: the control socket, the port, and the node, once there is one.
 ///
 ///     outside ──init, join──▶ entering ──▶ inside ──leave──▶ leaving ──▶ outside
 package final class Daemon {
@@ -33,13 +33,13 @@ package final class Daemon {
     var port: (any Listener)?
     var clients: [UInt64: Peer] = [:]
     var joining: Joining?
-    /// The cluster that a client restores.
+    /// The restore that a client has begun.
     var restoring: Restoring?
     private let fatal: (Failure) -> Void
 
     /// - Parameters:
-    ///   - parts: what a node is made of, asked for each time that one begins.
-    ///   - fatal: the process can't go on.
+    ///   - parts: provides a node's parts; called each time a node starts.
+    ///   - fatal: called when the process can't continue.
     package init(
         settings: DaemonSettings, environment: any Environment, logger: Logger, version: String,
         parts: @escaping () -> NodeParts, fatal: @escaping (Failure) -> Void
@@ -53,10 +53,10 @@ package final class Daemon {
         state = StateDirectory(environment, settings.stateDirectory)
     }
 
-    /// Takes the state directory's lock; before anything else is touched.
+    /// Takes the state directory's lock; must be called before anything else is touched.
     package func lockState() throws(Failure) { try state.openAndLock() }
 
-    /// Listens, and starts the node that lives here, if one does.
+    /// Listens, and starts the node of the state directory, if there is one.
     package func startDaemon() throws(Failure) {
         let (identity, keyring): (NodeIdentity?, Keyring?)
         if let loaded = try state.loadNode() { (identity, keyring) = loaded } else { (identity, keyring) = (nil, nil) }
@@ -93,7 +93,7 @@ package final class Daemon {
             ["address": port.map { "\($0.address)" } ?? "", "socket": settings.socket, "name": settings.name])
     }
 
-    /// Ends in good order; tasks go on.
+    /// Stops in good order; tasks keep running.
     package func stopDaemon(_ done: @escaping () -> Void) {
         control?.close()
         port?.close()
@@ -103,7 +103,7 @@ package final class Daemon {
         node.stopNode(done)
     }
 
-    /// The node that lives here; `nil` outside of a cluster.
+    /// This daemon's node; `nil` outside of a cluster.
     var node: LocalNode? {
         if case .inside(let node) = phase { return node }
         return nil

@@ -1,10 +1,10 @@
 import Model
 import Seams
 
-/// What the daemon is told by its flags.
+/// The daemon's settings, from its flags.
 package struct DaemonSettings: Sendable {
     package var listen: SocketAddress
-    /// `host` or `host:port`; empty: the one address that is not loopback.
+    /// `host` or `host:port`; empty: `Advertising` chooses an address.
     package var advertise: String
     package var socket: String
     package var socketGroup: UInt32?

@@ -63,7 +63,7 @@ struct FrameRouter {
         }
     }
 
-    /// A client is told that its frame is not understood. A node's is ignored: the node may be of a newer version.
+    /// A client is told that its frame is not understood. A node's frame is ignored: the node may run a newer version.
     private func refuseFrame(_ frame: FramedMessage, from port: Port) {
         frame.wipeSecret()
         guard port.sender == .client else { return }
@@ -100,7 +100,7 @@ struct FrameRouter {
     /// A later frame of a stream goes where the stream's opening went.
     private func routeStream(_ frame: FramedMessage, from port: Port, toAgent deliver: (AgentDriver) -> Void) {
         if let manager, manager.isRelaying(frame.stream, of: port) { return manager.relayFrame(frame, from: port) }
-        // The stream's last message may still wait here for credit, and an asker that has gone gives none.
+        // The stream's last message may still wait here for credit, which an asker that is gone never returns.
         if frame.isCancellation { port.closeStream(frame.stream) }
         if let agent = agent(frame, port) { deliver(agent) } else { frame.wipeSecret() }
     }

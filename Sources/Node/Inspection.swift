@@ -6,9 +6,9 @@ import Raft
 import Store
 import Worker
 
-/// The states of a daemon's cores, for simulations and tests to hold against each other.
+/// The states of a daemon's cores, for simulations and tests to compare.
 ///
-/// Who looks often reads them where they are, in `member` and `agent`: each copy of a core costs dozens of references.
+/// Frequent readers should go through `member` and `agent`: each copy of a core costs dozens of references.
 extension Daemon {
     package var inspectedNode: NodeID? { node?.identity.nodeID }
     /// `nil` while the daemon keeps no log.
@@ -18,7 +18,7 @@ extension Daemon {
     /// `nil` while the node does not lead.
     package var leading: Leading? { node?.manager?.leading }
     package var lease: Duration? { node?.manager?.leading?.dispatcher.lease }
-    /// What the leader was told of a task that has not ended.
+    /// The status that was reported to the leader for a task that has not ended.
     package func observed(_ task: TaskID) -> TaskStatus? { node?.manager?.leading?.dispatcher.observed[task] }
     /// `nil` before the tasks of an earlier agent are known.
     package var agent: AgentDriver? { node?.inspectedAgent }

@@ -22,7 +22,7 @@ final class Joining {
     private var peer: Peer?
     /// A connection that was just made and has no handshake yet.
     private var fresh: (any Connection)?
-    /// The root key that the last manager proved.
+    /// The root key that the last manager presented, checked against the token.
     private var rootKey = Bytes()
 
     init(_ applicant: Applicant, managers: [String], environment: any Environment, done: @escaping (Outcome) -> Void) {

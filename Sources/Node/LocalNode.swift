@@ -14,7 +14,7 @@ import Store
 import Wire
 import Worker
 
-/// What a node is started with, beside its identity: the daemon's flags and the world's parts.
+/// The parts that a node starts with, besides its identity: the daemon's flags and its interfaces to the system.
 package struct NodeParts {
     package var environment: any Environment
     package var runners: [any Runner]
@@ -22,7 +22,7 @@ package struct NodeParts {
     package var logger: Logger
     package var agentOptions: AgentDriver.Options
     package var version: String
-    /// `nil`: this node stores no backups by itself.
+    /// `nil`: this node stores no automatic backups.
     package var backups: BackupPlan?
     package var logSizes = LogSizes()
 
@@ -40,7 +40,7 @@ package struct NodeParts {
     }
 }
 
-/// A node of a cluster, running: its links, its agent, and its manager if it is one.
+/// A running node of a cluster: its links, its agent, and its manager if it is one.
 final class LocalNode {
     let parts: NodeParts
     let state: StateDirectory
@@ -49,9 +49,9 @@ final class LocalNode {
     private(set) var manager: Manager?
     private var agent: AgentDriver?
     private let sealKey: AgreementKey
-    /// The agent's way to the leader's dispatcher.
+    /// The agent's port to the leader's dispatcher.
     private var port: Port?
-    /// The connection over which the leader runs programs in tasks: what it last asked for one on.
+    /// The port for streams to tasks: the one on which the leader last opened such a stream.
     private var programs: Port?
     /// A manager whose link the agent waits for.
     private var awaited: NodeID?
@@ -76,7 +76,7 @@ final class LocalNode {
         self.state = state
         onFatal = fatal
         var generator = parts.environment.makeGenerator()
-        // Drawn at each start and never kept: what was sealed to it dies with this process.
+        // Generated at each start and never stored: deliveries sealed to it die with this process.
         sealKey = AgreementKey(random: &generator)
         links = try Links(
             environment: parts.environment, logger: parts.logger, identity: identity, keyring: keyring)
@@ -102,7 +102,7 @@ final class LocalNode {
         self.agent = agent
     }
 
-    /// Before anything is promised on the strength of the log: from now on it can't be taken for a new one.
+    /// Records that the log exists before any promise relies on it, so that a lost log is never mistaken for a new one.
     private func recordLogExists() throws(Failure) {
         guard !identity.hasLog else { return }
         identity.hasLog = true
@@ -138,7 +138,7 @@ final class LocalNode {
         parts.environment.time.after(.seconds(1)) { [weak self] in self?.watchLeader() }
     }
 
-    /// The daemon ends: tasks go on.
+    /// Stops the node when the daemon ends; tasks keep running.
     func stopNode(_ done: @escaping () -> Void) {
         isStopped = true
         agent?.shutDown()
@@ -155,7 +155,7 @@ final class LocalNode {
         agent.leaveCluster { [self] in stopNode(done) }
     }
 
-    /// Zero: it can't be read.
+    /// When this node's certificate expires; zero: it can't be read.
     var certificateEnd: Timestamp {
         let body = (try? Certificate.decode(identity.certificate)).flatMap { try? CertificateBody.decode($0.body) }
         return Timestamp(seconds: body?.notAfter ?? 0)
@@ -192,7 +192,7 @@ extension LocalNode: LinksEvents {
 
     func linkOpened(_ peer: Peer) {
         manager?.linkOpened(peer)
-        // A worker dials for its agent alone, and may find another manager than it expected.
+        // A worker dials only for its agent, and may reach a different manager than it expected.
         if peer.node == awaited || manager == nil && awaited != nil { attachSession(peer) }
     }
 
@@ -283,7 +283,7 @@ extension LocalNode: AgentLink {
     private func attachSession(_ port: Port) {
         awaited = nil
         self.port = port
-        // Within a process there is one port for all.
+        // Within a process there is one port for everything.
         programs = port is LocalPort ? port : nil
         // Never inside the agent's own step.
         parts.environment.time.atEndOfTurn { [weak self, weak port] in
@@ -322,7 +322,7 @@ extension LocalNode: AgentLink {
         if !isStopped { saveManagers() }
     }
 
-    /// Tries until the disk takes them: a node that starts again, and a recovery, would go by older ones.
+    /// Retries until the write succeeds: a restart or a recovery would otherwise use an outdated list.
     ///
     /// Off the loop: a leader that waited for a slow disk here would lose its term to every manager that joins.
     private func saveManagers(isTold: Bool = false) {

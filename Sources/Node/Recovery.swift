@@ -12,20 +12,20 @@ import Storage
 import Store
 import Wire
 
-/// What can be done with the state of a manager whose daemon does not run, when its cluster can't help it any more.
+/// Recovers the state of a stopped manager whose cluster can no longer help it.
 ///
-/// Holds the state directory's lock from its beginning to its end, so that no daemon starts meanwhile.
+/// Holds the state directory's lock throughout, so that no daemon starts meanwhile.
 package final class Recovery {
-    /// What the manager's log and snapshots still hold.
+    /// The state that the manager's log and snapshots still hold.
     package struct Found {
         fileprivate var store: ReplicatedStore
-        /// The last entry that counts.
+        /// The last usable entry.
         package let last: LogPosition
-        /// Where something is damaged first, in words; `nil`: all is whole.
+        /// The first damaged place, in words; `nil`: nothing is damaged.
         package let damage: String?
-        /// The last entry that there is a trace of; what is behind `last` is lost.
+        /// The last entry of which there is any trace; the entries after `last` are lost.
         package let reached: Index
-        /// Whether the cluster itself is among it: else only a backup helps.
+        /// Whether the state includes the cluster object; otherwise only a backup helps.
         package var hasCluster: Bool { store.cluster != nil }
         package var services: Int { store.services.count }
         package var secrets: Int { store.secrets.count }
@@ -40,7 +40,7 @@ package final class Recovery {
     private let identity: NodeIdentity
     private let keyring: Keyring
 
-    /// Takes the lock of the state directory `path`, in which a manager lives.
+    /// Takes the lock of a manager's state directory `path`.
     ///
     /// - Throws: `Failure`: `conflict` while a daemon runs on it.
     package init(_ environment: any Environment, state path: String) throws(Failure) {
@@ -77,7 +77,7 @@ package final class Recovery {
     package var name: String { identity.name }
     package var path: String { state.path }
 
-    /// All that is there, as a leader with this log would have it. Changes nothing.
+    /// Reads all state that is left, as a leader with this log would have it. Changes nothing.
     package func salvageState() throws(Failure) -> Found {
         let (log, snapshots) = (
             LogFolder(environment.files, "\(state.path)/log"), LogFolder(environment.files, "\(state.path)/snapshots")
@@ -91,7 +91,7 @@ package final class Recovery {
         }
         let store = salvage.store
         let rows = store.allNodes.filter { $0.member != .none && $0.id != identity.nodeID }
-        // The part of the log that brought them in may be lost.
+        // The part of the log that added these managers may be lost.
         let known = identity.managers.filter { manager in
             manager.nodeID != identity.nodeID && !rows.contains { $0.id == manager.nodeID }
         }
@@ -103,7 +103,8 @@ package final class Recovery {
             isAlone: !identity.managers.contains { $0.nodeID != identity.nodeID })
     }
 
-    /// Makes this manager a cluster of one, with what it has. A crash in between leaves the old state or the new one.
+    /// Makes this manager a cluster of one, with the state that was found. A crash midway leaves the old state or the
+    /// new one.
     package func forceNewCluster(_ found: consuming Found) throws(Failure) {
         var store = found.store
         guard store.canBeginAnew, keyring.cluster?.canFound == true else {

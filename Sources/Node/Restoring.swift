@@ -13,14 +13,14 @@ import Storage
 import Store
 import Wire
 
-/// A cluster that begins anew from a backup, which a client of the control socket streams in.
+/// Restores a cluster from a backup that a client of the control socket streams in.
 ///
-/// The backup is read as it comes, and written as the new member's log, on a thread of its own; nothing of the node is
-/// there before all of it opened and is durable.
+/// The backup is read as it arrives, and written as the new member's log, on a thread of its own. The node exists only
+/// once the whole backup has been opened and is durable.
 final class Restoring {
     typealias Outcome = Result<(NodeIdentity, Keyring), Failure>
 
-    /// What the node will be called, and where it is reached.
+    /// The new node's name, address, availability and state directory.
     struct Place: Sendable {
         var name: String
         var address: String
@@ -35,12 +35,12 @@ final class Restoring {
     private let environment: any Environment
     private let worker: any SerialWorker
     private var done: ((Outcome) -> Void)?
-    /// When something of the backup last came; `nil`: all of it has.
+    /// When the last chunk arrived; `nil`: the whole backup has arrived.
     private var heardAt: Moment?
 
-    /// Portions that may wait: all that their sender has credit for, unless it cuts them into crumbs.
+    /// Portions that may be queued: enough for the sender's whole credit, unless its chunks are tiny.
     private static let mostPortions = 512
-    /// A sender that is silent for so long no longer keeps the node from entering another cluster.
+    /// A sender that is silent for this long is dropped, so that the node can enter another cluster.
     private static let patience = Duration.seconds(60)
 
     init(
@@ -66,7 +66,7 @@ final class Restoring {
         environment.time.after(.seconds(5)) { [weak self] in self?.watchSilence() }
     }
 
-    /// The next bytes of the backup, if they are of its stream.
+    /// Takes the next chunk of the backup; ignores messages of other streams.
     func receiveBackupChunk(_ message: FramedMessage, from port: Port) {
         guard done != nil, port === self.port, message.stream == stream else { return }
         guard worker.pending < Self.mostPortions, let chunk = try? BackupChunk.decode(message.body) else {
@@ -92,7 +92,7 @@ final class Restoring {
         if message.isLast { finishReading() }
     }
 
-    /// Whoever sent it is gone.
+    /// Fails the restore if the closed port is its sender's.
     func senderClosed(_ port: Port) {
         if port === self.port { finishRestore(.failure(Failure(.unavailable, "the connection was lost"))) }
     }
@@ -113,7 +113,7 @@ final class Restoring {
             done: { [weak self] in self?.finishRestore($0) })
     }
 
-    /// Draws the new manager and writes its log; all of it is void until the state directory names its identity.
+    /// Generates the new manager and writes its log; neither counts until the state directory has its identity.
     private static func foundCluster(
         _ backup: consuming Backup, _ place: Place, _ files: any Files, _ now: Timestamp, _ generator: SecureGenerator
     ) throws(Failure) -> (NodeIdentity, Keyring) {

@@ -8,21 +8,21 @@ import Wire
 
 /// A node's folder on disk: lock, identity, keyring, unlock key, log, snapshots, tasks.
 ///
-/// `identity` is written last: its presence is what makes the folder a node's. What a half-done beginning left is
-/// discarded. A node that leaves first calls its identity `left`, so that one that is gone is told from one that was lost.
-/// A log that begins with a store waits in a folder that is named after the incarnation,
-/// and takes its place once `identity` has that.
+/// `identity` is written last: its presence makes the folder a node's. The leftovers of an unfinished creation are
+/// discarded. A node that leaves first renames its identity to `left`, so that a discarded identity can be told from a
+/// lost one. A log that begins with a store is prepared in a folder named after the incarnation, and is moved into
+/// place once `identity` has that incarnation.
 ///
-/// Without one of its three small files a node is nobody, so there is a second one of each, `identity.copy` and so on: it is
-/// read when the first is damaged or gone.
+/// A node can't start without its three small files, so each has a copy, such as `identity.copy`, which is used when
+/// the original is damaged or missing.
 final class StateDirectory {
     let path: String
     private let environment: any Environment
     private var lock: (any FileLock)?
-    /// What the keyring is sealed with, once it was opened or made.
+    /// The key that seals the keyring, once the keyring was opened or created.
     private var unlock: SecretBox?
 
-    /// Files are small; a larger one is none of ours.
+    /// The largest file; a larger one was not written by this program.
     private static let fileBytes = 1 << 20
     private static let folders = ["log", "snapshots", "tasks", "logs"]
     private static let secondSuffix = ".copy"
@@ -39,7 +39,7 @@ final class StateDirectory {
 
     /// Makes the folder, checks its mode and takes its lock.
     ///
-    /// - Throws: `Failure` that says what stands in the way.
+    /// - Throws: `Failure` that names the obstacle.
     func openAndLock() throws(Failure) {
         do throws(SystemError) {
             try makePath(path)
@@ -72,7 +72,7 @@ final class StateDirectory {
         try files.makeDirectory(path, mode: 0o700)
     }
 
-    /// The node that lives here, or `nil`.
+    /// Loads this folder's node; `nil`: it has none.
     ///
     /// - Throws: `Failure` for files that can't be read, of code `integrity` when they are damaged, or were written by a
     ///   newer version.
@@ -92,8 +92,8 @@ final class StateDirectory {
             }
             let identity = try readIdentity()
             let keyring = try readKeyring()
-            // A copy that was put in place may be in the page cache alone. A worker promises nothing on the strength of
-            // these files, and on a slow disk the wait would cost it its lease and its tasks.
+            // Files that were copied into place may exist only in the page cache. A worker makes no promise that relies
+            // on these files, and on a slow disk the wait would cost it its lease and its tasks.
             if identity.member == .none {
                 environment.work.job({ [path, files] in _ = try? Self.synchronise(in: path, files) }, done: {})
             } else {
@@ -108,7 +108,7 @@ final class StateDirectory {
                     .integrity, "the node's state was written by a newer version of conclaved",
                     try: "start that version again; nothing is damaged, so don't remove \(path)")
             }
-            // What is damaged or gone stays so; what the system refuses now it may allow later.
+            // Damage and missing files are permanent; any other error of the system may pass.
             let isDamaged = [0, ENOENT, EFBIG].contains(error.code)
             throw Failure(
                 isDamaged ? .integrity : .unspecified, "the node's state can't be read", why: "\(error)",
@@ -120,7 +120,7 @@ final class StateDirectory {
 
     private static let small = ["unlock", "keyring", "identity"]
 
-    /// A small file or its second one, with what it holds; `nil`: it can't be read.
+    /// A small file or its copy, with its contents; `nil`: it can't be read.
     private typealias Half = (path: String, content: Bytes?)
 
     private func readBothCopies(_ name: String) throws(SystemError) -> [Half] {
@@ -142,13 +142,13 @@ final class StateDirectory {
         for content in found.compactMap(\.content) {
             guard var identity = try? NodeIdentity.decode(content) else { continue }
             guard identity.version <= NodeIdentity.currentVersion else {
-                // Its sum is where every version has it.
+                // Every version keeps the checksum in the same field.
                 guard identity.summed == content else { continue }
                 throw SystemError("read", path, code: ENOTSUP, detail: "it was written by a newer version")
             }
             guard identity.version == 1 || identity.summed == content else { continue }
             (identity.version, identity.sum) = (NodeIdentity.currentVersion, 0)
-            // A disk that is full or read-only allows it at another start.
+            // If the disk is full or read-only, a later start does the repair.
             for half in found where half.content != content {
                 try? files.replace(half.path, with: content, mode: 0o600)
             }
@@ -184,17 +184,17 @@ final class StateDirectory {
         throw SystemError("open", pathOf("keyring"), detail: "the unlock key does not match it")
     }
 
-    /// Whether a manager's log lies here that nobody gave up.
+    /// Whether the folder holds a manager's log although no node was leaving.
     private func isOrphaned() throws(SystemError) -> Bool {
         guard try files.status(pathOf("left")) == nil, try files.status(pathOf("log")) != nil else { return false }
         return try files.list(pathOf("log")).contains { $0.hasPrefix("seg-") }
     }
 
-    /// Tries whether the disk takes as much as a new node needs: its small files, and `logBytes`.
+    /// Checks that the disk has space for a new node: its small files, and `logBytes`.
     func checkRoom(logBytes: Int) throws(Failure) {
         defer { _ = try? files.remove(pathOf("probe")) }
         do throws(SystemError) {
-            // What an earlier node left must go too, and may refuse to.
+            // An earlier node's leftovers must be removed too, which may fail.
             try discardNode()
             try files.replace(
                 pathOf("probe"), with: Bytes([UInt8](repeating: 1, count: 65_536 + logBytes)), mode: 0o600)
@@ -203,7 +203,8 @@ final class StateDirectory {
         }
     }
 
-    /// Begins a node: keyring first, identity last, all synchronised. A log that `prepareLogFolders` made for it is its own.
+    /// Creates a node: keyring first, identity last, all synchronised. Adopts a log that `prepareLogFolders` made for
+    /// it.
     func createNode(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
         do throws(SystemError) {
             try discardNode(but: Self.preparedFolder(identity.incarnation))
@@ -223,17 +224,17 @@ final class StateDirectory {
         }
     }
 
-    /// What a person is told when the disk refuses the node's state.
+    /// The failure to report when the node's state can't be written.
     static func unwritable(_ error: some Error) -> Failure {
         Failure(.unspecified, "the node's state can't be written", why: "\(error)")
     }
 
-    /// Overwrites and removes a file; where the disk can't write over it, it goes all the same.
+    /// Overwrites and removes a file; it is removed even if it can't be overwritten.
     private func wipeFile(_ path: String) throws(SystemError) {
         do throws(SystemError) { try files.wipe(path) } catch { try files.remove(path) }
     }
 
-    /// Stores small files, their second ones and the folder's names.
+    /// Synchronises small files, their copies and the folder itself.
     private static func synchronise(
         _ names: [String] = small, in folder: String, _ files: any Files
     ) throws(SystemError) {
@@ -260,9 +261,9 @@ final class StateDirectory {
             }, done: done)
     }
 
-    /// Writes the keyring anew, as a whole.
+    /// Rewrites the whole keyring.
     ///
-    /// Bug: a state directory whose keyring was neither opened nor made.
+    /// Bug: a state directory whose keyring was neither opened nor created.
     func save(_ keyring: Keyring) throws(SystemError) {
         guard let unlock else { preconditionFailure("a keyring without its unlock key") }
         var generator = environment.makeGenerator()
@@ -272,7 +273,7 @@ final class StateDirectory {
         try Self.replaceBothCopies(pathOf("keyring"), with: sealed.encoded(), files)
     }
 
-    /// With the first of the two it is done: an older second one must not outlast that.
+    /// Succeeds once the original is written; if the copy can't be written, the outdated copy is removed.
     private static func replaceBothCopies(_ path: String, with content: Bytes, _ files: any Files) throws(SystemError) {
         guard content.count <= fileBytes else {
             throw SystemError("write", path, code: EFBIG, detail: "it would be too large for the next start to read")
@@ -289,7 +290,7 @@ final class StateDirectory {
         }
     }
 
-    /// Removes all that a node keeps; its identity has another name first, so that a crash in between leaves no half of one.
+    /// Removes all of a node's files. The identity is renamed first, so that a crash midway leaves no partial node.
     func discardNode(but kept: String? = nil) throws(SystemError) {
         var name = pathOf("identity")
         if try files.status(name) == nil, try files.status(pathOf("left")) == nil { name = pathOfCopy("identity") }
@@ -312,7 +313,7 @@ final class StateDirectory {
 }
 
 extension NodeIdentity {
-    /// As it is stored, with its sum at the end.
+    /// The identity's stored encoding, which ends with its checksum.
     fileprivate var summed: Bytes {
         var copy = self
         copy.sum = 0
@@ -326,7 +327,7 @@ extension NodeIdentity {
 extension StateDirectory {
     private static func preparedFolder(_ incarnation: Incarnation) -> String { "begin-\(incarnation)" }
 
-    /// Makes the folders in which the log and the snapshots of a member that is to be are written, and names them.
+    /// Creates the folders for a future member's log and snapshots, and returns their paths.
     static func prepareLogFolders(
         _ files: any Files, _ path: String, _ incarnation: Incarnation
     ) throws(SystemError) -> (log: String, snapshots: String) {
@@ -338,7 +339,7 @@ extension StateDirectory {
         return (log, snapshots)
     }
 
-    /// Puts the log that waited for this identity in the place of the old one; done again after a crash in between.
+    /// Replaces the old log with the one that was prepared for this incarnation; repeated after a crash midway.
     func adoptPreparedLog(_ incarnation: Incarnation) throws(SystemError) {
         let folder = Self.preparedFolder(incarnation)
         for name in ["log", "snapshots"] where try files.status(pathOf("\(folder)/\(name)")) != nil {
@@ -349,7 +350,7 @@ extension StateDirectory {
         try forgetWaiting()
     }
 
-    /// Removes what was prepared for an identity that never came to be.
+    /// Removes the logs that were prepared for identities that were never saved.
     private func forgetWaiting(but kept: String? = nil) throws(SystemError) {
         for name in try files.list(path) where name.hasPrefix("begin-") && name != kept {
             try files.removeTree(pathOf(name))

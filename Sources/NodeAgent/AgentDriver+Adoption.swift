@@ -7,10 +7,10 @@ import Worker
 // MARK: - The tasks of an earlier agent
 
 extension AgentDriver {
-    /// Finds all tasks of which there are notes; `done` gets those that the core must know.
+    /// Adopts every task that has a record; `done` gets the tasks that the core must know about.
     func adoptAll(done: @escaping ([AdoptedTask]) -> Void) {
         records.loadRecords { [self] found in
-            // What has a note may be alive; what has none is nobody's.
+            // A task with a record may still run; files without a record are orphans.
             taskFiles.wipeOrphanedFiles(keeping: found.map(\.id))
             beginRunners(keeping: found.map(\.id))
             var notes: [TaskNote] = []
@@ -34,7 +34,7 @@ extension AgentDriver {
         var left = notes.count
         guard left > 0 else { return done([]) }
         for (place, note) in notes.enumerated() {
-            guard let task = note.task else { preconditionFailure("a note without its task was loaded") }
+            guard let task = note.task else { preconditionFailure("a record without its task was loaded") }
             noted[task.id] = note
             if let status = task.status { since[task.id] = (status.state, status.since, status.started) }
             let launch = adoptedLaunch(of: task, as: UserTable.User(uid: note.uid, gid: note.gid))
@@ -51,8 +51,8 @@ extension AgentDriver {
                 runner(of: task.id).adoptTask(launch) { [weak self] event in self?.handleTaskEvent(task.id, event) }
             }
         }
-        // An engine that does not answer for one must not keep the node from its leader: all would be given up. What it says
-        // later counts all the same.
+        // An engine that does not answer about one task must not keep the node from its leader, which would give up all
+        // its tasks. A late answer still counts.
         environment.time.after(Self.adoptionPatience) { [weak self] in
             guard let self else { return }
             for id in notes.compactMap(\.task?.id) { adopting.removeValue(forKey: id)?(nil) }
@@ -61,7 +61,7 @@ extension AgentDriver {
 
     private static let adoptionPatience = Duration.seconds(1)
 
-    /// The launch of a task that runs already: what of it can't be found any more is not needed any more.
+    /// The launch of a task that already runs; any part that can't be rebuilt is no longer needed.
     private func adoptedLaunch(of task: StoredTask, as user: UserTable.User) -> TaskLaunch {
         let folders = taskFiles.adoptFiles(task.id)
         if let launch = try? plan.launch(of: task, as: user, folders: folders) { return launch }
@@ -74,10 +74,10 @@ extension AgentDriver {
         return launch
     }
 
-    /// Ends and removes a task without looking at its note.
+    /// Stops and removes a task without using its record.
     ///
-    /// The manager hears nothing of it, and may assign it once more: it is prepared when nothing of the first is left, or
-    /// the end of that one would take the note and the program of the second.
+    /// The manager is not told, and may assign the task again. The second run is prepared only when the first is gone,
+    /// or the first's cleanup would remove the second's record and program.
     private func discardTask(_ id: TaskID, _ reason: String) {
         discarding[id] = {}
         notice("\(reason); stopping and removing the task")
@@ -91,7 +91,7 @@ extension AgentDriver {
         discardAtRunners(launch, from: runners[...])
     }
 
-    /// Which runner it was is not known either, so each is asked.
+    /// The task's runner is unknown, so every runner is asked.
     private func discardAtRunners(_ launch: TaskLaunch, from rest: ArraySlice<any Runner>) {
         let id = launch.task
         guard let runner = rest.first else {

@@ -41,20 +41,20 @@ extension AgentDriver {
         case .check(let id, let number, let check): self.runHealthCheck(id, number, check)
         case .stop(let id, let grace): runner(of: id).stopTask(id, grace: .milliseconds(min(grace, Self.longestGrace)))
         case .cleanUp(let id):
-            // How it ended is noted before the runner forgets it.
+            // The task's outcome is recorded before the runner forgets it.
             recordChange(of: id) { [self] in cleanUpTask(id, pause: .seconds(1)) }
         case .forget(let id): forgetTask(id)
         case .remember(let managers): link.rememberManagers(managers)
-        case .wakeAt: break  // `rearm` has it.
+        case .wakeAt: break  // `rearmTimer` handles it.
         }
     }
 
-    /// Beyond a day somebody meant something else.
+    /// One day, in milliseconds; a longer grace period is surely a mistake.
     private static let longestGrace: UInt64 = 86_400_000
-    /// For how many tries, one a second, a generation without room may wait for an older one to go.
+    /// How many tries, one a second, a generation that lacks space may wait for an older one to be removed.
     private static let patience = 8
 
-    /// Fills in since when each task is in its state, by the wall clock, which the core does not know.
+    /// Fills in when each task entered its state, by the wall clock, which the core does not know.
     private func stamp(_ reports: inout [TaskReport]) {
         for place in reports.indices {
             guard var status = reports[place].status else { continue }
@@ -63,12 +63,12 @@ extension AgentDriver {
         }
     }
 
-    /// Fills in which memory the values are in.
+    /// Fills in how the memory that holds the values is protected.
     private func stamp(_ held: inout [HeldVersion]) {
         for place in held.indices { held[place].protection = taskFiles.protection(of: held[place].taskID) }
     }
 
-    /// Fills in since when a task is in its state, and since when it ran before that.
+    /// Fills in when a task entered its state and, if it was running before that, when it began to run.
     private func stampStatus(_ status: inout TaskStatus, of id: TaskID) {
         let known = since[id]
         if known?.state != status.state {
@@ -102,7 +102,7 @@ extension AgentDriver {
         if plan.readsUserTable(task) { environment.work.job(find, done: found) } else { found(find()) }
     }
 
-    /// Notes a task before anything of it exists, so that no crash leaves what nobody knows.
+    /// Records a task before any part of it exists, so that a crash leaves no orphans.
     private func recordTask(
         _ task: StoredTask, _ files: [PublishedFile], _ credentials: SecretBox?, as user: UserTable.User
     ) {
@@ -145,7 +145,7 @@ extension AgentDriver {
     }
 
     private func startTask(_ id: TaskID) {
-        guard let launch = launches[id] else { preconditionFailure("task \(id) is started and was not prepared") }
+        guard let launch = launches[id] else { preconditionFailure("task \(id) was started before it was prepared") }
         runner(of: id).startTask(launch) { [weak self] event in self?.handleTaskEvent(id, event) }
     }
 
@@ -156,7 +156,8 @@ extension AgentDriver {
 
     // MARK: - Files
 
-    /// Shows a task its newest files. What can't be written is told once, and tried until it is, or there are newer ones.
+    /// Publishes a task's newest files. A failed write is reported once, and retried until it succeeds or newer files
+    /// arrive.
     private func publishFiles(_ id: TaskID, _ generation: UInt64, tries: Int = 0, isTold: Bool = false) {
         guard let newest = unshown[id], newest.generation == generation, let launch = launches[id] else { return }
         do throws(SystemError) {
@@ -173,8 +174,8 @@ extension AgentDriver {
         }
     }
 
-    /// A generation is shown once the files that are mounted one by one are replaced too. A failure is told once, and
-    /// tried again until there are newer files.
+    /// A generation counts as published once the individually mounted files are replaced too. A failure is reported
+    /// once, and retried until newer files arrive.
     private func refreshMounts(_ id: TaskID, _ generation: UInt64, tries: Int = 0) {
         guard unshown[id]?.generation == generation else { return }
         runner(of: id).refreshFiles(of: id) { [weak self] result in
@@ -197,7 +198,7 @@ extension AgentDriver {
 
     // MARK: - End
 
-    /// The runner first: nothing is wiped while a process of the task may live (W2).
+    /// The runner cleans up first: nothing is wiped while a process of the task may be alive (W2).
     private func cleanUpTask(_ id: TaskID, pause: Duration) {
         unshown[id] = nil
         runner(of: id).cleanUp(id) { [self] result in
@@ -225,15 +226,15 @@ extension AgentDriver {
         }
     }
 
-    /// Notes what the next agent must know: what the files show, and that and how the task ended.
+    /// Records what the next agent must know: the versions in the task's files, and whether and how the task ended.
     ///
-    /// - Parameter done: when it is on disk, or could not be written, or is there already.
+    /// - Parameter done: called when the record is on disk or its write has failed; at once if no write is urgent.
     func recordChange(of id: TaskID, done: @escaping () -> Void = {}) {
         guard let held = agent.task(id), let note = noted[id] else { return done() }
         let isKnown =
             note.isOver == (held.phase == .cleaning) && note.shown.isEmpty == held.shown.isEmpty
             && note.task?.status?.containerID ?? "" == held.status.containerID
-            // Only the note keeps since when a task runs.
+            // Only the record keeps the time at which a task began to run.
             && (held.status.state != .running || note.task?.status?.state == .running)
         guard isKnown else { return writeRecord(noteOf: held, done: done) }
         let isCurrent =
@@ -243,15 +244,15 @@ extension AgentDriver {
         done()
     }
 
-    /// A note in which only the versions shown, the health or a state before running are out of date can wait: an agent that
-    /// does not know of the last version is sent it once more. So the disk has no part in bringing one to many tasks.
+    /// A record can wait if only its versions, its health or a state before running are out of date: an agent that does
+    /// not know of the latest version is sent it again. So a rollout to many tasks never waits for the disk.
     private func writeLater(noteOf id: TaskID) {
         lateNotes.insert(id)
         guard noteTimer == nil else { return }
         noteTimer = environment.time.after(.seconds(1)) { [weak self] in self?.writeLateRecords() }
     }
 
-    /// One after the other: all at once would keep every thread of the pool from what is urgent.
+    /// Writes the records one at a time: all at once would keep the pool's threads from urgent work.
     private func writeLateRecords() {
         guard !isShut, let id = lateNotes.min() else {
             noteTimer = nil
@@ -272,7 +273,7 @@ extension AgentDriver {
         var status = held.status
         stampStatus(&status, of: id)
         note.task?.status = status
-        // With what the image says about its health.
+        // The spec now includes the image's health check.
         note.task?.spec = held.task.spec
         noted[id] = note
         records.saveRecord(id, note) { [self] error in
@@ -281,7 +282,7 @@ extension AgentDriver {
         }
     }
 
-    /// A record that the disk refused is written again until it is there. The failure is logged once.
+    /// A record that the disk refused is written again until that succeeds. The failure is logged once.
     private func retryRecord(of id: TaskID, after error: SystemError) {
         if unwritten.insert(id).inserted {
             notice("the record of task \(id) was not written to the state directory: \(error)")

@@ -7,13 +7,13 @@ import Worker
 // MARK: - Programs inside tasks
 
 extension AgentDriver {
-    /// More programs at once than these are refused.
+    /// The limit on concurrent exec sessions; further ones are refused.
     private static let mostExecs = 256
     /// One frame's worth of output; a worker's frames are small.
     private static let pieceBytes = 32 * 1024
-    /// With this much output under way the program waits, and goes on below half of it.
+    /// A program is paused when this much of its output is queued, and resumed below half of it.
     private static let fullBytes = 256 * 1024
-    /// How often a stream that waits is looked at when nobody says that it moved.
+    /// How often a stalled stream is polled.
     private static let streamPause = Duration.milliseconds(20)
 
     package func receiveExecInput(_ frame: FramedMessage) {
@@ -40,7 +40,7 @@ extension AgentDriver {
         if (1...64).contains(signal.number) { execs[frame.stream]?.execution?.signal(Int32(signal.number)) }
     }
 
-    /// Credit came, or frames were written: programs and readers that waited for it go on. A timer looks, too.
+    /// Resumes the programs and log readers that waited for credit or for the connection. A timer calls this too.
     package func linkDrained() {
         for stream in execs.keys.sorted() {
             if let relay = execs[stream] { resumeExec(relay) }
@@ -50,7 +50,7 @@ extension AgentDriver {
         }
     }
 
-    /// The asker is gone.
+    /// Kills the program of a stream whose asker is gone.
     func endExec(_ stream: UInt32) {
         guard let relay = execs.removeValue(forKey: stream) else { return }
         relay.killProgram()
@@ -69,7 +69,7 @@ extension AgentDriver {
         guard agent.task(start.taskID)?.phase == .running else {
             return concludeExec(relay, 125, Failure(.notFound, "the task is not running on node \(nodeName)"))
         }
-        // The users of a container are its own.
+        // A container has its own users.
         let isContained = launches[start.taskID]?.spec.container != nil
         guard !start.user.isEmpty, !isContained else { return runExec(start, as: nil, relay) }
         let users = plan.options.users
@@ -110,7 +110,7 @@ extension AgentDriver {
         relay.attachExecution(execution)
     }
 
-    /// The asker is answered once the program runs, or could not be run. From then on it is on its own.
+    /// The asker is answered once the program runs or has failed to start. From then on the program runs unattended.
     private func handleExecEvent(detached relay: ExecRelay, _ event: ExecEvent) {
         switch event {
         case .started:
@@ -145,7 +145,7 @@ extension AgentDriver {
     }
 
     private func sendExecOutput(_ bytes: Bytes, isError: Bool, _ relay: ExecRelay) {
-        // What is sent is a copy, and the channel's.
+        // The channel gets a copy, and owns it.
         defer { bytes.wipe() }
         var offset = 0
         while offset < bytes.count {
@@ -177,8 +177,8 @@ extension AgentDriver {
         resumeExec(relay)
     }
 
-    /// Lets a program go on whose output found room, and says the last word after the last output: it is not
-    /// counted as data and would overtake what waits for credit.
+    /// Resumes a program whose output has drained, and sends the exit message after the last output: that message needs
+    /// no credit, and would overtake output that waits for credit.
     private func resumeExec(_ relay: ExecRelay) {
         let held = link.heldBytes(of: relay.stream)
         if relay.isPaused, held < Self.fullBytes / 2 {

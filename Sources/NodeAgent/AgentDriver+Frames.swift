@@ -7,16 +7,16 @@ import Worker
 // MARK: - The link
 
 extension AgentDriver {
-    /// The link that `dial` asked for is open.
+    /// Reports that the link requested by `dialManager` is open.
     ///
-    /// - Parameter stream: a number of the link's for the session's frames: the first that a dialler opens.
+    /// - Parameter stream: the stream for the session's frames; by default the first that a dialler opens.
     package func linkConnected(stream: UInt32 = 1) {
         guard isLinked else { return }
         sessionStream = stream
         stepAgent(.connected)
     }
 
-    /// It is gone, or never opened.
+    /// Reports that the link has closed, or never opened.
     package func linkLost() {
         guard isLinked else { return }
         unlink()
@@ -29,7 +29,7 @@ extension AgentDriver {
     }
 
     package func receiveAssignment(_ frame: FramedMessage) {
-        // The elements are not bounded: each task may have as many as a whole message from elsewhere.
+        // The number of elements is not bounded: each task may have as many as any other whole message.
         guard let assignment: Assignment = decodeFrame(frame, elements: .max), !isLeaving else { return }
         stepAgent(.assigned(assignment))
     }
@@ -46,7 +46,7 @@ extension AgentDriver {
         guard isLinked else { return nil }
         do throws(WireError) { return try Body.decode(frame.body, elements: elements) } catch {
             notice("the leader sent an invalid message of type \(frame.type.rawValue): \(error)")
-            // The askers are told while there is still a way to them.
+            // The askers are told while the link can still reach them.
             unlink()
             link.hangUp()
             stepAgent(.lost)
@@ -54,14 +54,14 @@ extension AgentDriver {
         }
     }
 
-    /// Forgets the link, and ends what was run over it.
+    /// Forgets the link, and ends its streams.
     func unlink() {
         isLinked = false
         lostStreams()
     }
 
-    /// The programs that run inside tasks have lost their asker, and logs and usage their reader: they end. Where only the
-    /// session is over, and the connection to its manager is not, they are told.
+    /// Ends all exec, log and usage streams, whose askers are lost. The askers are told if only the session is over and
+    /// the connection to its manager is still open.
     package func lostStreams() {
         let failure = Failure(.notLeader, "the task's node lost its connection to the leader")
         for stream in execs.keys.sorted() {

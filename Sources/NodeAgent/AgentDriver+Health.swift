@@ -3,10 +3,10 @@ import Model
 import Seams
 import Worker
 
-// MARK: - Checks of tasks' health
+// MARK: - Health checks
 
 extension AgentDriver {
-    /// Runs a check inside the task; what comes of it goes to the core as one event.
+    /// Runs a health check inside the task; the result goes to the core as one event.
     func runHealthCheck(_ id: TaskID, _ number: UInt64, _ check: HealthCheck) {
         let timeout = check.effectiveTimeoutMilliseconds
         let probe = HealthProbe(time: environment.time, timeout: .milliseconds(timeout)) { [weak self] result in
@@ -29,7 +29,7 @@ private final class HealthProbe {
     private var hasBegun = false
     private let timeout: Duration
 
-    /// As much as a line of `service ps` can use.
+    /// As much output as a line of `service ps` can show.
     private static let mostBytes = 200
 
     init(time: any Time, timeout: Duration, done: @escaping (HealthWatch.Result) -> Void) {
@@ -59,12 +59,12 @@ private final class HealthProbe {
     }
 
     private func probeTimedOut() {
-        // It stays until its end is told: one that is only on its way must still be killed.
+        // The execution is kept until its end is reported: a program that is still starting must be killed too.
         execution?.kill()
         reportResult(hasBegun ? .failed("the health check took over \(timeout.components.seconds) s") : .unknown)
     }
 
-    /// The first line of what it wrote.
+    /// The first line of the program's output.
     private var words: String {
         let line = String(decoding: said.prefix { $0 != 10 && $0 != 13 }, as: UTF8.self)
         return line.isEmpty ? "" : ": \(line)"

@@ -3,7 +3,7 @@ import Model
 // MARK: - State for simulations and tests
 
 extension AgentDriver {
-    /// Whether a task that the core never heard of is still being ended and wiped.
+    /// Whether a task that the core does not know is still being stopped and wiped.
     package func isDiscarding(_ task: TaskID) -> Bool { discarding[task] != nil }
 
     /// The streams that wait for this agent's answer, each with the type of its first frame.

@@ -3,10 +3,10 @@ import Seams
 import Wire
 import Worker
 
-// MARK: - What tasks wrote
+// MARK: - Task logs
 
 extension AgentDriver {
-    /// More readers at once than these are refused.
+    /// The limit on concurrent log readers; further ones are refused.
     private static let mostLogs = 1024
 
     package func receiveLogsStart(_ frame: FramedMessage) {
@@ -39,7 +39,7 @@ extension AgentDriver {
         }
     }
 
-    /// The reader is gone.
+    /// Ends the stream of a reader that is gone.
     package func endLogs(_ stream: UInt32) {
         guard let relay = logs.removeValue(forKey: stream) else { return }
         relay.reading?.stopReading()
@@ -76,7 +76,7 @@ extension AgentDriver {
         resumeLogs(relay)
     }
 
-    /// Reads on once nothing waits for credit; the last word comes after that.
+    /// Resumes reading once no output waits for credit; only then is the final message sent.
     func resumeLogs(_ relay: LogRelay) {
         guard relay.isPaused || relay.end != nil else { return }
         guard link.heldBytes(of: relay.stream) == 0 else { return pollStreamsLater() }

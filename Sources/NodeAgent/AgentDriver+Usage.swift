@@ -3,10 +3,10 @@ import Seams
 import Wire
 import Worker
 
-// MARK: - What tasks use
+// MARK: - Resource usage
 
 extension AgentDriver {
-    /// More questions at once than these are refused: each may be one to the container engine.
+    /// The limit on concurrent usage requests, each of which may query the container engine; further ones are refused.
     private static let mostUsages = 256
 
     package func receiveGetUsage(_ frame: FramedMessage) {
@@ -34,7 +34,7 @@ extension AgentDriver {
         }
     }
 
-    /// Who asked is gone.
+    /// Ends the stream of an asker that is gone.
     func endUsage(_ stream: UInt32) {
         if usages.removeValue(forKey: stream) != nil { link.closeStream(stream) }
     }
@@ -44,7 +44,7 @@ extension AgentDriver {
     }
 
     private func concludeUsage(_ stream: UInt32, _ task: TaskID, _ usage: TaskUsage) {
-        // The stream may be another one's by now, of another link.
+        // By now the stream's number may belong to another request, on another link.
         guard isLinked, usages[stream] == task else { return }
         usages[stream] = nil
         link.sendFrame(.taskUsage, stream: stream, flags: [.response, .end], usage.encoded())

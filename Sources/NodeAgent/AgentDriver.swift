@@ -4,17 +4,17 @@ import Seams
 import Wire
 import Worker
 
-/// Carries out what a node's agent decides: its session over an `AgentLink`, its tasks through a `Runner`, their
-/// files through `TaskFiles`, its notes in the state directory.
+/// Carries out the effects of a node's agent: its session over an `AgentLink`, its tasks through a `Runner`, their
+/// files through `TaskFiles`, and their records in the state directory.
 ///
-/// On the loop's thread. An event that comes while effects are carried out waits for its turn, so the core is never
-/// entered twice. What takes long is a job; only a task's own file system is written at once, in memory.
+/// Runs on the loop's thread. An event that arrives while effects are being carried out is queued, so the core is never
+/// re-entered. Slow work runs as a job; only a task's own in-memory file system is written synchronously.
 package final class AgentDriver {
     package struct Options: Hashable, Sendable {
-        /// Of the daemon, 0700, exists; `tasks/` is made in it.
+        /// The daemon's state directory, which must exist with mode 0700; `tasks/` is created in it.
         package var stateDirectory: String
         package var runDirectory: String
-        /// Hidden from every task, with the two above.
+        /// Paths that are hidden from every task, in addition to the two directories above.
         package var maskedPaths: [String] = []
         package var users = TaskUsers()
 
@@ -29,12 +29,12 @@ package final class AgentDriver {
         func logPath(of task: TaskID) -> String { "\(logsFolder)/\(task).log" }
     }
 
-    /// As people see it.
+    /// The node's name, for people.
     let nodeName: String
     package private(set) var description: NodeDescription
-    /// Told of what went wrong and needs no answer, in a line; never a value. Nothing by default.
+    /// Receives a one-line warning that needs no answer; never a secret's value. Does nothing by default.
     package var notice: (String) -> Void = { _ in }
-    /// The same for good news.
+    /// Like `notice`, for good news.
     package var inform: (String) -> Void = { _ in }
 
     let environment: any Environment
@@ -45,43 +45,44 @@ package final class AgentDriver {
     package unowned let link: any AgentLink
     package internal(set) var agent: Agent
 
-    // Events, in the order in which they came.
+    // Events, in order of arrival.
     private var waiting: [Agent.Event] = []
     private var isStepping = false
-    /// Whether the tasks of an earlier agent are known: no event is taken before.
+    /// Whether the tasks of an earlier agent are known; until then events are only queued.
     package private(set) var hasBegun = false
     private(set) var isShut = false
     private var timer: (any Seams.Timer)?
 
     // The link.
     var isLinked = false
-    /// What the session's frames travel on.
+    /// The stream that carries the session's frames.
     var sessionStream: UInt32 = 1
     var execs: [UInt32: ExecRelay] = [:]
-    /// Programs that run inside tasks and that nobody waits for.
+    /// The number of detached programs that run inside tasks.
     var detachedExecs = 0
     /// Readers of tasks' output, by their stream.
     var logs: [UInt32: LogRelay] = [:]
-    /// Tasks of which it is asked what they use, by the stream of who asks.
+    /// The tasks whose resource usage is being measured, by the asker's stream.
     var usages: [UInt32: TaskID] = [:]
     var streamTimer: (any Seams.Timer)?
 
     // Tasks.
     var launches: [TaskID: TaskLaunch] = [:]
-    /// What was last asked for and is not shown yet: an older one that waits for room is dropped.
+    /// Each task's newest generation of files that is not published yet; it replaces an older one that waits for space.
     var unshown: [TaskID: (generation: UInt64, files: [PublishedFile])] = [:]
-    /// What the last note said; the task itself never changes but in what is desired.
+    /// Each task's latest record; of the task itself, only the desired state ever changes.
     var noted: [TaskID: TaskNote] = [:]
-    /// Tasks whose files show more than their note says, and when that is written.
+    /// Tasks whose records are out of date, and the timer that writes them.
     var lateNotes: Set<TaskID> = []
     var noteTimer: (any Seams.Timer)?
     /// Tasks whose last record the disk refused.
     var unwritten: Set<TaskID> = []
-    /// Since when a task is in the state that was last reported, and since when it ran before that; 0: it did not.
+    /// Each task's last reported state, when it entered that state, and when it began to run before that; 0: it did
+    /// not.
     var since: [TaskID: (state: TaskState, at: Timestamp, began: Timestamp)] = [:]
-    /// Tasks of an earlier agent whose fate the runner has yet to tell.
+    /// Tasks of an earlier agent whose state the runner has yet to report.
     var adopting: [TaskID: (TaskEvent?) -> Void] = [:]
-    /// Tasks whose notes were unreadable, while what is left of them is removed; and what begins after that.
+    /// Tasks whose leftovers are being removed, such as after an unreadable record, each with the action that follows.
     var discarding: [TaskID: () -> Void] = [:]
 
     // Leaving.
@@ -89,9 +90,9 @@ package final class AgentDriver {
     var leaveDone: (() -> Void)?
 
     /// - Parameters:
-    ///   - runners: the ways to run tasks, one at least; each refuses what is not for it.
+    ///   - runners: the ways to run tasks, at least one; each refuses tasks that are not meant for it.
     ///   - description: as `NodeFacts.describe` makes it.
-    ///   - sealKey: the public key that deliveries are sealed to, drawn at this start; 32 bytes.
+    ///   - sealKey: the public key that deliveries are sealed to, generated at this start; 32 bytes.
     ///   - link: outlives the driver.
     package init(
         environment: any Environment, runners: [any Runner], taskFiles: any TaskFiles, nodeName: String,
@@ -112,9 +113,10 @@ package final class AgentDriver {
             caution: environment.caution)
     }
 
-    /// Begins: finds the tasks of an earlier agent, then dials.
+    /// Starts the agent: adopts the tasks of an earlier agent, then dials.
     ///
-    /// - Parameter managers: those last remembered, or of the join; may be empty on a manager that is told later.
+    /// - Parameter managers: the managers last remembered, or learned when joining; may be empty on a manager, which
+    ///   learns them later.
     package func startAgent(managers: [ManagerAddress]) {
         precondition(!hasBegun, "the agent is started a second time")
         adoptAll { [weak self] adopted in
@@ -125,7 +127,7 @@ package final class AgentDriver {
         }
     }
 
-    /// Begins with every runner; `tasks` are those of an earlier agent.
+    /// Starts every runner; `tasks` are those of an earlier agent.
     func beginRunners(keeping tasks: [TaskID]) {
         for runner in runners {
             runner.startRunner(keeping: tasks) { [weak self] in
@@ -144,15 +146,15 @@ package final class AgentDriver {
         }
     }
 
-    /// Who runs a task with this spec.
+    /// The runner for a task with this spec.
     func runner(for spec: TaskSpec?) -> any Runner {
         runners.first { $0.name == spec?.runner } ?? runners[0]
     }
 
-    /// Who runs task `id`, which was prepared or adopted.
+    /// The runner of task `id`, which was prepared or adopted.
     func runner(of id: TaskID) -> any Runner { runner(for: launches[id]?.spec) }
 
-    /// Stops every task, wipes all that they were given and removes the notes; then `done`, once.
+    /// Stops every task, wipes their files and removes their records; then calls `done`, once.
     package func leaveCluster(done: @escaping () -> Void) {
         guard !isLeaving else { return }
         isLeaving = true
@@ -160,7 +162,8 @@ package final class AgentDriver {
         stepAgent(.leave)
     }
 
-    /// The daemon ends: the tasks go on, and the next agent adopts them. Nothing is called after this.
+    /// Stops the driver when the daemon ends: the tasks keep running, and the next agent adopts them. Nothing is called
+    /// after this.
     package func shutDown() {
         isShut = true
         timer?.cancel()
@@ -168,7 +171,7 @@ package final class AgentDriver {
         unlink()
     }
 
-    /// How the agent fares, in a line of words.
+    /// The agent's state in one line, for people.
     package var status: String {
         guard hasBegun else { return "looking for tasks of an earlier agent" }
         let live = agent.liveTasks.count
@@ -210,7 +213,7 @@ package final class AgentDriver {
     /// Runs `body` so that a crash in it counts against the task's service.
     func working<Value, Failed>(on task: TaskID?, _ body: () throws(Failed) -> Value) throws(Failed) -> Value {
         let duty = task.flatMap { agent.task($0) }.map { Duty(.running, $0.task) }
-        // A task of a duty that is left out is only rejected.
+        // A task whose duty is skipped is only rejected.
         guard let duty, !environment.caution.omits(duty) else { return try body() }
         return try environment.caution.during(duty, body)
     }

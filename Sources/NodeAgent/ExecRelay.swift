@@ -2,25 +2,25 @@ import Bytes
 import Model
 import Seams
 
-/// One program that runs inside a task for somebody at the other end of a stream.
+/// One program that runs inside a task for the asker at the other end of a stream.
 final class ExecRelay {
     let stream: UInt32
-    /// As it was asked for.
+    /// The program's name, as the asker gave it.
     let program: String
-    /// `nil` while its user is being looked up; input waits, at most the stream's credit of it.
+    /// `nil` while the program's user is being looked up; meanwhile input is buffered, up to the stream's credit.
     var execution: (any Execution)?
     private var early: [Bytes] = []
     private var endsEarly = false
-    /// Input that was taken from the stream and not yet by the program.
+    /// Bytes of input that have arrived and that the program has not consumed yet.
     private var owed = 0
     var isPaused = false
-    /// What is said last, after all output has left.
+    /// The final message, sent after all output has left.
     var exit: ExecExit?
-    /// Whoever asked is gone: nothing is said any more.
+    /// Whether the asker is gone; then nothing more is sent.
     private(set) var isKilled = false
-    /// Nobody waits for it once it runs.
+    /// Whether the asker waits only until the program has started.
     let isDetached: Bool
-    /// It runs, and nobody waits for it.
+    /// Whether the program is detached and has started.
     var isAlone = false
 
     init(_ stream: UInt32, _ start: ExecStart) {
@@ -36,9 +36,9 @@ final class ExecRelay {
         early = []
     }
 
-    /// Takes `bytes` over, which may hold a secret. They are owed until the program has them.
+    /// Takes ownership of `bytes`, which may hold a secret. Their credit is owed until the program has consumed them.
     ///
-    /// - Returns: how many nobody will take any more.
+    /// - Returns: the number of bytes that were dropped because the program has ended.
     func passInput(_ bytes: Bytes, end: Bool) -> Int {
         guard exit == nil else {
             bytes.wipe()

@@ -3,18 +3,18 @@ import Seams
 import Store
 import Worker
 
-/// Makes of a task what its runner and its file system need: users, paths and numbers of this node.
+/// Translates a task into the users, paths and numbers that its runner and its file system need on this node.
 struct LaunchPlan: Sendable {
     var options: AgentDriver.Options
 
-    /// What is in the environment of a task that says nothing else.
+    /// The default `PATH` of a task.
     static let path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-    /// The task's user: the one that its service names, else its service's own of the node's range.
+    /// The task's user: the one that its service names, or else the service's own user from the node's range.
     ///
-    /// - Throws: when a named user or group is not there, or is not allowed.
+    /// - Throws: when a named user or group does not exist, or is not allowed.
     func user(of task: StoredTask, in files: any Files) throws(SystemError) -> UserTable.User {
-        // A container's users are its own; its files belong to its user 0, as Swarm has it.
+        // A container has its own users; its files belong to its user 0, as in Swarm.
         if task.spec?.container != nil { return UserTable.User(uid: 0, gid: 0) }
         let named = task.spec?.program?.user ?? ""
         let own = options.users.user(ordinal: task.userOrdinal)
@@ -30,7 +30,7 @@ struct LaunchPlan: Sendable {
         return !program.user.isEmpty || !program.groups.isEmpty
     }
 
-    /// - Throws: for a stop signal that there is not.
+    /// - Throws: for an unknown stop signal.
     func launch(
         of task: StoredTask, as user: UserTable.User, folders: TaskFolders?
     ) throws(SystemError) -> TaskLaunch {
@@ -60,7 +60,7 @@ struct LaunchPlan: Sendable {
         return launch
     }
 
-    /// What is left of a task that has ended: its output.
+    /// The launch of a task that has ended, which only locates its output.
     func endedLaunch(_ task: TaskID) -> TaskLaunch {
         var launch = TaskLaunch()
         launch.task = task
@@ -92,7 +92,7 @@ struct LaunchPlan: Sendable {
 
     /// The files of a generation with their owners: those of the target, else the task's user.
     ///
-    /// Of a process only its user may read them; in a container all may, as Swarm has it.
+    /// By default only its user may read a process's files; in a container all users may, as in Swarm.
     ///
     /// - Throws: for an owner that is not a number.
     func ownedFiles(

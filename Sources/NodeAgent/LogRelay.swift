@@ -5,10 +5,10 @@ import Seams
 final class LogRelay {
     let stream: UInt32
     let task: TaskID
-    /// `nil`: it could not begin.
+    /// `nil`: reading could not begin.
     var reading: (any LogReading)?
     var isPaused = false
-    /// What is said last, after all output has left.
+    /// The final message, sent after all output has left.
     var end: LogsEnd?
 
     init(_ stream: UInt32, _ task: TaskID) {

@@ -3,17 +3,17 @@ import Model
 import Seams
 import Wire
 
-/// What a node says of itself, read from its kernel once, at the start.
+/// A node's description of itself, read from its kernel once, at the start.
 package enum NodeFacts {
     /// - Parameters:
-    ///   - files: to read `/proc` and `/etc/os-release` through.
-    ///   - version: of Conclave.
+    ///   - files: used to read `/proc` and `/etc/os-release`.
+    ///   - version: Conclave's version.
     package static func describe(
         files: any Files, runners: [any Runner], taskFiles: any TaskFiles, version: String
     ) -> NodeDescription {
         var description = NodeDescription()
         description.hostname = line(files, "/proc/sys/kernel/hostname")
-        // By this name constraints and placeholders ask for it, as with Swarm.
+        // Constraints and placeholders expect this name, as in Swarm.
         description.os = "linux"
         description.attributes[distribution] = system(files)
         description.architecture = architecture
@@ -25,7 +25,7 @@ package enum NodeFacts {
         return description
     }
 
-    /// Tells anew what the runners can do.
+    /// Updates the description with the runners' current abilities.
     static func describe(_ runners: [any Runner], in description: inout NodeDescription) {
         let system = description.attributes[distribution]
         description.attributes = StringMap()
@@ -37,7 +37,7 @@ package enum NodeFacts {
         description.runners = runners.filter { $0.unavailable == nil }.map { $0.name }
     }
 
-    /// The attribute that says which Linux it is, such as `Debian GNU/Linux 12 (bookworm)`.
+    /// The attribute that names the Linux distribution, such as `Debian GNU/Linux 12 (bookworm)`.
     private static let distribution = "distribution"
 
     private static func text(_ files: any Files, _ path: String) -> String {
@@ -65,7 +65,7 @@ package enum NodeFacts {
         #endif
     }
 
-    /// Of `0-3,8`: five.
+    /// The number of online processors; `0-3,8` means five.
     private static func processors(_ files: any Files) -> UInt64 {
         var count: UInt64 = 0
         for range in line(files, "/sys/devices/system/cpu/online").split(separator: ",") {

@@ -4,21 +4,21 @@ import Model
 import Seams
 import Wire
 
-/// The folders of this node's tasks: `tasks/<id>/task` is the note, beside it are the runner's own files; the output is
-/// in `logs/`, where it outlives the task for a while.
+/// The folders of this node's tasks: `tasks/<id>/task` is the record, next to the runner's own files; the output is in
+/// `logs/`, where it outlives the task for a while.
 ///
-/// What is asked for one task is done in order; different tasks do not wait for each other.
+/// Operations on one task run in order; different tasks do not wait for each other.
 final class TaskRecords {
     private typealias Step = (work: @Sendable () -> SystemError?, done: (SystemError?) -> Void)
 
     private let environment: any Environment
     private let options: AgentDriver.Options
-    /// The first of each is under way.
+    /// The first step of each queue is running.
     private var queues: [TaskID: [Step]] = [:]
-    /// Tasks that are gone and whose output is kept, the oldest first.
+    /// Removed tasks whose output is kept, oldest first.
     private var ended: [TaskID] = []
     private var isTrimming = false
-    /// Whether a task went while the logs were being trimmed.
+    /// Whether a task was removed while the logs were being trimmed.
     private var isTrimDue = false
     private var trimTimer: (any Seams.Timer)?
 
@@ -27,18 +27,18 @@ final class TaskRecords {
         self.options = options
     }
 
-    /// Whether all that was asked for is done.
+    /// Whether all requested operations have finished.
     var isIdle: Bool { queues.isEmpty }
 
-    /// A task with its secrets and environment is far smaller.
+    /// The largest record; a task with its secrets and environment is far smaller.
     private static let mostBytes = 4 << 20
-    /// Logs of tasks that are gone, and their bytes together: sixteen logs of the greatest size.
+    /// The limits on the number of removed tasks' logs and on their total size: sixteen logs of the largest size.
     private static let mostEnded = 64
     private static let mostEndedBytes: UInt64 = 256 << 20
-    /// How often those logs are held against the disk's room, which others use up too.
+    /// How often those logs are checked against the disk's free space, which other files use up too.
     private static let logPause = Duration.seconds(2)
 
-    /// Reads all notes, in ascending order; without a note where it can't be read.
+    /// Reads all records, in ascending order of task ID; `note` is `nil` for an unreadable record.
     func loadRecords(done: @escaping ([(id: TaskID, note: TaskNote?)]) -> Void) {
         let files = environment.files
         let folder = options.tasksFolder
@@ -66,7 +66,7 @@ final class TaskRecords {
     func saveRecord(_ id: TaskID, _ note: TaskNote, done: @escaping (SystemError?) -> Void) {
         let files = environment.files
         let folder = options.folder(of: id)
-        // A task whose note was unreadable is removed and then begins again.
+        // A task whose record was unreadable is removed and then starts again.
         ended.removeAll { $0 == id }
         enqueueStep(
             id,
@@ -83,7 +83,7 @@ final class TaskRecords {
             ))
     }
 
-    /// Removes the task's folder with all that is in it; of output, what is the oldest.
+    /// Removes the task's folder with its contents, and the oldest logs beyond `mostEnded`.
     func removeRecord(_ id: TaskID, done: @escaping (SystemError?) -> Void) {
         let files = environment.files
         let folder = options.folder(of: id)
@@ -109,8 +109,8 @@ final class TaskRecords {
             ))
     }
 
-    /// Trims the logs of tasks that are gone: now, since a restart loop fills a small disk within one pause, and after each
-    /// pause for as long as there are any.
+    /// Trims the logs of removed tasks: now, since a restart loop fills a small disk within one pause, and after each
+    /// pause for as long as any remain.
     private func trimLogs() {
         guard !isTrimming else { return isTrimDue = true }
         trimTimer?.cancel()
@@ -128,10 +128,10 @@ final class TaskRecords {
         }
     }
 
-    /// Keeps the newest of `logs` that fit into `mostEndedBytes`, and into a quarter of the room that the disk would
-    /// have without them: on a manager it is the disk of the cluster's log.
+    /// Keeps the newest of `logs` that fit into `mostEndedBytes`, and into a quarter of the space that would be free
+    /// without them: on a manager, the same disk holds the cluster's log.
     ///
-    /// - Returns: the logs that are gone.
+    /// - Returns: the logs that were removed.
     private static func trimLogFiles(_ logs: [String], in folder: String, _ files: any Files) -> Set<String> {
         let sizes = logs.map { log -> UInt64? in
             guard let taken = files.space(of: log)?.taken else { return nil }

@@ -2,7 +2,7 @@ import Glibc
 import Model
 import Seams
 
-/// Which users and groups a node gives to programs of the host, as its operator has decided.
+/// The users and groups that a node's operator allows for tasks that run as processes of the host.
 package struct TaskUsers: Hashable, Sendable {
     /// The user and group IDs of services that name no user. The default lies above what Debian gives out in
     /// `/etc/subuid` (to 600,100,000) and systemd to containers (to 1,879,048,191), and below 2³¹.
@@ -14,7 +14,7 @@ package struct TaskUsers: Hashable, Sendable {
 
     package init() {}
 
-    /// Makes sure that nobody on the host can become a user of `range`, who could read the secrets of its tasks.
+    /// Checks that no account on the host can become a user of `range`, and so read the secrets of its tasks.
     ///
     /// - Throws: naming the file and the account that reaches into the range, or the file that can't be read.
     package func checkRange(in files: any Files) throws(Failure) {
@@ -39,8 +39,9 @@ package struct TaskUsers: Hashable, Sendable {
         return UserTable.User(uid: id, gid: id)
     }
 
-    /// Checks a user that a service or `exec` has named. Groups such as `shadow`, `disk` and `docker` are as good as root,
-    /// and differ from host to host; so of the host's groups a user has only its account's own, and those of `groups`.
+    /// Checks a user that a service or `exec` has named. Groups such as `shadow`, `disk` and `docker` are as good as
+    /// root, and differ from host to host; so the only host groups allowed are the account's primary group and
+    /// `groups`.
     ///
     /// - Throws: naming the user or group, and the flag that allows it.
     func allowedUser(_ user: UserTable.User, in files: any Files) throws(SystemError) -> UserTable.User {
@@ -79,7 +80,7 @@ package struct TaskUsers: Hashable, Sendable {
 
     /// The number that C reads at the start of `field`, with blanks and a sign; 0 without one, and at most 2³².
     private static func number(_ field: String, base: Int32) -> Int {
-        // Newer C libraries know binary numbers too.
+        // Newer C libraries accept binary numbers too.
         let binary = base == 0 ? field.lowercased().split(separator: "0b", omittingEmptySubsequences: false) : []
         let isBinary = binary.count == 2 && binary[0].allSatisfy { !$0.isNumber }
         let value = unsafe strtoull(isBinary ? binary.joined() : field, nil, isBinary ? 2 : base)

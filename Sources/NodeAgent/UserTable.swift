@@ -2,22 +2,22 @@ import Bytes
 import Glibc
 import Seams
 
-/// Users and groups by name, as `/etc/passwd` and `/etc/group` tell. From any thread.
+/// Looks up users and groups in `/etc/passwd` and `/etc/group`. Safe on any thread.
 enum UserTable {
     struct User: Hashable, Sendable {
         var uid: UInt32
         var gid: UInt32
-        /// Beside `gid`.
+        /// Supplementary groups.
         var groups: [UInt32] = []
     }
 
-    /// Larger tables than these belong to hosts that keep them elsewhere.
+    /// The largest table; a host with more accounts keeps them elsewhere.
     private static let mostBytes = 4 << 20
 
     /// The user of `uid`, `uid:gid`, or a name with or without `:gid` or `:group`. A number without a group gets the
     /// group of its account, and without an account the group of the same number.
     ///
-    /// - Throws: naming what there is not.
+    /// - Throws: naming the user or group that does not exist.
     static func resolveUser(_ text: String, in files: any Files) throws(SystemError) -> User {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map { String($0) }
         var uid = number(parts[0])
@@ -37,7 +37,7 @@ enum UserTable {
 
     /// The group of a number or a name.
     ///
-    /// - Throws: when there is none.
+    /// - Throws: when the group does not exist.
     static func group(_ text: String, in files: any Files) throws(SystemError) -> UInt32 {
         if let number = number(text) { return number }
         guard let line = try line(of: text, in: "/etc/group", files), let number = number(line[2]) else {
@@ -46,7 +46,7 @@ enum UserTable {
         return number
     }
 
-    /// A decimal ID; the last one means "none" to the kernel and is not one.
+    /// Parses a decimal ID; rejects `UInt32.max`, which means "none" to the kernel.
     static func number(_ text: String) -> UInt32? {
         guard !text.isEmpty, text.utf8.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }) else {
             return nil
@@ -68,7 +68,7 @@ enum UserTable {
             guard error.code == ENOENT else { throw error }
             return []
         }
-        // By bytes: a carriage return and a line feed are one `Character`.
+        // Split as bytes, since a carriage return and a line feed form one `Character`.
         return bytes.array.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
             .filter { !$0.hasPrefix("#") }
             .map { $0.split(separator: ":", omittingEmptySubsequences: false).map { String($0) } }

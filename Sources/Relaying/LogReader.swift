@@ -32,7 +32,7 @@ struct LogReader {
         // A reader that resumes has seen the earlier output already.
         earlierTasks = start.known.isEmpty ? Set(tasks.map(\.id)) : []
         for position in start.known { positions[position.taskID] = position }
-        // Ended tasks go first, since they make room again.
+        // Ended tasks go first, since they soon free their places.
         queueTasks(tasks.filter(\.hasEnded) + tasks.filter { !$0.hasEnded })
     }
 

@@ -5,11 +5,11 @@ import Wire
 // MARK: - Readers of logs, at the leader
 
 extension Relays {
-    /// Tasks that one reader reads at once. Each may have a stream's credit under way: together half of what ends a
-    /// connection whose peer does not read.
+    /// Tasks that one reader reads at once. Each may have a stream's credit in flight: together half of what a peer may
+    /// leave unread.
     static let mostTasksRead = 128
-    /// Output that may wait for all readers together: as much as one reader can cost, so that it takes several stalled
-    /// readers to pass it.
+    /// Output that may be queued for all readers together: as much as one reader can cost, so that it takes several
+    /// stalled readers to exceed it.
     static let mostHeldBytes = mostTasksRead * (Limits.initialCredit + Limits.workerFrameBytes)
     /// How often a followed service is checked for new tasks.
     static let followPause = Duration.milliseconds(250)
@@ -92,7 +92,7 @@ extension Relays {
         advanceReader(asker, view)
     }
 
-    /// Tells a reader that a task's output has ended. A lost task that is followed is read on when its node is back.
+    /// Tells a reader that a task's output has ended. A followed task that is lost is resumed when its node is back.
     private mutating func reportTaskEnd(_ task: TaskID, to asker: StreamAddress, _ failure: Failure?, isLost: Bool) {
         sendToReader(asker, .logsEnd, LogsEnd { ($0.taskID, $0.failure) = (task, failure?.bounded) })
         if isLost, readers[asker]?.start.follow == true { readers[asker]?.suspended.insert(task) }

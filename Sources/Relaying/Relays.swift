@@ -52,7 +52,7 @@ package struct Relays {
 
         var opening: StreamOpening
         let isClient: Bool
-        /// When it stops looking for a leader.
+        /// When the asker stops looking for a leader.
         let deadline: Moment
         var wait: Wait
         /// The messages that came meanwhile, in order.
@@ -65,7 +65,7 @@ package struct Relays {
         let other: StreamAddress
     }
 
-    /// With so many bytes of a stream waiting for the receiver, its sender gets no credit.
+    /// A sender gets no credit while this many bytes of its stream wait for the receiver.
     static let heldBytes = 128 * 1024
     static let leaderTimeout = Duration.seconds(10)
     private static let leaderPause = Duration.milliseconds(100)
@@ -87,7 +87,7 @@ package struct Relays {
     private var lastDial: Dial = 0
     /// Credit that each sender has yet to get back, and the receiver whose room it waits for.
     var owed: [StreamAddress: (bytes: Int, receiver: StreamAddress)] = [:]
-    /// The effects of the event that is being taken.
+    /// The effects of the current event.
     var effects: [Effect] = []
 
     package init() {}

@@ -79,7 +79,7 @@ extension ReplicatedStore {
         return Self.successOutcome(service.id, at)
     }
 
-    /// Removes a service. Its tasks are asked to stop, and forgotten once they have: see `change(_:_:)`.
+    /// Removes a service. Its tasks are asked to stop, and forgotten once they have: see `changeTasks`.
     mutating func removeService(_ command: RemoveService, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let service = services[command.id] else { throw Self.notFound("service", command.id) }
         removeObject(.service(service.id), at)

@@ -14,7 +14,7 @@ public protocol Message: Equatable, Sendable {
     /// - Throws: `WireError.invalid` naming the field.
     func check() throws(WireError)
 
-    /// The full name in `proto/` without the package, such as `Heartbeat` or `Entry.Kind`.
+    /// The full name in `proto/` without the package, such as `Heartbeat`, or `Outer.Inner` if nested.
     static var messageName: String { get }
 }
 

@@ -80,7 +80,7 @@ struct Bench {
         store.put(row, place, spec: true)
     }
 
-    /// Applies a node's state, as the commit of `observe` would.
+    /// Applies a node's state, as a committed `ObserveNodes` would.
     mutating func mark(_ node: NodeID, _ state: NodeState) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }
         row.status?.state = state
