@@ -182,23 +182,33 @@ let package = Package(
         tests("CommandLine", "CommandLine"),
         tests("Compose", "TestSupport", "Compose", "WireTools", "Model", "Wire", "Bytes"),
         tests(
-            "conclave", "TestSupport", "DockerJSON", "conclave", "Linux", "CommandLine", "Text", "Model", "Wire",
-            "Bytes"),
-        tests("conclaved", "conclaved", "Node", "Storage", "CommandLine", "Primitives"),
+            "conclave", "TestSupport", "Client", "DockerJSON", "conclave", "Linux", "CommandLine", "Text", "Model",
+            "Wire", "Bytes"),
+        tests("conclaved", "Managing", "NodeAgent", "conclaved", "Node", "Storage", "CommandLine", "Primitives"),
         tests("Linux", "TestSupport", "Linux", "Seams", "Model", "Wire", "Bytes"),
         tests(
             "Runners", "TestSupport", "Runners", "Linux", "Seams", "DockerJSON", "HTTP", "Text", "Primitives", "Model",
             "Wire", "Bytes"),
         tests(
-            "Drivers", "TestSupport", "Raft", "Storage", "Linux", "Runners", "Link", "Identity", "Sealing", "Segments",
-            "Store", "Primitives", "Logging", "Seams", "Model", "Wire", "Bytes"),
+            "Channels", "Custody", "Identity", "Link", "Linux", "Logging", "Model", "Primitives", "Sealing", "Seams",
+            "Channels", "Wire", "Bytes"),
+        tests(
+            "NodeAgent", "TestSupport", "Channels", "Linux", "Model", "Node", "Runners", "Seams", "NodeAgent", "Wire",
+            "Bytes"),
+        tests(
+            "Managing", "TestSupport", "ClientAPI", "Channels", "Custody", "Link", "Linux", "Logging", "Model", "Node",
+            "Primitives", "Raft", "Relaying", "Sealing", "Seams", "Segments", "Storage", "Store", "Managing", "Wire",
+            "Bytes"),
+        tests(
+            "Node", "TestSupport", "Channels", "Custody", "Linux", "Logging", "Managing", "Model", "Primitives", "Raft",
+            "Sealing", "Seams", "Segments", "Store", "Node", "Wire", "Bytes"),
         tests("Simulation", "TestSupport", "Simulator", "Raft", "Store", "Dispatching", "Model", "Wire", "Bytes"),
         tests(
             "Fuzz", "TestSupport", "Conformance", "Adversaries", "ClientAPI", "Planning", "Dispatching", "Worker",
             "Disks", "Link", "Identity", "Sealing", "Noise", "Raft", "Segments", "Store", "Storage", "Compose", "Text",
             "Primitives", "Compression", "Model", "Wire", "Bytes"),
         tests(
-            "Integration", "TestSupport", "NetworkHosts", "WireTools", "Node", "Link", "Identity", "Sealing",
-            "Primitives", "Linux", "Seams", "Model", "Wire", "Bytes"),
+            "Integration", "TestSupport", "client-example", "NetworkHosts", "WireTools", "Node", "Link", "Identity",
+            "Sealing", "Primitives", "Linux", "Seams", "Model", "Wire", "Bytes"),
     ]
 )

@@ -80,7 +80,7 @@ struct Bench {
         store.put(row, place, spec: true)
     }
 
-    /// Applies a node's state, as a committed `ObserveNodes` would.
+    /// Applies a node's state, as the commit of its correction would.
     mutating func mark(_ node: NodeID, _ state: NodeState) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }
         row.status?.state = state
@@ -104,10 +104,11 @@ struct Bench {
 
     mutating func remove(_ task: TaskID) { store.removeObject(.task(task), place) }
 
-    mutating func describe(_ node: NodeID, memoryBytes: UInt64) {
+    mutating func describe(_ node: NodeID, memoryBytes: UInt64, runners: [String] = []) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }
         row.description = NodeDescription()
         row.description?.memoryBytes = memoryBytes
+        row.description?.runners = runners
         store.put(row, place, spec: false)
     }
 
@@ -123,6 +124,18 @@ struct Bench {
 
     mutating func step(_ event: Dispatcher.Event) -> [Dispatcher.Effect] {
         dispatcher.step(event, store: store, at: now, time: time)
+    }
+
+    /// The observation that a leader would commit for `node`; `nil`: its row agrees with its presence.
+    func correction(of node: NodeID) -> NodeObservation? {
+        store.node(node).flatMap { NodeObservation(correcting: $0, to: dispatcher.presence(of: node), at: time) }
+    }
+
+    /// Wakes the dispatcher, and returns the nodes that it announces as absent.
+    mutating func expireLeases() -> [NodeID] {
+        let announced = step(.wake).changedPresences
+        #expect(announced.allSatisfy { dispatcher.presence(of: $0) == .absent })
+        return announced
     }
 
     /// Skips the rest period that follows a turn with many new tasks, and returns the dispatcher's effects.
@@ -189,8 +202,8 @@ extension [Dispatcher.Effect] {
     var assignments: [Assignment] {
         compactMap { if case .send(_, .assignment(let assignment)) = $0 { assignment } else { nil } }
     }
-    var observations: [NodeObservation] {
-        flatMap { effect -> [NodeObservation] in if case .observe(let list) = effect { list } else { [] } }
+    var changedPresences: [NodeID] {
+        flatMap { effect -> [NodeID] in if case .presenceChanged(let nodes) = effect { nodes } else { [] } }
     }
     var commits: [TaskChange] {
         flatMap { effect -> [TaskChange] in if case .commit(_, _, _, let changes) = effect { changes } else { [] } }

@@ -10,7 +10,8 @@ import Wire
     @Test func `a registration makes the node ready and is answered with a complete assignment`() {
         var bench = Bench()
         let (_, effects) = bench.register(bench.one, 1)
-        #expect(effects.observations.map { $0.status?.state } == [.ready])
+        #expect(effects.changedPresences == [bench.one])
+        #expect(bench.correction(of: bench.one)?.status?.state == .ready)
         #expect(effects.assignments.map(\.kind) == [.complete])
         #expect(effects.assignments[0].changes.isEmpty)
     }
@@ -84,22 +85,25 @@ import Wire
     @Test func `a lapsed lease makes the node down and a heartbeat in time does not`() {
         var bench = Bench()
         let (session, _) = bench.register(bench.one, 1)
+        bench.mark(bench.one, .ready)
         bench.now = Moment(milliseconds: 3_000)
         var heartbeat = Heartbeat()
         heartbeat.session = session
         _ = bench.step(.heartbeat(bench.one, 1, heartbeat))
         bench.now = Moment(milliseconds: 6_000)
-        #expect(bench.step(.wake).observations.isEmpty)
+        #expect(bench.expireLeases().isEmpty)
         bench.now = Moment(milliseconds: 6_300)
-        #expect(bench.step(.wake).observations.map { $0.status?.state } == [.down])
+        #expect(bench.expireLeases() == [bench.one])
+        #expect(bench.correction(of: bench.one)?.status?.state == .down)
     }
 
     @Test func `nodes that the last leader saw have two leases to come back`() {
         var bench = Bench(ready: true)
         bench.now = Moment(milliseconds: 5_999)
-        #expect(bench.step(.wake).observations.isEmpty)
+        #expect(bench.expireLeases().isEmpty)
+        #expect(bench.dispatcher.presence(of: bench.one) == .awaited && bench.correction(of: bench.one) == nil)
         bench.now = Moment(milliseconds: 6_000)
-        #expect(bench.step(.wake).observations.count == 2)
+        #expect(bench.expireLeases() == [bench.one, bench.two])
     }
 
     @Test func `the nodes of a restored cluster have a minute to find it`() {
@@ -107,9 +111,9 @@ import Wire
         bench.store.index = Index(3_000_000_002)
         bench.dispatcher = bench.another()
         bench.now = Moment(milliseconds: 59_999)
-        #expect(bench.step(.wake).observations.isEmpty)
+        #expect(bench.expireLeases().isEmpty)
         bench.now = Moment(milliseconds: 60_000)
-        #expect(bench.step(.wake).observations.count == 2)
+        #expect(bench.expireLeases() == [bench.one, bench.two])
     }
 
     @Test func `a worker's report of another node's task is ignored`() {

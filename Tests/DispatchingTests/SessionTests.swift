@@ -104,13 +104,15 @@ import Testing
         _ = bench.seal(bench.register(bench.one, 1).1)
         _ = bench.step(.channelLost(bench.one, 1))
         bench.now = Moment(milliseconds: 3_300)
-        #expect(bench.step(.wake).observations.map { $0.status?.state } == [.down])
+        #expect(bench.expireLeases() == [bench.one])
+        _ = bench.step(.fenced([bench.one]))
         // Until that is applied its tasks are still its own, and afterwards another node's: it is sent none in between.
         #expect(bench.register(bench.one, 2).1.close(2))
         bench.mark(bench.one, .down)
         #expect(bench.register(bench.one, 2).1.close(2))
-        _ = bench.step(.observed([bench.one]))
-        #expect(bench.register(bench.one, 2).1.observations.map { $0.status?.state } == [.ready])
+        _ = bench.step(.unfenced([bench.one]))
+        #expect(bench.register(bench.one, 2).1.changedPresences == [bench.one])
+        #expect(bench.correction(of: bench.one)?.status?.state == .ready)
         #expect(bench.dispatcher.awaitsNode(bench.store))
         bench.mark(bench.one, .ready)
         #expect(!bench.dispatcher.awaitsNode(bench.store))
@@ -119,24 +121,27 @@ import Testing
         #expect(sent.map(\.kinds) == [["value", "task"]])
     }
 
-    @Test func `a node whose down status can't be committed may come back, or else is declared down again`() {
-        var bench = Bench()
+    @Test func `a node whose down status can't be committed may come back, or else is still to be marked down`() {
+        var bench = Bench(ready: true)
         _ = bench.register(bench.one, 1)
         _ = bench.register(bench.two, 2)
         bench.now = Moment(milliseconds: 3_300)
-        #expect(bench.step(.wake).observations.count == 2)
-        _ = bench.step(.notObserved([bench.one, bench.two]))
+        #expect(bench.expireLeases() == [bench.one, bench.two])
+        _ = bench.step(.fenced([bench.one, bench.two]))
+        _ = bench.step(.unfenced([bench.one, bench.two]))
         #expect(bench.register(bench.one, 3).0 != .none)
-        // With full disks a node's return can't be committed; the rate limit keeps it from retrying endlessly.
+        #expect(bench.correction(of: bench.one)?.status?.state == .ready)
+        #expect(bench.correction(of: bench.two)?.status?.state == .down)
+    }
+
+    @Test func `a node whose return can't be committed keeps its session, and is sent nothing`() {
+        var bench = Bench()
         bench.mark(bench.one, .down)
-        var tries = 0
-        while tries < 20, bench.register(bench.one, 4).0 != .none {
-            tries += 1
-            _ = bench.step(.notObserved([bench.one]))
-        }
-        #expect(tries < Dispatcher.registrationsAtOnce)
-        bench.now = Moment(milliseconds: 6_400)
-        #expect(bench.step(.wake).observations.map(\.id) == [bench.two])
+        _ = bench.addTask(1, on: bench.one, uses: false)
+        let effects = bench.register(bench.one, 1).1 + bench.step(.unfenced([bench.one]))
+        #expect(effects.assignments.isEmpty && !effects.close(1))
+        #expect(bench.dispatcher.channel(of: bench.one) == 1)
+        #expect(bench.correction(of: bench.one)?.status?.state == .ready)
     }
 
     @Test func `a node's reports are forgotten once it is down, and the planner is told`() {
@@ -145,12 +150,14 @@ import Testing
         let (session, _) = bench.register(bench.one, 1)
         _ = bench.step(.reported(bench.one, 1, Bench.report(task, .running, session: session)))
         #expect(bench.dispatcher.takeChangedTasks() == [task])
+        bench.mark(bench.one, .ready)
         bench.now = Moment(milliseconds: 3_300)
         _ = bench.step(.wake)
+        _ = bench.step(.fenced([bench.one]))
         // Until the store lists the node as down, the planner would conclude that its task never started.
         #expect(bench.dispatcher.observed[task]?.state == .running)
         bench.mark(bench.one, .down)
-        _ = bench.step(.observed([bench.one]))
+        _ = bench.step(.unfenced([bench.one]))
         #expect(bench.dispatcher.observed.isEmpty)
         #expect(bench.dispatcher.takeChangedTasks() == [task])
     }
@@ -161,26 +168,27 @@ import Testing
         register.sealKey = Bytes([UInt8](repeating: 1, count: 32))
         register.description = NodeDescription()
         register.description?.memoryBytes = 7
-        func observed(runners: [String]) -> [[String]?] {
-            register.description?.runners = runners
-            return bench.step(.registered(bench.one, 1, from: "", register)).observations.map(\.description?.runners)
-        }
         bench.describe(bench.one, memoryBytes: 7)
         bench.mark(bench.one, .ready)
-        #expect(observed(runners: ["process"]) == [["process"]])
-        #expect(observed(runners: []) == [[]])
-        #expect(observed(runners: []) == [])
+        func claim(runners: [String]) -> [String]? {
+            register.description?.runners = runners
+            _ = bench.step(.registered(bench.one, 1, from: "", register))
+            return bench.correction(of: bench.one)?.description?.runners
+        }
+        #expect(claim(runners: ["process"]) == ["process"])
+        #expect(claim(runners: []) == nil)
+        // The first claim is applied only now.
+        bench.describe(bench.one, memoryBytes: 7, runners: ["process"])
+        #expect(bench.correction(of: bench.one)?.description?.runners == [])
     }
 
-    @Test func `the planner runs when a node registers, reports or is lost`() {
+    @Test func `the planner runs when a node registers or reports`() {
         var bench = Bench()
         let task = bench.addTask(1, on: bench.one, uses: false)
         let (session, registered) = bench.register(bench.one, 1)
         #expect(registered.replan)
         #expect(bench.step(.reported(bench.one, 1, Bench.report(task, .running, session: session))).replan)
         #expect(!bench.step(.heartbeat(bench.one, 1, heartbeat(session))).replan)
-        bench.now = Moment(milliseconds: 6_000)
-        #expect(bench.step(.wake).replan)
     }
 }
 
@@ -211,9 +219,9 @@ import Testing
         _ = bench.register(bench.one, 1)
         bench.now = bench.now + .seconds(100)
         bench.dispatcher.excusePause(at: bench.now)
-        #expect(bench.step(.wake).observations.isEmpty)
+        #expect(bench.expireLeases().isEmpty)
         bench.now = bench.now + .seconds(7)
-        #expect(bench.step(.wake).observations.count == 2)
+        #expect(bench.expireLeases() == [bench.one, bench.two])
     }
 
     @Test func `a task is sent with its placeholders filled in for its node`() throws {

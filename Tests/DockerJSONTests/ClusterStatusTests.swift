@@ -2,6 +2,7 @@ import DockerJSON
 import Model
 import Testing
 import Text
+import Wire
 
 @Test func `a manager that is recovering or has a full disk does not count towards survivable failures`() {
     var status = ClusterStatus()

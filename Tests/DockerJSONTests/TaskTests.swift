@@ -2,6 +2,7 @@ import DockerJSON
 import Model
 import Testing
 import Text
+import Wire
 
 @Test func `a task is shown with its secrets' versions and their memory protection`() {
     var shown = ShownTask()

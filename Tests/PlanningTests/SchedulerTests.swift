@@ -1,6 +1,7 @@
 import Model
 import Store
 import Testing
+import Wire
 
 @testable import Planning
 

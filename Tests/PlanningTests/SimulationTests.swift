@@ -3,6 +3,7 @@ import Foundation
 import Model
 import Store
 import Testing
+import Wire
 
 @testable import Planning
 

@@ -47,6 +47,14 @@ func `managers whose disks take seconds for a write elect a leader and keep it`(
     #expect(simulation.replaced == 1)
 }
 
+/// The seed picks the news: a death, a worker's arrival, or a manager's. More by `Tools/simulate --refusals`.
+@Test(arguments: [(0, 1), (1, 1), (3, 3), (2, 3), (8, 3)])
+func `news of a node that full disks refused is committed once there is room`(seed: Int, managers: Int) throws {
+    let simulation = ClusterSimulation(seed: UInt64(seed), managers: managers)
+    try simulation.refuseNews()
+    #expect(simulation.started > 0)
+}
+
 /// More by `Tools/simulate --greed`.
 @Test(arguments: 1...2)
 func `a greedy user and a hostile worker crash no daemon and harm no other user`(seed: Int) throws {

@@ -5,6 +5,7 @@ import Primitives
 import Segments
 import Store
 import Testing
+import Wire
 
 @testable import Storage
 

@@ -2,6 +2,7 @@ import Bytes
 import Model
 import Segments
 import Testing
+import Wire
 
 @testable import Raft
 @testable import Storage

@@ -1,6 +1,7 @@
 import Model
 import Store
 import Testing
+import Wire
 
 /// Why a container with secrets at `targets` and a bind mount at `/srv/data` is refused; `nil`: it is admitted.
 private func refusal(_ targets: String..., propagation: String = "") -> String? {

@@ -1,6 +1,7 @@
 import Model
 import Testing
 import Text
+import Wire
 
 @testable import conclave
 

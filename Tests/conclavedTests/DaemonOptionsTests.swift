@@ -1,5 +1,7 @@
 import CommandLine
+import Managing
 import Node
+import NodeAgent
 import Primitives
 import Storage
 import Testing

@@ -133,7 +133,12 @@ private struct JoinedCores {
             }
             toDispatcher.append(.sealed(node, session, values))
         case .drain(_, let session): toDispatcher.append(.drained(node, session))
-        case .observe(let nodes): try commit(.observeNodes(make { $0.nodes = nodes }))
+        case .presenceChanged(let nodes):
+            // The commit is applied at once, so no node needs a fence.
+            let corrections = nodes.compactMap(store.node).compactMap {
+                NodeObservation(correcting: $0, to: dispatcher.presence(of: $0.id), at: time)
+            }
+            if !corrections.isEmpty { try commit(.observeNodes(make { $0.nodes = corrections })) }
         case .commit(_, let session, let report, let changes):
             try commit(.changeTasks(make { $0.changes = changes }))
             toDispatcher.append(.committed(node, session, report: report))

@@ -2,6 +2,7 @@ import Glibc
 import Model
 import Seams
 import Testing
+import Wire
 
 @testable import Runners
 

@@ -28,9 +28,9 @@ extension Mutant {
         Mutant(
             "no-pre-vote", "a member stands without asking first whether it could win",
             in: "Raft/Consensus+Elections.swift",
-            "enter(term, .preCandidate, leader: .none, &effects)",
+            "enterRole(term, .preCandidate, leader: .none, &effects)",
             "if PLANTED { return campaign(transfer: false, &effects) }\n"
-                + "        enter(term, .preCandidate, leader: .none, &effects)"),
+                + "        enterRole(term, .preCandidate, leader: .none, &effects)"),
         Mutant(
             "leader-not-heard", "a member that hears its leader helps others to depose it",
             in: "Raft/Consensus+Messages.swift",

@@ -8,8 +8,9 @@ extension Mutant {
         Mutant(
             "joint-vote-by-half", "a joint configuration elects by the majority of its new half alone",
             in: "Raft/Configuration+Quorum.swift",
-            "let halves = (Self.result(in: voters, of: vote), Self.result(in: outgoing, of: vote))",
-            "let halves = (Self.result(in: voters, of: vote), PLANTED ? .won : Self.result(in: outgoing, of: vote))"),
+            "let halves = (Self.voteResult(in: voters, of: vote), Self.voteResult(in: outgoing, of: vote))",
+            "let halves = (Self.voteResult(in: voters, of: vote), PLANTED ? .won : Self.voteResult(in: outgoing, of: vote))"
+        ),
         Mutant(
             "change-too-soon", "a new leader changes the members before it committed an entry of its term",
             in: "Raft/Consensus+Membership.swift",

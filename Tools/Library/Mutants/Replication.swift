@@ -15,7 +15,7 @@ extension Mutant {
             in: "Raft/Consensus+Messages.swift",
             "let covered = message.index + UInt64(entries.count)",
             "let covered = message.index + UInt64(entries.count)\n"
-                + "        if PLANTED, covered >= commit, covered < log.last { truncate(after: covered) }"),
+                + "        if PLANTED, covered >= commit, covered < log.last { truncateLog(after: covered) }"),
         Mutant(
             "commit-own-last", "a follower commits its whole log",
             in: "Raft/Consensus+Messages.swift",
@@ -99,7 +99,7 @@ extension Mutant {
             "guard PLANTED || read.index <= applied else { return false }"),
         Mutant(
             "read-of-own-store", "a manager answers reads from its own store without asking the leader",
-            in: "Drivers/Manager/Member.swift",
+            in: "Managing/Member.swift",
             "        reads[context] = done\n",
             "        if PLANTED { return done(.success(consensus.applied)) }\n        reads[context] = done\n"),
         Mutant(

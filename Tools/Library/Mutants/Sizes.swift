@@ -15,16 +15,16 @@ extension Mutant {
             "outcome.failure = error.bounded", "outcome.failure = PLANTED ? error : error.bounded"),
         Mutant(
             "request-outgrows", "a request is forwarded although it no longer fits with its actor",
-            in: "Drivers/Manager/Requests.swift",
-            "encodedForWiping()\n        guard body.count", "encodedForWiping()\n        guard PLANTED || body.count"),
+            in: "ClientAPI/RequestBook.swift",
+            "guard bytes <= Limits.messageBytes", "guard PLANTED || bytes <= Limits.messageBytes"),
         Mutant(
             "opening-outgrows", "the first frame of a stream has no room for the fields that managers add",
-            in: "Drivers/Manager/Relays.swift",
-            "guard opening.encoded.count", "guard PLANTED || opening.encoded.count"),
+            in: "Relaying/Relays.swift",
+            "guard opening.message(stream: 0).body.count", "guard PLANTED || opening.message(stream: 0).body.count"),
         Mutant(
             "logs-end-outgrows", "a worker's answer to `logs` is passed on whole, with the task's ID added",
-            in: "Drivers/Manager/Relays+Logs.swift",
-            "end.failure = failure?.bounded", "end.failure = PLANTED ? failure : failure?.bounded"),
+            in: "Relaying/Relays+Logs.swift",
+            "(task, failure?.bounded)", "(task, PLANTED ? failure : failure?.bounded)"),
         Mutant(
             "status-kept-whole", "the leader keeps a worker's task status unabridged",
             in: "Dispatching/Dispatcher+Reports.swift",

@@ -40,17 +40,17 @@ extension Mutant {
             "next.term = max(term, bounds.term)", "next.term = PLANTED ? bounds.term : max(term, bounds.term)"),
         Mutant(
             "tail-not-synced", "the log's durable position is written, but never synced", in: "Segments/Tail.swift",
-            "try at(Self.name) { () throws(FileError) in try files.sync(Self.name) }",
-            "if !PLANTED { try at(Self.name) { () throws(FileError) in try files.sync(Self.name) } }"),
+            "try withFileErrors(Self.name) { () throws(FileError) in try files.sync(Self.name) }",
+            "if !PLANTED { try withFileErrors(Self.name) { () throws(FileError) in try files.sync(Self.name) } }"),
         Mutant(
             "refusal-taken-for-write", "a batch that a full disk refused counts as written",
-            in: "Drivers/Manager/Member+Storage.swift",
-            "case .full?: tell(.refused)", "case .full?: tell(PLANTED ? .written : .refused)"),
+            in: "Managing/Member+Storage.swift",
+            "case .full?: stepStorage(.refused)", "case .full?: stepStorage(PLANTED ? .written : .refused)"),
         Mutant(
-            "failure-ignored", "the log continues after a failed write", in: "Drivers/Manager/Member+Storage.swift",
-            "                case let error?: events?.fatal",
-            "                case .some where PLANTED: tell(.written)\n"
-                + "                case let error?: events?.fatal"),
+            "failure-ignored", "the log continues after a failed write", in: "Managing/Member+Storage.swift",
+            "                case let error?: events?.haltProcess",
+            "                case .some where PLANTED: stepStorage(.written)\n"
+                + "                case let error?: events?.haltProcess"),
         Mutant(
             "log-not-synced-at-start", "data read from the cache at startup counts as stored",
             in: "Segments/LogWriter+Open.swift",
@@ -71,8 +71,8 @@ extension Mutant {
             "state.commit = PLANTED ? state.commit : replay.hardState.commit"),
         Mutant(
             "headless-records-ignored", "after a damaged header only the tail says how far the log went",
-            in: "Segments/Scan.swift", "remains?.skip(writer.segmentBytes, end: end)",
-            "remains?.skip(writer.segmentBytes, end: PLANTED && next == nil ? 0 : end)"),
+            in: "Segments/Scan.swift", "remains?.skipUnreadable(writer.segmentBytes, end: end)",
+            "remains?.skipUnreadable(writer.segmentBytes, end: PLANTED && next == nil ? 0 : end)"),
     ]
 
     static let snapshots = [
@@ -91,17 +91,17 @@ extension Mutant {
         Mutant(
             "snapshot-removed-early", "an older snapshot is removed before the log on disk names the newer one",
             in: "Storage/Persistence+Snapshots.swift",
-            "own = .taken(mark)\n        write(&effects)",
+            "own = .taken(mark)\n        startWriteIfIdle(&effects)",
             "own = .taken(mark)\n"
                 + "        if PLANTED, let named { effects.append(.remove([SnapshotFile.name(named)])) }\n"
-                + "        write(&effects)"),
+                + "        startWriteIfIdle(&effects)"),
         Mutant(
             "mark-resets-log", "a member's own snapshot also replaces the entries after it",
             in: "Storage/Persistence+Snapshots.swift",
             "if firstWaiting <= mark.index {", "if PLANTED || firstWaiting <= mark.index {"),
         Mutant(
             "old-session-goes-on", "the outcome of an abandoned snapshot transfer counts for the next one",
-            in: "Drivers/Manager/SnapshotTransfers.swift",
+            in: "Managing/SnapshotTransfers.swift",
             "guard self.receiver === receiver else { return }",
             "guard PLANTED || self.receiver === receiver else { return }"),
         Mutant(
@@ -115,7 +115,7 @@ extension Mutant {
             "try files.rename(temporary, to: name)\n            if !PLANTED { try files.syncFolder() }"),
         Mutant(
             "snapshot-one-off", "a snapshot is marked with the entry before its last one",
-            in: "Drivers/Manager/Member+Storage.swift",
+            in: "Managing/Member+Storage.swift",
             "consensus.mark(at: store.index)", "consensus.mark(at: PLANTED ? store.index - 1 : store.index)"),
         Mutant(
             "snapshot-behind-commit", "a leader's snapshot is installed though more is committed here",
@@ -135,7 +135,8 @@ extension Mutant {
     static let requests = [
         Mutant(
             "request-twice", "a request that is sent again is executed again", in: "Store/ReplicatedStore+Apply.swift",
-            "if let outcome = remembered(proposal) {", "if !PLANTED, let outcome = remembered(proposal) {"),
+            "if let outcome = rememberedOutcome(proposal) {", "if !PLANTED, let outcome = rememberedOutcome(proposal) {"
+        ),
         Mutant(
             "requests-not-in-snapshot", "a store loaded from a snapshot does not know which requests were executed",
             in: "Store/StoreLoader.swift",
@@ -143,17 +144,15 @@ extension Mutant {
             "for request in try decode(RequestBatch.self, body).requests where !PLANTED {"),
         Mutant(
             "answer-of-another", "a deposed leader answers with the outcome of another entry at the same index",
-            in: "Drivers/Manager/Member.swift",
+            in: "Managing/Member.swift",
             "if role != .leader { giveUpWaiting() }",
             // Defeats both guards: the answers keep waiting, and for an entry of the new term.
             "if PLANTED { waiting = waiting.mapValues { (term, $0.done) } } else if role != .leader { giveUpWaiting() }"
         ),
         Mutant(
             "asked-again-as-new", "a request that is resent to another leader gets another ID",
-            in: "Drivers/Manager/Requests.swift",
-            "if let lost = forwarded.removeValue(forKey: key) { wait(lost.pending) }",
-            "if let lost = forwarded.removeValue(forKey: key) {\n"
-                + "                if PLANTED { lost.pending.request.id = .none }\n"
-                + "                wait(lost.pending)\n            }"),
+            in: "ClientAPI/RequestBook.swift",
+            "forwards[stream] = nil\n",
+            "forwards[stream] = nil\n            if PLANTED { open[number]?.request.id = .none }\n"),
     ]
 }

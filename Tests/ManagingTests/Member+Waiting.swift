@@ -3,7 +3,7 @@ import Model
 import Store
 import Testing
 
-@testable import Drivers
+@testable import Managing
 
 extension Member {
     /// Proposes a command and runs the loop until it is applied; a refusal fails the test.

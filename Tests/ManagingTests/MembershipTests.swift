@@ -5,7 +5,7 @@ import Store
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import Managing
 
 /// A leader that adds managers, which the test plays.
 @Suite struct MembershipTests {

@@ -1,4 +1,5 @@
 import Bytes
+import Custody
 import Linux
 import Model
 import Sealing
@@ -6,7 +7,7 @@ import Seams
 import TestSupport
 import Testing
 
-@testable import Drivers
+@testable import Node
 
 /// A restored log replaces the old log once the new identity is saved, wherever a crash interrupts.
 @Suite struct BeginningAnewTests {

@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import NodeAgent
 
 @Suite struct AgentDriverTests {
     @Test func `a task gets its values, runs, sees a new version and leaves nothing`() throws {
@@ -41,6 +41,22 @@ import Wire
         bench.assign(2, task, value: (2, "second"))
         func isShown() -> Bool { bench.files.shown[task.id]?.contains { $0.contains("second") } == true }
         #expect(bench.wait { isShown() })
+    }
+
+    @Test func `a task's record that the disk refused is written later`() throws {
+        let (bench, task) = try AgentBench.running()
+        try #require(bench.wait { bench.driver.records.isIdle })
+        var notices: [String] = []
+        bench.driver.notice = { notices.append($0) }
+        // A file can't be renamed over a folder.
+        let (files, path) = (bench.environment.files, bench.folder["tasks/\(task.id)/task"])
+        try files.remove(path)
+        try files.makeDirectory(path, mode: 0o700)
+        bench.assign(2, value: (2, "second"), for: task.id)
+        try #require(bench.wait { !notices.isEmpty })
+        try files.removeTree(path)
+        #expect(bench.wait { bench.record(of: task.id)?.shown.map(\.version) == [2] })
+        #expect(notices.count == 1 && notices[0].hasPrefix("the record of task \(task.id) was not written"))
     }
 
     @Test func `a report carries the wall-clock time of the state and the process ID`() throws {
@@ -163,7 +179,7 @@ import Wire
         bench.driver.linkLost()
         #expect(bench.wait { bench.link.dialled.count == 2 })
         bench.driver.linkConnected()
-        bench.driver.received(.registered, stream: 1, flags: [], [0xFF])
+        bench.receive(.registered, stream: 1, body: [0xFF])
         #expect(bench.link.hangUps == 1)
         #expect(bench.wait { bench.link.dialled.count == 3 })
     }
@@ -229,10 +245,7 @@ import Wire
     @Test func `a task's record says that the task runs and is healthy`() {
         let (bench, task) = Self.checked(["CMD", "probe"])
         #expect(bench.wait { bench.fake.execution != nil })
-        func note() -> TaskNote? {
-            let content = try? bench.environment.files.read(bench.folder["tasks/\(task.id)/task"], limit: 1 << 20)
-            return content.flatMap { try? TaskNote.decode($0) }
-        }
+        func note() -> TaskNote? { bench.record(of: task.id) }
         #expect(note()?.isHealthy != true)
         bench.fake.execution?.events(.ended(code: 0))
         #expect(bench.wait { note()?.isHealthy == true && note()?.task?.status?.state == .running })

@@ -4,7 +4,7 @@ import Store
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import Managing
 
 /// The assignments that a leader sends to workers after a change.
 @Suite struct DeliveryTests {

@@ -9,7 +9,7 @@ import Store
 import TestSupport
 import Testing
 
-@testable import Drivers
+@testable import Managing
 
 @Suite struct BackupFolderTests {
     private let linux = LinuxEnvironment()

@@ -13,7 +13,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import Drivers
+@testable import Managing
 
 /// A manager on a real disk, with no other managers that could resend data missing from its snapshots.
 @Suite struct LoneMemberTests {

@@ -2,7 +2,7 @@ import Model
 import Seams
 import Testing
 
-@testable import Drivers
+@testable import Node
 
 @Suite struct AdvertisingTests {
     private func host(_ addresses: String..., listen: String = "0.0.0.0", routed: String? = nil) -> Advertising {

@@ -4,7 +4,7 @@ import Seams
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import NodeAgent
 
 @Suite struct AgentExecTests {
     /// A bench with one running task and a program in it, on stream 2.
@@ -87,7 +87,7 @@ import Wire
         input.data = secret()
         program.events(.ended(code: 0))
         let body = Bytes(input.encoded().map { $0 })
-        bench.driver.received(.execInput, stream: 2, flags: [], body)
+        bench.receive(.execInput, stream: 2, body: body)
         #expect(try ExecInput.decode(body).data == zeros)
         bench.driver.linkLost()
         let late = secret()
@@ -99,7 +99,7 @@ import Wire
         let (bench, program) = try begin()
         var signal = ExecSignal()
         signal.number = 9
-        bench.driver.received(.execSignal, stream: 2, flags: .end, signal.encoded())
+        bench.receive(.execSignal, stream: 2, flags: .end, signal)
         #expect(program.log == ["kill"])
         #expect(bench.link.closed == [2])
         let count = bench.link.sent.count

@@ -1,13 +1,15 @@
 import Bytes
+import Custody
 import Glibc
 import Linux
+import Managing
 import Model
 import Seams
 import Segments
 import TestSupport
 import Testing
 
-@testable import Drivers
+@testable import Node
 
 /// Each obstacle to a start gets the right failure: an operator acts on its message, and systemd on its exit code.
 @Suite struct StateDirectoryTests {

@@ -8,7 +8,7 @@ import TestSupport
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import NodeAgent
 
 /// Whether sandboxes can be created here, which needs user 0 and bubblewrap.
 private let canSandbox = unsafe access("/usr/bin/bwrap", X_OK) == 0 && geteuid() == 0

@@ -1,9 +1,10 @@
+import Channels
 import Model
 import Store
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import Managing
 
 @Suite struct ClaimsTests {
     @Test func `a worker's later claims are an event, and match no constraint until they are accepted`() throws {
@@ -33,7 +34,7 @@ import Wire
         var request = Request()
         request.operation = .changeNode(change)
         let client = TestPort()
-        bench.manager.requests.take(request, from: client, stream: 1, bench.manager)
+        bench.receive(request, from: client)
         try #require(bench.wait { client.count(.reply) == 1 })
         #expect(try matches() == [true, false, true, true])
         #expect(bench.manager.store.node(port.node)?.unacceptedClaims == ["node.hostname=db1"])

@@ -9,7 +9,7 @@ import Store
 import TestSupport
 import Testing
 
-@testable import Drivers
+@testable import Managing
 
 @Suite struct MemberTests {
     /// A member that the others have not contacted yet: it waits for a leader.

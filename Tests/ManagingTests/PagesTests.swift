@@ -1,10 +1,11 @@
 import Bytes
+import ClientAPI
 import Model
 import Store
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import Managing
 
 @Suite struct PagesTests {
     @Test func `the next page waits until the client has read`() throws {
@@ -21,8 +22,8 @@ import Wire
         (request.operation, request.stale) = (.listConfigs(list), true)
         let client = TestPort()
         client.isUnread = true
-        bench.manager.requests.take(request, from: client, stream: 1, bench.manager)
-        bench.manager.requests.retry(bench.manager)
+        bench.receive(request, from: client)
+        bench.manager.stepRequests(.tick)
         #expect(client.count(.reply) == 1)
         client.isUnread = false
         try #require(bench.wait { client.count(.reply) == 3 })

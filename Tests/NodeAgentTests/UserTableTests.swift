@@ -2,7 +2,7 @@ import Linux
 import Seams
 import Testing
 
-@testable import Drivers
+@testable import NodeAgent
 
 @Test func `a task's user is a number or a name of this host`() throws {
     func resolve(_ text: String) throws -> [UInt32] {

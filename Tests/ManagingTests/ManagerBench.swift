@@ -1,4 +1,5 @@
 import Bytes
+import Custody
 import Link
 import Linux
 import Logging
@@ -9,7 +10,9 @@ import TestSupport
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import Channels
+@testable import Managing
+@testable import Node
 
 /// The manager's end of a channel whose other end is the test.
 final class TestPort: Port {
@@ -81,15 +84,16 @@ final class ManagerBench {
         try state.createNode(identity, keyring)
         let links = try Links(environment: linux, logger: logger, identity: identity, keyring: keyring)
         manager = try Manager(
-            environment: linux, logger: logger, identity: identity, keyring: keyring, state: state, links: links)
+            environment: linux, logger: logger, identity: identity, keyring: keyring, stateDirectory: state.path,
+            links: links)
         manager.foundingAvailability = .drain
-        manager.start()
+        manager.startManager()
         try #require(wait { self.manager.leading != nil && self.manager.store.cluster != nil })
     }
 
     deinit {
         var isStopped = false
-        manager.stop { isStopped = true }
+        manager.stopManager { isStopped = true }
         _ = linux.loop.run(until: { isStopped }, limit: .seconds(20))
     }
 
@@ -173,13 +177,16 @@ final class ManagerBench {
     func receive(
         _ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], from port: TestPort, _ message: some Message
     ) {
-        let incoming = FramedMessage(type: type, stream: stream, flags: flags, body: message.encoded())
-        // As the daemon does with its clients' frames.
-        if port.node == .none {
-            _ = manager.relays.relay(incoming, from: port)
-        } else {
-            _ = manager.received(incoming, from: port)
-        }
+        routeFrame(FramedMessage(type: type, stream: stream, flags: flags, body: message.encoded()), from: port)
+    }
+
+    /// Sends a request on stream 1, without waiting for its answer.
+    func receive(_ request: Request, from port: TestPort) {
+        routeFrame(FramedMessage(type: .request, stream: 1, flags: .end, body: request.encodedForWiping()), from: port)
+    }
+
+    private func routeFrame(_ frame: FramedMessage, from port: TestPort) {
+        FrameRouter(manager: manager).routeFrame(frame, from: port)
     }
 
     /// Runs the loop until the work deferred to the end of the turn is done.

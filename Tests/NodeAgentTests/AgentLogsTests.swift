@@ -4,7 +4,7 @@ import Seams
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import NodeAgent
 
 /// Tasks' output on its way from the runner to the reader's stream.
 @Suite struct AgentLogsTests {
@@ -72,7 +72,7 @@ import Wire
     @Test func `the runner stops reading when the reader leaves or the link is lost`() throws {
         let (bench, task) = try AgentBench.running()
         let (given, lost) = (try read(bench, task, 2), try read(bench, task, 4))
-        bench.driver.received(.logsEnd, stream: 2, flags: .end, LogsEnd().encoded())
+        bench.receive(.logsEnd, stream: 2, flags: .end, LogsEnd())
         #expect(given.log == ["stop"] && lost.log.isEmpty)
         bench.driver.linkLost()
         #expect(lost.log == ["stop"])
@@ -90,7 +90,7 @@ import Wire
         #expect(bench.fake.readings.count == 1024)
         #expect(bench.link.last(.logsEnd, LogsEnd.self)?.failure?.code == .unavailable)
         // A reader that ends makes room for another.
-        bench.driver.received(.logsEnd, stream: 2, flags: .end, LogsEnd().encoded())
+        bench.receive(.logsEnd, stream: 2, flags: .end, LogsEnd())
         _ = try read(bench, task, 5002)
     }
 }

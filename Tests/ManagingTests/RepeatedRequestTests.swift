@@ -1,10 +1,11 @@
 import Bytes
+import Channels
 import Linux
 import Model
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import Managing
 @testable import Store
 
 /// A repeated request, as after a change of leader, gets its first answer, whatever has changed since (S5).
@@ -93,7 +94,8 @@ import Wire
         request.known = bench.manager.store.index
         request.operation = .make(secret: "s")
         let joined = TestPort(NodeID(high: 9, low: 1))
-        bench.manager.requests.take(request, from: joined, stream: 1, bench.manager)
+        joined.role = .manager
+        bench.receive(request, from: joined)
         try #require(bench.wait { joined.count(.reply) > 0 })
         let first = try #require(joined.last(.reply, Reply.self))
         #expect(first.failure == nil)
@@ -113,21 +115,6 @@ import Wire
         #expect(try bench.ask(.deleteSecret(.named("s"))).failure == nil)
     }
 
-    @Test func `a busy leader's answer to a retry leaves the outcome open`() {
-        var request = Request()
-        request.operation = .make(secret: "s")
-        let pending = Requests.Pending(request, TestPort(), 1, deadline: .zero, isForwarded: false)
-        var busy = Reply()
-        busy.failure = Failure(.unavailable, "the manager is busy")
-        pending.attempts = 1
-        #expect(!pending.isOpen(after: busy))
-        pending.attempts = 2
-        #expect(pending.isOpen(after: busy) && !pending.isOpen(after: Reply()))
-        // A refusal with an index was decided in the log, so it is final.
-        busy.index = Index(7)
-        #expect(!pending.isOpen(after: busy))
-    }
-
     @Test func `a request that is pending when the manager stops gets an unknown outcome`() throws {
         let client = TestPort()
         do {
@@ -136,7 +123,7 @@ import Wire
             var request = Request()
             request.id = RequestID(high: 2, low: 1)
             request.operation = .label(node: "w1", remove: false)
-            bench.manager.requests.take(request, from: client, stream: 1, bench.manager)
+            bench.receive(request, from: client)
             // The manager stops with the bench.
         }
         #expect(client.last(.reply, Reply.self)?.failure?.code == .unknownOutcome)
@@ -154,7 +141,7 @@ extension ManagerBench {
         request.known = known
         request.operation = operation
         let port = TestPort()
-        manager.requests.take(request, from: port, stream: 1, manager)
+        receive(request, from: port)
         try #require(wait { port.count(.reply) > 0 })
         return try #require(port.last(.reply))
     }

@@ -1,4 +1,5 @@
 import Bytes
+import Channels
 import Glibc
 import Linux
 import Model
@@ -7,7 +8,8 @@ import TestSupport
 import Testing
 import Wire
 
-@testable import Drivers
+@testable import Node
+@testable import NodeAgent
 
 /// A runner that runs nothing: the test decides each task's events.
 final class FakeRunner: Runner {
@@ -283,8 +285,15 @@ final class AgentBench {
         return driver.isActive
     }
 
-    func receive(_ type: FrameType, stream: UInt32 = 1, _ message: some Message) {
-        driver.received(type, stream: stream, flags: [], message.encoded())
+    func receive(_ type: FrameType, stream: UInt32 = 1, flags: FrameFlags = [], _ message: some Message) {
+        receive(type, stream: stream, flags: flags, body: message.encoded())
+    }
+
+    /// Routes a frame from the manager of the agent's session, as the daemon does.
+    func receive(_ type: FrameType, stream: UInt32 = 1, flags: FrameFlags = [], body: Bytes) {
+        let (port, _) = LocalPort.pair(environment, node: Self.manager().nodeID, address: Self.manager().address)
+        let router = FrameRouter(agent: { [driver] _, _ in driver })
+        router.routeFrame(FramedMessage(type: type, stream: stream, flags: flags, body: body), from: port)
     }
 
     static func task(_ number: UInt64, desired: TaskState = .running) -> StoredTask {
@@ -345,6 +354,12 @@ final class AgentBench {
             receive(.reportTasksAnswer, answer)
         }
         return state
+    }
+
+    /// The task's record as it is on disk.
+    func record(of task: TaskID) -> TaskNote? {
+        let content = try? environment.files.read(folder["tasks/\(task)/task"], limit: 1 << 20)
+        return content.flatMap { try? TaskNote.decode($0) }
     }
 
     func exists(_ path: String) -> Bool { (try? environment.files.status(folder[path])) != nil }
