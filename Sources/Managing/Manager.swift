@@ -163,8 +163,8 @@ extension Manager {
     }
 
     package func linkOpened(_ peer: Peer) {
-        guard peer.role == .manager else { return }
         registerPort(peer)
+        guard peer.role == .manager else { return }
         // The other manager first learns how far its log once reached: that exposes a start from an old copy.
         if peer.parameters.member != .none { member.memberReached(peer.parameters.member) }
     }
