@@ -163,7 +163,9 @@ let package = Package(
         tests("Noise", "TestSupport", "Noise", "Primitives", "Bytes"),
         tests("Identity", "Identity", "Model", "Primitives", "Wire", "Bytes"),
         tests("Sealing", "Sealing", "Primitives", "Model", "Wire", "Bytes"),
-        tests("Link", "TestSupport", "Link", "Identity", "Noise", "Model", "Primitives", "Wire", "Bytes"),
+        tests(
+            "Link", "TestSupport", "Custody", "Sealing", "Link", "Identity", "Noise", "Model", "Primitives", "Wire",
+            "Bytes"),
         tests("Raft", "TestSupport", "Raft", "Model", "Wire", "Bytes"),
         tests("Segments", "Segments", "Disks", "Model", "Primitives", "Wire", "Bytes"),
         tests("Store", "TestSupport", "Store", "Model", "Wire", "Bytes"),
@@ -176,6 +178,9 @@ let package = Package(
         tests("Worker", "Worker", "Model", "Wire", "Bytes"),
         tests("ClientAPI", "TestSupport", "ClientAPI", "Store", "Model", "Wire", "Bytes"),
         tests("Relaying", "TestSupport", "Relaying", "Store", "Model", "Wire", "Bytes"),
+        tests(
+            "Custody", "Bytes", "Identity", "Model", "Primitives", "Raft", "Sealing", "Store", "TestSupport", "Wire",
+            "Custody"),
         tests("Text", "Text", "Bytes"),
         tests("HTTP", "HTTP", "Bytes"),
         tests("DockerJSON", "DockerJSON", "Text", "Model", "Wire", "Bytes"),

@@ -1,0 +1,280 @@
+import Bytes
+import Custody
+import Identity
+import Model
+import Primitives
+import Sealing
+import Store
+import TestSupport
+import Testing
+import Wire
+
+/// The founder of a cluster with real keys, and the joiners at its door.
+private final class EnrolmentBench {
+    let manager: TestManager
+    let keys: ManagerKeys
+    let anchor: Anchor
+    var generator = SecureGenerator()
+    /// The host that joiners come from.
+    var source = "192.0.2.2"
+    private var enrolment = Enrolment(generator: SecureGenerator())
+
+    init(address: String = "192.0.2.1:7377") throws {
+        var generator = SecureGenerator()
+        let time = Timestamp(seconds: 1_800_000_000)
+        let (identity, keyring) = Founding.foundCluster(name: "m1", address: address, at: time, from: &generator)
+        keys = try ManagerKeys(identity: identity, keyring: keyring)
+        manager = TestManager(try Founding.bootstrap(keys, availability: .active, from: &generator))
+        manager.identity = identity
+        manager.wallClock = time
+        anchor = Anchor(clusterID: identity.clusterID, rootKey: try #require(VerifyingKey(identity.rootKey)))
+    }
+
+    func applicant(_ role: Role, name: String = "new", address: String = "192.0.2.2:7377") throws -> Applicant {
+        let cluster = manager.store.cluster
+        let row = try #require(cluster?.tokens.first { $0.role == role })
+        let token = try #require(keys.joinToken(row.handle, in: cluster))
+        return Applicant(Enrol { ($0.name, $0.address) = (name, address) }, token: token, from: &generator)
+    }
+
+    func step(_ event: Enrolment.Event, on channel: ChannelID = 1) -> Enrolment.Effect {
+        enrolment.step(event, of: channel, keys: keys, manager)
+    }
+
+    /// - Parameter change: alters the request after it was signed.
+    func arrive(
+        _ applicant: Applicant, on channel: ChannelID = 1, change: (inout Enrol) -> Void = { _ in }
+    ) -> Enrolment.Effect {
+        var enrol = applicant.enrol
+        change(&enrol)
+        let arrival = Enrolment.Arrival(
+            enrol, token: applicant.token.handle, source: .tcp(host: source, port: 50_000), ownAddresses: ["192.0.2.1"])
+        return step(.arrived(arrival), on: channel)
+    }
+
+    /// Lets every probe succeed and commits every proposal, until the joiner is answered.
+    func finish(_ effect: Enrolment.Effect, on channel: ChannelID = 1) -> EnrolAnswer {
+        switch effect {
+        case .probe: finish(step(.probed(error: nil), on: channel), on: channel)
+        case .propose(let proposal):
+            finish(step(.applied(.success(manager.commit(proposal))), on: channel), on: channel)
+        case .answer(let answer): answer
+        }
+    }
+
+    func join(_ applicant: Applicant) -> EnrolAnswer { finish(arrive(applicant)) }
+
+    func certified(_ certificate: Bytes, by issuer: Bytes) throws -> CertifiedNode {
+        try anchor.checkChain(certificate: certificate, issuer: issuer, at: manager.wallClock)
+    }
+
+    /// What the founder says of itself in a handshake.
+    var greeting: ResponderPayload {
+        let identity = manager.identity
+        return ResponderPayload {
+            $0.parameters = LinkParameters { $0.clusterID = identity.clusterID }
+            ($0.certificate, $0.issuer, $0.rootKey) = (identity.certificate, identity.issuer, identity.rootKey)
+        }
+    }
+}
+
+extension Enrolment.Effect {
+    fileprivate var answered: EnrolAnswer? { if case .answer(let answer) = self { answer } else { nil } }
+    fileprivate var refusal: FailureCode? { answered?.failure?.code }
+    fileprivate var probed: SocketAddress? { if case .probe(let address) = self { address } else { nil } }
+    fileprivate var proposed: Proposal? { if case .propose(let proposal) = self { proposal } else { nil } }
+}
+
+struct EnrolmentTests {
+    private let bench: EnrolmentBench
+    private var manager: TestManager { bench.manager }
+
+    init() throws { bench = try EnrolmentBench() }
+
+    // MARK: Success
+
+    @Test(arguments: [Role.worker, .manager])
+    func `a joiner gets a certificate and a ticket that match its row`(role: Role) throws {
+        let applicant = try bench.applicant(role)
+        let answer = bench.join(applicant)
+        try #require(answer.failure == nil)
+        let (identity, keyring) = applicant.makeNode(from: answer, rootKey: answer.rootKey, at: manager.wallClock)
+        let row = try #require(manager.store.node(identity.nodeID))
+        #expect(row.name == "new" && row.role == role && row.spec?.availability == .active)
+        #expect(row.incarnation == identity.incarnation && row.member == identity.member)
+        #expect(identity.managers == manager.store.managerAddresses)
+
+        let certified = try bench.certified(identity.certificate, by: identity.issuer)
+        #expect(certified.role == role && certified.key == applicant.nodeKey.publicKey && !certified.isExpired)
+        try certified.checkListed(against: row, handle: keyring.ticket, at: manager.wallClock)
+        let linkKey = try #require(bench.keys.linkKey(identity.ticketEpoch))
+        let ticketKey = linkKey.lend { LinkTicket(handle: row.ticket, linkKey: $0).key }
+        #expect(keyring.ticketKey == ticketKey)
+    }
+
+    @Test func `a worker is not probed, and gets neither a member ID nor an issuing key`() throws {
+        let effect = bench.arrive(try bench.applicant(.worker))
+        #expect(effect.proposed?.actor?.name == "join from 192.0.2.2:50000")
+        let answer = bench.finish(effect)
+        #expect(answer.failure == nil && answer.member == .none && answer.ownIssuer.isEmpty)
+    }
+
+    @Test func `a manager is probed, joins as a learner, and can certify other nodes`() throws {
+        let applicant = try bench.applicant(.manager)
+        let effect = bench.arrive(applicant)
+        #expect(effect.probed == .tcp(host: "192.0.2.2", port: 7377))
+        let answer = bench.finish(effect)
+        #expect(answer.member == MemberID(2) && manager.store.node(answer.nodeID)?.memberState == .learner)
+
+        let (identity, keyring) = applicant.makeNode(from: answer, rootKey: answer.rootKey, at: manager.wallClock)
+        let certificate = SigningKey(seed: try #require(keyring.issuingSeed)).certify(
+            node: NodeID(high: 9, low: 9), role: .worker, key: applicant.nodeKey.publicKey,
+            clusterID: identity.clusterID, serial: Serial(high: 1, low: 1), epoch: 1,
+            validity: Validity(from: manager.wallClock, seconds: 60))
+        #expect(try bench.certified(certificate, by: identity.ownIssuer).issuer == answer.nodeID)
+    }
+
+    @Test(arguments: [Role.worker, .manager])
+    func `a joiner whose first answer was lost gets the identity of its first row`(role: Role) throws {
+        let applicant = try bench.applicant(role)
+        let (lost, second) = (bench.join(applicant), bench.join(applicant))
+        #expect(second.failure == nil && manager.store.allNodes.count == 2)
+        #expect(second.nodeID == lost.nodeID && second.member == lost.member && second.ownIssuer == lost.ownIssuer)
+        try bench.certified(second.certificate, by: second.issuer).checkListed(
+            against: manager.store.node(lost.nodeID), handle: second.ticket, at: manager.wallClock)
+    }
+
+    @Test func `another incarnation with a listed key does not get that node's identity`() throws {
+        let applicant = try bench.applicant(.worker)
+        #expect(bench.join(applicant).failure == nil)
+        let answer = bench.finish(bench.arrive(applicant) { $0.incarnation = Incarnation(high: 1, low: 1) })
+        #expect(answer.failure?.code == .conflict && answer.certificate.isEmpty)
+    }
+
+    // MARK: Leader and token
+
+    @Test func `a follower names its leader's address, if it knows one`() throws {
+        let applicant = try bench.applicant(.worker)
+        manager.isLeading = false
+        manager.leader = manager.addNode(3, .manager).id
+        let redirected = bench.arrive(applicant)
+        #expect(redirected.refusal == .notLeader && redirected.answered?.leader == "192.0.2.3:7377")
+        manager.leader = nil
+        let leaderless = bench.arrive(applicant)
+        #expect(leaderless.refusal == .notLeader && leaderless.answered?.leader == "")
+    }
+
+    @Test func `a token of another cluster is denied`() throws {
+        let stranger = try EnrolmentBench().applicant(.worker)
+        #expect(bench.arrive(stranger).refusal == .denied)
+    }
+
+    @Test func `a request that its token did not sign is denied`() throws {
+        let (applicant, worker) = (try bench.applicant(.manager), try bench.applicant(.worker))
+        let otherKey = bench.arrive(applicant) { $0.key = worker.enrol.key }
+        let otherToken = bench.arrive(applicant) { $0.sign(by: worker.token) }
+        #expect(otherKey.refusal == .denied && otherToken.refusal == .denied)
+    }
+
+    @Test func `a rotated token is denied, and the new one is accepted`() throws {
+        let late = try bench.applicant(.worker)
+        let token = try bench.keys.makeToken(.worker, from: &bench.generator)
+        manager.commit(.rotateToken(RotateToken { $0.token = token }))
+        #expect(bench.arrive(late).refusal == .denied)
+        #expect(bench.join(try bench.applicant(.worker)).failure == nil)
+    }
+
+    // MARK: The row
+
+    @Test func `a request with an oversized or missing part is invalid`() throws {
+        let applicant = try bench.applicant(.manager)
+        let long = String(repeating: "x", count: StoreLimits.descriptionBytes)
+        let changes: [(inout Enrol) -> Void] = [
+            { $0.address = long + ":7377" },
+            { $0.address = "no-port" },
+            { $0.description = NodeDescription { $0.os = long } },
+            { $0.key = Bytes([1]) },
+            { $0.issuingKey = Bytes() },
+        ]
+        for change in changes {
+            let effect = bench.arrive(applicant) { enrol in
+                change(&enrol)
+                enrol.sign(by: applicant.token)
+            }
+            #expect(effect.refusal == .invalid)
+        }
+    }
+
+    @Test func `a name is taken from the moment when its row is proposed`() throws {
+        let (first, second) = (try bench.applicant(.worker), try bench.applicant(.worker))
+        let proposed = bench.arrive(first, on: 1)
+        #expect(bench.arrive(second, on: 2).refusal == .conflict)
+        #expect(bench.finish(proposed, on: 1).failure == nil)
+        #expect(bench.arrive(second, on: 3).refusal == .conflict)
+    }
+
+    @Test func `a refused proposal is passed on to the joiner, and frees its name`() throws {
+        let failure = Failure(.unavailable, "the disk is full")
+        #expect(bench.arrive(try bench.applicant(.worker)).proposed != nil)
+        #expect(bench.step(.applied(.failure(failure))).answered == EnrolAnswer { $0.failure = failure })
+        #expect(bench.arrive(try bench.applicant(.worker), on: 2).proposed != nil)
+    }
+
+    // MARK: Addresses
+
+    @Test func `a manager that the leader can't dial gets no row`() throws {
+        #expect(bench.arrive(try bench.applicant(.manager)).probed != nil)
+        let failure = bench.step(.probed(error: "connection refused")).answered?.failure
+        #expect(failure?.code == .unavailable && failure?.why == "connection refused")
+        #expect(manager.store.allNodes.count == 1)
+    }
+
+    @Test func `a manager can take the address of a lost manager, but not of a running one`() throws {
+        let other = manager.addNode(2, .manager)
+        let applicant = try bench.applicant(.manager, address: other.address)
+        manager.links[other.id] = 20
+        #expect(bench.arrive(applicant).refusal == .unavailable)
+        #expect(bench.arrive(try bench.applicant(.manager, address: manager.identity.address)).refusal == .unavailable)
+        manager.links = [:]
+        #expect(bench.join(applicant).failure == nil)
+    }
+
+    @Test func `a leader that advertises loopback takes joiners from its own host only`() throws {
+        let bench = try EnrolmentBench(address: "127.0.0.1:7377")
+        let applicant = try bench.applicant(.worker)
+        let failure = try #require(bench.arrive(applicant).answered?.failure)
+        #expect(failure.code == .unavailable && failure.advice.contains("--advertise 192.0.2.1"))
+        for source in ["127.0.0.1", "192.0.2.1"] {
+            bench.source = source
+            #expect(bench.join(applicant).failure == nil)
+        }
+    }
+
+    @Test func `a manager on another host may not advertise loopback, but a worker may`() throws {
+        let applicant = try bench.applicant(.manager, address: "127.0.0.1:7378")
+        let failure = bench.arrive(applicant).answered?.failure
+        #expect(failure?.code == .invalid && failure?.advice == "--advertise-addr 192.0.2.2")
+        #expect(bench.join(try bench.applicant(.worker, name: "w2", address: "127.0.0.1:7379")).failure == nil)
+        bench.source = "127.0.0.1"
+        #expect(bench.join(applicant).failure == nil)
+    }
+
+    // MARK: The applicant
+
+    @Test func `an applicant shows its request only to a current manager of its token's cluster`() throws {
+        let applicant = try bench.applicant(.worker)
+        let (key, time) = (bench.keys.nodeKey.publicKey, manager.wallClock)
+        #expect(try applicant.judgeManager(bench.greeting, key: key, at: time).enrol == applicant.enrol)
+
+        func isRefused(_ greeting: ResponderPayload, _ key: PublicKey, at time: Timestamp) -> Bool {
+            (try? applicant.judgeManager(greeting, key: key, at: time)) == nil
+        }
+        let (foreign, worker) = (try EnrolmentBench(), try bench.applicant(.worker))
+        var ofWorker = bench.greeting
+        ofWorker.certificate = bench.join(worker).certificate
+        #expect(isRefused(foreign.greeting, foreign.keys.nodeKey.publicKey, at: time))
+        #expect(isRefused(bench.greeting, worker.nodeKey.publicKey, at: time))
+        #expect(isRefused(ofWorker, worker.nodeKey.publicKey, at: time))
+        #expect(isRefused(bench.greeting, key, at: Timestamp(seconds: time.seconds + 8 * 86_400)))
+    }
+}
