@@ -75,7 +75,8 @@ extension Links {
             payload, key: key, ticket: hello.handle, events, at: environment.time.wallClock)
         guard let certified = verdict.certified else { return try applyVerdict(to: peer, verdict) }
         switch (verdict.role, events.row(of: certified.nodeID)) {
-        case (.failure, nil) where certified.role == .manager: events.managerTurnedAway(certified, peer)
+        case (.failure, nil) where certified.role == .manager && [.none, identity.nodeID].contains(payload.expected):
+            events.managerTurnedAway(certified, peer)
         case (.success, let row?) where certified.isExpired:
             logger.warning("the certificate of manager \(row.name) has expired", ["node": row.id.description])
         default: break

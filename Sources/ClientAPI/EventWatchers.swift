@@ -58,6 +58,7 @@ package struct EventWatchers {
     private mutating func addWatcher(_ watch: WatchEvents, on stream: StreamAddress, _ view: some ManagerView)
         -> [Effect]
     {
+        dropClosedWatchers(view)
         guard watchers.count < Self.mostWatchers else {
             let failure = Failure(.unavailable, "too many clients are watching this manager's events")
             return [.reply(Reply(failure: failure), to: stream, isLast: true)]
@@ -78,7 +79,7 @@ package struct EventWatchers {
         let store = view.store
         func hasRoom(_ watcher: Watcher) -> Bool { view.backlog(of: watcher.stream.channel)?.isFull == false }
         var effects: [Effect] = []
-        watchers.removeAll { view.backlog(of: $0.stream.channel) == nil }
+        dropClosedWatchers(view)
         for place in watchers.indices {
             var watcher = watchers[place]
             if hasRoom(watcher) { effects += Self.catchUp(&watcher, with: store) }
@@ -96,6 +97,10 @@ package struct EventWatchers {
             effects.append(.wakeAt(view.now + Self.pause))
         }
         return effects
+    }
+
+    private mutating func dropClosedWatchers(_ view: some ManagerView) {
+        watchers.removeAll { view.backlog(of: $0.stream.channel) == nil }
     }
 
     private static func catchUp(_ watcher: inout Watcher, with store: ReplicatedStore) -> [Effect] {

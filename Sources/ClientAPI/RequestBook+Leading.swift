@@ -157,7 +157,9 @@ extension RequestBook {
         var update = UpdateNode()
         (update.id, update.role, update.spec) = (row.id, .worker, row.spec ?? NodeSpec())
         update.spec?.role = .worker
-        guard view.members.contains(row.member) else { return proposeCommand(.updateNode(update), for: asked, view) }
+        guard view.members.contains(row.member) || row.id == view.identity.nodeID else {
+            return proposeCommand(.updateNode(update), for: asked, view)
+        }
         removeMember(of: row, for: asked, then: .updateNode(update), view)
     }
 

@@ -241,7 +241,9 @@ extension Relays {
             relayOutput(message, from: sender, link, view)
         } else if let link = joined[sender], link.kind.isInput(message.type) {
             relayInput(message, from: sender, to: link.other)
-        } else if readers[sender] != nil, message.type == .logsEnd, message.isLast {
+        } else if message.type == .logsEnd, message.isLast,
+            readers[sender] != nil || pending[sender]?.opening.kind == .logs
+        {
             dropAsker(sender)
             effects.append(.closeStream(sender))
         } else if pending[sender] != nil {

@@ -184,6 +184,12 @@ private final class WatcherBench {
         #expect(bench.events(client).isEmpty && bench.alarm == nil)
     }
 
+    @Test func `watchers that have gone from an idle cluster make room for new ones`() {
+        bench.manager.closedChannels = Set((0..<EventWatchers.mostWatchers).map { _ in bench.watch() })
+        bench.watch()
+        #expect(bench.ended.isEmpty)
+    }
+
     @Test func `one watcher more than the bound is refused`() {
         for _ in 0..<EventWatchers.mostWatchers { bench.watch() }
         let client = bench.watch()

@@ -118,6 +118,15 @@ import Wire
         #expect(bench.discarded.map(\.type) == [.execInput])
     }
 
+    @Test func `a reader of logs that cancels while it waits for a leader is forgotten`() {
+        bench.followLeader(isKnown: false)
+        let asker = bench.open(.web(follow: true))
+        bench.receive(.logsEnd, LogsEnd(), flags: .end, on: asker)
+        bench.lead()
+        bench.pass(.seconds(1))
+        #expect(bench.legs.isEmpty && bench.isCoreEmpty)
+    }
+
     @Test func `one early message more than the bound ends the stream, and all of them are wiped`() {
         bench.connectsAtOnce = false
         let asker = bench.open(.program())
