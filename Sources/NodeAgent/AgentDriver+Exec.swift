@@ -17,7 +17,7 @@ extension AgentDriver {
     private static let streamPause = Duration.milliseconds(20)
 
     package func receiveExecInput(_ frame: FramedMessage) {
-        guard let input: ExecInput = decodeFrame(frame) else { return frame.wipeSecret() }
+        guard let input: ExecInput = decodeClientFrame(frame) else { return }
         // The whole body counts against the credit, not only the bytes that the program gets.
         link.returnCredit(frame.body.count - input.data.count, of: frame.stream)
         guard let relay = execs[frame.stream] else {
@@ -28,16 +28,26 @@ extension AgentDriver {
     }
 
     package func receiveExecResize(_ frame: FramedMessage) {
-        guard let size: ExecResize = decodeFrame(frame) else { return }
+        guard let size: ExecResize = decodeClientFrame(frame) else { return }
         execs[frame.stream]?.execution?.resize(
             WindowSize(rows: UInt16(clamping: size.rows), columns: UInt16(clamping: size.columns)))
     }
 
     package func receiveExecSignal(_ frame: FramedMessage) {
-        guard let signal: ExecSignal = decodeFrame(frame) else { return }
+        guard let signal: ExecSignal = decodeClientFrame(frame) else { return }
         // After the asker's last message nobody reads the program's output.
         if frame.isLast { return endExec(frame.stream) }
         if (1...64).contains(signal.number) { execs[frame.stream]?.execution?.signal(Int32(signal.number)) }
+    }
+
+    /// Managers pass a client's frames on unread, so an invalid one ends only its own program, not the session.
+    private func decodeClientFrame<Body: Message>(_ frame: FramedMessage) -> Body? {
+        if isLinked, let body = try? Body.decode(frame.body) { return body }
+        frame.wipeSecret()
+        guard let relay = execs[frame.stream] else { return nil }
+        relay.killProgram()
+        concludeExec(relay, 125, Failure(.invalid, "the client sent an invalid message"))
+        return nil
     }
 
     /// Resumes the programs and log readers that waited for credit or for the connection. A timer calls this too.

@@ -34,6 +34,14 @@ import Wire
         #expect(bench.link.closed == [2])
     }
 
+    @Test(arguments: [FrameType.execInput, .execResize, .execSignal])
+    func `a client's invalid frame ends its own program and not the node's session`(type: FrameType) throws {
+        let (bench, program) = try begin()
+        bench.receive(type, stream: 2, body: Bytes([UInt8](repeating: 0xFF, count: 1)))
+        #expect(program.log == ["kill"] && bench.link.hangUps == 0)
+        #expect(bench.link.last(.execExit, ExecExit.self)?.failure?.code == .invalid)
+    }
+
     @Test func `input is credited once the program has consumed it`() throws {
         let (bench, program) = try begin()
         var input = ExecInput()
