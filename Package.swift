@@ -81,12 +81,12 @@ let package = Package(
         module("Worker", "Model", "Wire", "Bytes"),
         module("ClientAPI", "Store", "Model", "Wire", "Bytes"),
         module("Relaying", "Store", "Model", "Wire", "Bytes"),
-        module("Custody", "Seams", "Store", "Raft", "Identity", "Sealing", "Model", "Primitives", "Wire", "Bytes"),
+        module("Custody", "Store", "Raft", "Identity", "Sealing", "Model", "Primitives", "Wire", "Bytes"),
         module("Logging", "Bytes"),
         module("CommandLine", "Text"),
         module("Seams", "Model", "Primitives", "Wire", "Bytes"),
         module("Channels", "Seams", "Link", "Identity", "Sealing", "Logging", "Model", "Primitives", "Wire", "Bytes"),
-        module("NodeAgent", "Store", "Seams", "Worker", "Model", "Wire", "Bytes"),
+        module("NodeAgent", "Seams", "Worker", "Model", "Wire", "Bytes"),
         module(
             "Managing", "Channels", "Custody", "Relaying", "ClientAPI", "Planning", "Dispatching", "Storage", "Store",
             "Segments", "Raft", "Link", "Identity", "Sealing", "Seams", "Logging", "Text", "Model", "Primitives",
@@ -101,7 +101,7 @@ let package = Package(
             swiftSettings: strict),
         module("Disks", "Segments", "Bytes"),
         module("Histories"),
-        module("Adversaries", "Store", "Model", "Wire", "Bytes"),
+        module("Adversaries", "Model", "Wire", "Bytes"),
         module(
             "Simulator", "Managing", "NodeAgent", "Client", "Disks", "Histories", "Adversaries", "Node", "Storage",
             "Raft", "Segments", "Store", "Dispatching", "Worker", "Logging", "Seams", "Primitives", "Model", "Wire",
@@ -136,7 +136,7 @@ let package = Package(
             "torture", "Client", "DaemonTools", "NetworkHosts", "TestSupport", "Histories", "Linux", "Seams", "Model",
             "Wire", "Bytes", path: "Tools/Programs/torture"),
         program(
-            "bench", "Client", "Managing", "HTTP", "DaemonTools", "NetworkHosts", "Runners", "Node", "Linux", "Raft",
+            "bench", "Client", "Managing", "HTTP", "DaemonTools", "NetworkHosts", "Runners", "Linux", "Raft",
             "Planning", "Segments", "Store", "Text", "Seams", "Model", "Primitives", "Wire", "Bytes",
             path: "Tools/Programs/bench"),
         program("simulate", "Simulator", "Model", "Wire", "Bytes", path: "Tools/Programs/simulate"),

@@ -1,5 +1,4 @@
 import Model
-import Store
 import Wire
 
 /// A message with the fields that `fill` sets.

@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Store
 import Wire
 
 /// A control socket client that sends sensible requests of the largest sizes, about a few objects of its own.

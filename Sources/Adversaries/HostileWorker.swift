@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Store
 import Wire
 
 /// A worker with a valid certificate and session that sends permitted messages of the largest sizes.

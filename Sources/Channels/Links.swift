@@ -6,7 +6,6 @@ import Model
 import Primitives
 import Sealing
 import Seams
-import Wire
 
 /// The events that the links report to their node. Called on the loop.
 package protocol LinksEvents: AnyObject, NodeTable {

@@ -1,7 +1,6 @@
 import Bytes
 import Link
 import Model
-import Primitives
 import Seams
 import Wire
 
@@ -101,7 +100,7 @@ extension Peer {
         if !established.rest.isEmpty { inbox.insert(established.rest, at: 0) }
         let waiting = inbox
         inbox = []
-        for bytes in waiting { received(bytes) }
+        for bytes in waiting { bytesReceived(bytes) }
     }
 
     private func scheduleKeepalive() {

@@ -185,7 +185,7 @@ package final class Peer: Port, ConnectionEvents {
 // MARK: - Bytes
 
 extension Peer {
-    package func received(_ bytes: Bytes) {
+    package func bytesReceived(_ bytes: Bytes) {
         guard !isClosed else { return }
         guard isOpen else {
             let waiting = inbox.reduce(bytes.count) { $0 + $1.count }
@@ -218,9 +218,9 @@ extension Peer {
 
     package func receivedEnd() { failChannel(.cut) }
 
-    package func drained() { flushFrames() }
+    package func writesDrained() { flushFrames() }
 
-    package func closed(_ reason: CloseReason) {
+    package func connectionClosed(_ reason: CloseReason) {
         if failure == nil, !isClosed { failure = .cut }
         finishClosing()
     }

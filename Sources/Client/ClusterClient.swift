@@ -1,6 +1,5 @@
 import Linux
 import Model
-import Seams
 import Wire
 
 /// A client of a daemon's control socket that waits for each answer. For one thread.

@@ -205,7 +205,7 @@ extension ControlConnection {
 }
 
 extension ControlConnection: ConnectionEvents {
-    package func received(_ bytes: Bytes) {
+    package func bytesReceived(_ bytes: Bytes) {
         receivedBytes &+= bytes.count
         guard let messages = try? multiplexer.receiveBytes(bytes, at: time.now) else { return closeConnection() }
         for message in messages { deliverMessage(message) }
@@ -213,6 +213,6 @@ extension ControlConnection: ConnectionEvents {
     }
 
     package func receivedEnd() { closeConnection() }
-    package func drained() { flushFrames() }
-    package func closed(_ reason: CloseReason) { closeConnection() }
+    package func writesDrained() { flushFrames() }
+    package func connectionClosed(_ reason: CloseReason) { closeConnection() }
 }

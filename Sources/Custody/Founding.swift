@@ -3,7 +3,6 @@ import Identity
 import Model
 import Primitives
 import Sealing
-import Seams
 import Store
 import Wire
 

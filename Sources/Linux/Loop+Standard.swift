@@ -39,7 +39,7 @@ final class StandardStream: Connection {
     private static let readBytes = 65_536
     /// The stream fails when more bytes than this are unsent: its owner ignored `pendingBytes`.
     private static let queueBytes = 64 << 20
-    /// Above this many pending bytes the writer gets `drained` once they are sent.
+    /// Above this many pending bytes the writer gets `writesDrained` once they are sent.
     private static let drainBytes = 65_536
 
     init(_ loop: Loop, _ descriptor: Descriptor, writes: Bool) throws(SystemError) {
@@ -107,7 +107,7 @@ final class StandardStream: Connection {
             switch taken {
             case .success(let bytes) where bytes.isEmpty: finishClosing(.ended)
             case .success(let bytes):
-                events?.received(bytes)
+                events?.bytesReceived(bytes)
                 submitRead()
             case .failure(let error): finishClosing(.failed(error))
             }
@@ -129,7 +129,7 @@ final class StandardStream: Connection {
             if isClosing { return finishClosing(.closed) }
             if owesDrained {
                 owesDrained = false
-                events?.drained()
+                events?.writesDrained()
             }
         }
     }
@@ -175,7 +175,7 @@ final class StandardStream: Connection {
         loop.atEndOfTurn { [self] in
             let last = events
             events = nil
-            last?.closed(reason)
+            last?.connectionClosed(reason)
         }
         loop.ensureTurnEnds()
     }

@@ -87,7 +87,7 @@ final class Stream: Connection {
         for piece in pieces where !piece.isEmpty {
             queue.append(piece)
             pendingBytes += piece.count
-            // Even if the kernel takes the piece at once: the owner may return credit on `drained`.
+            // Even if the kernel takes the piece at once: the owner may return credit on `writesDrained`.
             owesDrained = true
         }
         if pendingBytes > Self.queueBytes {
@@ -166,7 +166,7 @@ final class Stream: Connection {
                 budget -= count
                 let bytes = unsafe Bytes(UnsafeRawBufferPointer(rebasing: scratch[..<count]))
                 wipeScratch(count)
-                events?.received(bytes)
+                events?.bytesReceived(bytes)
                 // A short read has emptied the socket; the next arrival wakes the loop again.
                 if count < wanted { return }
             } else if count == 0 || isEarlyClose(errno) {
@@ -200,7 +200,7 @@ final class Stream: Connection {
                 }
                 if isEarlyClose(errno), !hasEnded {
                     advanceQueue(by: pendingBytes)
-                    // No `drained`: the writer would only send more.
+                    // No `writesDrained`: the writer would only send more.
                     owesDrained = false
                     break
                 }
@@ -229,7 +229,7 @@ final class Stream: Connection {
         }
         if owesDrained {
             owesDrained = false
-            events?.drained()
+            events?.writesDrained()
         }
     }
 
@@ -305,7 +305,7 @@ final class Stream: Connection {
         loop.atEndOfTurn { [self] in
             let last = events
             events = nil
-            last?.closed(reason)
+            last?.connectionClosed(reason)
         }
         loop.ensureTurnEnds()
     }

@@ -6,7 +6,6 @@ import Seams
 import Storage
 import Store
 import Text
-import Wire
 
 /// A manager's automatic backups, from the daemon's flags: where, how often, and for which recipient.
 package struct BackupPlan: Equatable, Sendable {

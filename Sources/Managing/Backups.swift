@@ -1,7 +1,5 @@
-import Bytes
 import Channels
 import Custody
-import Link
 import Model
 import Primitives
 import Sealing

@@ -1,4 +1,3 @@
-import Bytes
 import Channels
 import Custody
 import Dispatching

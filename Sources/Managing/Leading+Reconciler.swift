@@ -4,7 +4,6 @@ import Dispatching
 import Logging
 import Model
 import Seams
-import Storage
 import Store
 import Wire
 

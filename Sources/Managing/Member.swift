@@ -1,7 +1,6 @@
 import Bytes
 import Logging
 import Model
-import Primitives
 import Raft
 import Seams
 import Segments

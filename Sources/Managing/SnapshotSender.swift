@@ -1,5 +1,4 @@
 import Bytes
-import Link
 import Model
 import Seams
 import Segments

@@ -1,5 +1,5 @@
 extension Duty {
-    /// What an operator is told of a duty that is left out: the cause, the consequence and the way out.
+    /// The notice to an operator about a skipped duty: the cause, the consequence and the remedy.
     ///
     /// - Parameter name: of the duty's service or node; `nil`: only its ID is known.
     package func notice(of daemon: String, naming name: String? = nil) -> String {

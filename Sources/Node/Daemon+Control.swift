@@ -1,6 +1,5 @@
 import Bytes
 import Channels
-import Link
 import Managing
 import Model
 import Seams

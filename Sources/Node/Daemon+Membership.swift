@@ -6,7 +6,6 @@ import Logging
 import Managing
 import Model
 import NodeAgent
-import Sealing
 import Seams
 import Store
 import Wire

@@ -1,15 +1,10 @@
-import Bytes
 import Channels
-import Identity
-import Link
 import Logging
 import Managing
 import Model
-import Raft
 import Sealing
 import Seams
 import Store
-import Wire
 
 /// The whole process: the control socket, the port, and the node, once there is one.
 ///

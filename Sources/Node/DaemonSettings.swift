@@ -1,5 +1,4 @@
 import Model
-import Seams
 
 /// The daemon's settings, from its flags.
 package struct DaemonSettings: Sendable {

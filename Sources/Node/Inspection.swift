@@ -4,7 +4,6 @@ import Model
 import NodeAgent
 import Raft
 import Store
-import Worker
 
 /// The states of a daemon's cores, for simulations and tests to compare.
 ///

@@ -2,7 +2,6 @@ import Bytes
 import Channels
 import Custody
 import Identity
-import Link
 import Logging
 import Managing
 import Model

@@ -1,16 +1,11 @@
-import Bytes
 import Custody
-import Logging
 import Managing
 import Model
-import Primitives
-import Raft
 import Sealing
 import Seams
 import Segments
 import Storage
 import Store
-import Wire
 
 /// Recovers the state of a stopped manager whose cluster can no longer help it.
 ///

@@ -1,8 +1,6 @@
 import Bytes
 import Channels
 import Custody
-import Link
-import Logging
 import Managing
 import Model
 import Primitives

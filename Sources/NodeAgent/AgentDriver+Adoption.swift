@@ -1,7 +1,5 @@
-import Bytes
 import Model
 import Seams
-import Wire
 import Worker
 
 // MARK: - The tasks of an earlier agent

@@ -2,7 +2,6 @@ import Bytes
 import Glibc
 import Model
 import Seams
-import Wire
 import Worker
 
 // MARK: - Effects

@@ -1,7 +1,6 @@
 import Model
 import Seams
 import Wire
-import Worker
 
 // MARK: - Task logs
 

@@ -1,7 +1,6 @@
 import Bytes
 import Model
 import Seams
-import Wire
 import Worker
 
 /// Carries out the effects of a node's agent: its session over an `AgentLink`, its tasks through a `Runner`, their

@@ -1,6 +1,5 @@
 import Model
 import Seams
-import Store
 import Worker
 
 /// Translates a task into the users, paths and numbers that its runner and its file system need on this node.

@@ -1,5 +1,4 @@
 import Model
-import Store
 import Wire
 
 /// The changes that the planner wants committed, and when it wants to plan again.

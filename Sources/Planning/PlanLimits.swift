@@ -1,5 +1,3 @@
-import Model
-
 /// The planner's bounds.
 package enum PlanLimits {
     /// Changes per batch: an entry of about 100 KiB.

@@ -1,5 +1,4 @@
 import Model
-import Store
 
 /// The place that one task of a service occupies at a time: a slot, or a node of a global service.
 struct Position: Hashable, Comparable {

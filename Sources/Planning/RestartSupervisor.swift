@@ -1,5 +1,4 @@
 import Model
-import Store
 
 /// Whether and when an ended task is followed by another one: the restart policy, with delays that grow.
 ///

@@ -1,5 +1,4 @@
 import Model
-import Store
 
 /// Prunes the task history: each position keeps a limited number of ended tasks, but none that were scaled away.
 enum TaskReaper {

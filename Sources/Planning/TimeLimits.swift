@@ -1,5 +1,4 @@
 import Model
-import Store
 
 /// How long a task may stay in each state on its way to running: no task waits for ever, and its status says why it was
 /// stopped.

@@ -1,5 +1,4 @@
 import Model
-import Store
 
 /// The tasks that have no node yet, in queues of equivalent tasks: if one task of a queue is stuck, all are.
 struct WaitingTasks: Sendable {

@@ -81,14 +81,14 @@ package struct Credentials: Hashable, Sendable {
 
 /// The events that a connection delivers to its owner; always on the loop, never inside a call to the connection.
 ///
-/// Held strongly until `closed` has run, which is always the last event and comes exactly once.
+/// Held strongly until `connectionClosed` has run, which is always the last event and comes exactly once.
 package protocol ConnectionEvents: AnyObject {
-    func received(_ bytes: Bytes)
-    /// The peer will send no more; writing is still possible. Followed by `closed` only once this end closes too.
+    func bytesReceived(_ bytes: Bytes)
+    /// The peer will send no more; writing is still possible. The connection closes only once this end closes too.
     func receivedEnd()
     /// The kernel has taken everything written, after `pendingBytes` had been above zero.
-    func drained()
-    func closed(_ reason: CloseReason)
+    func writesDrained()
+    func connectionClosed(_ reason: CloseReason)
 }
 
 /// An open stream of bytes.

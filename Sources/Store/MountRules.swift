@@ -4,10 +4,10 @@ import Model
 enum MountRules {
     private static let propagations = ["", "rprivate", "private", "rshared", "shared", "rslave", "slave"]
 
-    static func check(_ mounts: [Mount]) throws(Failure) {
+    static func checkMounts(_ mounts: [Mount]) throws(Failure) {
         var targets: Set<String> = []
         for mount in mounts {
-            try check(mount)
+            try checkMount(mount)
             let parts = mount.target.split(separator: "/").filter { $0 != "." }
             guard targets.insert(parts.joined(separator: "/")).inserted else {
                 throw Failure(.invalid, "ContainerSpec: duplicate mount point: \(mount.target)")
@@ -15,7 +15,7 @@ enum MountRules {
         }
     }
 
-    private static func check(_ mount: Mount) throws(Failure) {
+    private static func checkMount(_ mount: Mount) throws(Failure) {
         let parts = mount.target.split(separator: "/").filter { $0 != "." }
         guard mount.target.hasPrefix("/"), !parts.contains("..") else {
             throw Failure(

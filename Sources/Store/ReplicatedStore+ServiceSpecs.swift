@@ -10,7 +10,7 @@ extension ReplicatedStore {
         guard var task = spec.task, var program = task.program else {
             throw Failure(.invalid, "TaskSpec: missing runtime")
         }
-        try TaskRules.check(task)
+        try TaskRules.checkTaskSpec(task)
         _ = try Placeholders(tryOut: spec).filled(program)
         let isContainer = task.container != nil
         var targets: [Targets.Use] = []

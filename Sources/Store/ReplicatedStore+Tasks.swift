@@ -11,7 +11,7 @@ extension ReplicatedStore {
             let before = task
             assignTask(&task, change.nodeID, at)
             if task.desired < change.desired { task.desired = change.desired }
-            if let status = change.status { take(status, &task) }
+            if let status = change.status { applyTaskStatus(status, &task) }
             // The task of a removed service is forgotten here: no later command would remove it.
             let isUnwanted = task.desired == .remove && services[task.serviceID] == nil
             if change.remove || isUnwanted, !task.isAlive {
@@ -20,8 +20,8 @@ extension ReplicatedStore {
                 put(task, at)
             }
         }
-        for progress in command.updates { take(progress, at) }
-        for pin in command.pins { take(pin, at) }
+        for progress in command.updates { applyUpdateProgress(progress, at) }
+        for pin in command.pins { applyImagePin(pin, at) }
         return Outcome { $0.revision = at.index }
     }
 
@@ -70,7 +70,7 @@ extension ReplicatedStore {
         task.status = status
     }
 
-    private func take(_ status: TaskStatus, _ task: inout StoredTask) {
+    private func applyTaskStatus(_ status: TaskStatus, _ task: inout StoredTask) {
         // A status in the same state explains why the task waits, or why it is asked to stop.
         let isExplanation = status.state == task.state && !task.hasEnded
         guard status.state > task.state || isExplanation else { return }
@@ -89,7 +89,7 @@ extension ReplicatedStore {
     }
 
     /// Stores the planner's report on an update; ignored once the spec has changed.
-    private mutating func take(_ progress: UpdateProgress, _ at: Circumstances) {
+    private mutating func applyUpdateProgress(_ progress: UpdateProgress, _ at: Circumstances) {
         guard var service = services[progress.serviceID], var status = progress.status,
             service.meta?.specRevision == progress.specRevision
         else { return }
@@ -105,7 +105,7 @@ extension ReplicatedStore {
     }
 
     /// Stores the image digest that a node found: the first report holds for the whole service.
-    private mutating func take(_ pin: ImagePin, _ at: Circumstances) {
+    private mutating func applyImagePin(_ pin: ImagePin, _ at: Circumstances) {
         guard var service = services[pin.serviceID], service.awaitsDigest,
             service.meta?.specRevision == pin.specRevision, ImageName.isDigest(pin.digest)
         else { return }

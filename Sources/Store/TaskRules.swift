@@ -2,27 +2,27 @@ import Model
 
 /// The rules for a task's spec: bounds, formats, and its runner's limits. The messages are Swarm's where it has them.
 enum TaskRules {
-    static func check(_ task: TaskSpec) throws(Failure) {
+    static func checkTaskSpec(_ task: TaskSpec) throws(Failure) {
         guard let program = task.program else { throw Failure(.invalid, "TaskSpec: missing runtime") }
-        if let container = task.container { try check(container) } else { try checkProcess(task, program) }
+        if let container = task.container { try checkContainer(container) } else { try checkProcess(task, program) }
         for variable in program.environment {
             guard let name = variable.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).first,
                 !name.isEmpty, variable.utf8.contains(UInt8(ascii: "=")), !variable.utf8.contains(0)
             else { throw Failure(.invalid, "ProgramSpec: an environment variable must be NAME=value") }
         }
         try checkDirectoryAndSignal(program)
-        try check(task.limits)
-        try check(task.reservations)
+        try checkResources(task.limits)
+        try checkResources(task.reservations)
         for constraint in task.placement?.constraints ?? [] { try checkConstraint(constraint: constraint) }
         for label in task.placement?.spread ?? [] { _ = try SpreadLabel(label) }
         guard program.secrets.count + program.configs.count <= StoreLimits.references else {
             throw Failure(
                 .invalid, "a service can have at most \(StoreLimits.references) references to secrets and configs")
         }
-        try check(program.health)
-        for ulimit in program.ulimits { try check(ulimit) }
+        try checkHealthCheck(program.health)
+        for ulimit in program.ulimits { try checkUlimit(ulimit) }
         for name in program.capabilitiesAdded + program.capabilitiesDropped { try checkCapability(capability: name) }
-        try check(task.networks)
+        try checkNetworks(task.networks)
     }
 
     /// The checks that are possible only once placeholders are filled in.
@@ -30,12 +30,12 @@ enum TaskRules {
         guard program.hostname.isEmpty || Names.isHost(program.hostname) else {
             throw Failure(.invalid, "invalid hostname format: \(program.hostname)")
         }
-        try MountRules.check(program.mounts)
+        try MountRules.checkMounts(program.mounts)
     }
 
     // MARK: - Runners
 
-    private static func check(_ container: ContainerSpec) throws(Failure) {
+    private static func checkContainer(_ container: ContainerSpec) throws(Failure) {
         guard !container.image.isEmpty else {
             throw Failure(.invalid, "ContainerSpec: image reference must be provided")
         }
@@ -88,7 +88,7 @@ enum TaskRules {
                 + "engine.labels.NAME")
     }
 
-    private static func check(_ resources: Resources?) throws(Failure) {
+    private static func checkResources(_ resources: Resources?) throws(Failure) {
         guard let resources else { return }
         guard resources.cpuNano == 0 || resources.cpuNano >= 1_000_000 else {
             let cpu = Double(resources.cpuNano) / 1e9
@@ -99,7 +99,7 @@ enum TaskRules {
         }
     }
 
-    private static func check(_ health: HealthCheck?) throws(Failure) {
+    private static func checkHealthCheck(_ health: HealthCheck?) throws(Failure) {
         guard let health else { return }
         let isRunnable =
             switch health.test.first {
@@ -120,7 +120,7 @@ enum TaskRules {
         "rttime", "sigpending", "stack",
     ]
 
-    private static func check(_ ulimit: Ulimit) throws(Failure) {
+    private static func checkUlimit(_ ulimit: Ulimit) throws(Failure) {
         guard ulimits.contains(ulimit.name) else {
             throw Failure(.invalid, "invalid ulimit type: \(ulimit.name)")
         }
@@ -149,7 +149,7 @@ enum TaskRules {
         guard capabilities.contains(bare) else { throw Failure(.invalid, "invalid capability: \"\(name)\"") }
     }
 
-    private static func check(_ networks: [NetworkAttachment]) throws(Failure) {
+    private static func checkNetworks(_ networks: [NetworkAttachment]) throws(Failure) {
         var seen: Set<String> = []
         for network in networks {
             guard Names.isNetwork(network.network) else {

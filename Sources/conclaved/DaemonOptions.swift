@@ -1,6 +1,5 @@
 import CommandLine
 import Managing
-import Node
 import NodeAgent
 import Storage
 import Text

@@ -1,6 +1,5 @@
 import Bytes
 import Glibc
-import Primitives
 import Segments
 import Storage
 

@@ -169,10 +169,10 @@ private struct World {
 
     @Test func `closing a link closes its bulk connection and notifies that connection's users`() throws {
         let world = try World()
-        let (links, _, node) = try world.worker()
+        let (links, table, node) = try world.worker()
         let listener = try world.listen()
         defer { listener.close() }
-        defer { for links in [links, world.links] { links.closeAllLinks() } }
+        defer { withExtendedLifetime(table) { for links in [links, world.links] { links.closeAllLinks() } } }
         links.dialNode(world.identity.nodeID, "\(listener.address)")
         must(world.wait { world.links.peers[node] != nil })
         // Only the link itself retains the port.

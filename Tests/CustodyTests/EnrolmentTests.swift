@@ -68,7 +68,7 @@ private final class EnrolmentBench {
         try anchor.checkChain(certificate: certificate, issuer: issuer, at: manager.wallClock)
     }
 
-    /// What the founder says of itself in a handshake.
+    /// The founder's handshake payload.
     var greeting: ResponderPayload {
         let identity = manager.identity
         return ResponderPayload {

@@ -47,13 +47,13 @@ import Testing
             self.connection = connection
             self.echoes = echoes
         }
-        func received(_ bytes: Bytes) {
+        func bytesReceived(_ bytes: Bytes) {
             count += bytes.count
             if echoes { connection.write([bytes]) }
         }
         func receivedEnd() { connection.close() }
-        func drained() {}
-        func closed(_ reason: CloseReason) { self.reason = reason }
+        func writesDrained() {}
+        func connectionClosed(_ reason: CloseReason) { self.reason = reason }
     }
 
     @Test func `a megabyte comes back over TCP and both ends close`() throws {

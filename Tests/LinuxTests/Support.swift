@@ -15,10 +15,10 @@ final class Recorder: ConnectionEvents {
     var drains = 0
     var reason: CloseReason?
     var text: String { String(decoding: content, as: UTF8.self) }
-    func received(_ bytes: Bytes) { unsafe bytes.withUnsafeBytes { unsafe content.append(contentsOf: $0) } }
+    func bytesReceived(_ bytes: Bytes) { unsafe bytes.withUnsafeBytes { unsafe content.append(contentsOf: $0) } }
     func receivedEnd() { hasEnded = true }
-    func drained() { drains += 1 }
-    func closed(_ reason: CloseReason) { self.reason = reason }
+    func writesDrained() { drains += 1 }
+    func connectionClosed(_ reason: CloseReason) { self.reason = reason }
 }
 
 /// How many open descriptors of this process are of a kind: "socket", "pidfd", "pipe".

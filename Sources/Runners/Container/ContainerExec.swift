@@ -82,7 +82,7 @@ final class ContainerExec: Execution {
         switch event {
         case .head(let head): handedOver(head)
         case .body(let bytes): forwardOutput(bytes)
-        // The first `drained` may be for the request itself.
+        // The first `writesDrained` may be for the request itself.
         case .drained: if isHandedOver { events?(.inputDrained) }
         case .ended: pollExitCode(tries: Self.mostTries)
         case .failed(let error): fail(error)

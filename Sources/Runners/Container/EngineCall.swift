@@ -106,7 +106,7 @@ final class EngineCall: ConnectionEvents {
 
     // MARK: - ConnectionEvents
 
-    func received(_ bytes: Bytes) {
+    func bytesReceived(_ bytes: Bytes) {
         guard events != nil else { return bytes.wipe() }
         heard = time.now
         deliverParsed { parser throws(HTTPError) in try parser.parseResponse(bytes) }
@@ -117,9 +117,9 @@ final class EngineCall: ConnectionEvents {
         connection?.close()
     }
 
-    func drained() { events?(.drained) }
+    func writesDrained() { events?(.drained) }
 
-    func closed(_ reason: CloseReason) {
+    func connectionClosed(_ reason: CloseReason) {
         connection = nil
         switch reason {
         case .failed(let error): fail(.unreachable("\(error)"))

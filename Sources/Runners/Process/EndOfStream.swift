@@ -14,7 +14,7 @@ final class EndOfStream: ConnectionEvents {
         self.ended = ended
     }
 
-    func received(_ bytes: Bytes) {
+    func bytesReceived(_ bytes: Bytes) {
         content += bytes.prefix(Self.mostBytes - content.count)
     }
 
@@ -22,9 +22,9 @@ final class EndOfStream: ConnectionEvents {
         connection?.close()
     }
 
-    func drained() {}
+    func writesDrained() {}
 
-    func closed(_ reason: CloseReason) {
+    func connectionClosed(_ reason: CloseReason) {
         ended()
     }
 }

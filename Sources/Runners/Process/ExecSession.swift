@@ -249,8 +249,8 @@ private final class ExecStream: ConnectionEvents {
         self.handler = handler
     }
 
-    func received(_ bytes: Bytes) { handler(.bytes(bytes)) }
+    func bytesReceived(_ bytes: Bytes) { handler(.bytes(bytes)) }
     func receivedEnd() { connection?.close() }
-    func drained() { handler(.drained) }
-    func closed(_ reason: CloseReason) { handler(.closed) }
+    func writesDrained() { handler(.drained) }
+    func connectionClosed(_ reason: CloseReason) { handler(.closed) }
 }

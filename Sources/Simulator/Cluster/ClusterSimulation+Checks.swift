@@ -30,7 +30,7 @@ extension ClusterSimulation {
         guard let daemon = node.daemon else { return }
         // A member that has just left sent its last messages in the same turn.
         if let member = daemon.member ?? node.member {
-            if node.member !== member || node.memberSteps != member.steps { check(member, node) }
+            if node.member !== member || node.memberSteps != member.steps { checkMember(member, node) }
             // A leader may send its last deliveries in the turn in which it loses leadership.
             if let leading = node.leading { checkDeliveries(by: leading, member.store, node) }
             if let leading = daemon.leading, leading !== node.leading {
@@ -39,10 +39,10 @@ extension ClusterSimulation {
                 checkDeliveries(by: leading, member.store, node)
             }
         }
-        if let driver = daemon.agent, let id = daemon.inspectedNode { check(driver, id, node) }
+        if let driver = daemon.agent, let id = daemon.inspectedNode { checkAgentDriver(driver, id, node) }
     }
 
-    private func check(_ member: Member, _ node: SimulatedNode) {
+    private func checkMember(_ member: Member, _ node: SimulatedNode) {
         node.member = member
         node.memberSteps = member.steps
         member.consensus.checkInvariants()
@@ -113,18 +113,18 @@ extension ClusterSimulation {
         node.deliveries = deliveries.count
     }
 
-    private func check(_ driver: AgentDriver, _ id: NodeID, _ node: SimulatedNode) {
+    private func checkAgentDriver(_ driver: AgentDriver, _ id: NodeID, _ node: SimulatedNode) {
         noteLease(until: driver.agent.lapse, node)
         if driver.agent.events != node.agentEvents {
             node.agentEvents = driver.agent.events
-            check(driver.agent, id, node)
+            checkAgent(driver.agent, id, node)
         }
         for task in node.host.shown.keys where !node.tasks.contains(task) && !driver.isDiscarding(task) {
             return recordViolation("W2: \(node.host.name) still shows the files of \(task), which has ended")
         }
     }
 
-    private func check(_ agent: Agent, _ id: NodeID, _ node: SimulatedNode) {
+    private func checkAgent(_ agent: Agent, _ id: NodeID, _ node: SimulatedNode) {
         let held = agent.unfinishedTasks
         if held != node.tasks {
             node.tasks = held

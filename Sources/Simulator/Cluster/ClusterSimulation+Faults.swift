@@ -1,5 +1,4 @@
 import Disks
-import Model
 import Node
 
 // MARK: - Faults

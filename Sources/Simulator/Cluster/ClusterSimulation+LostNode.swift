@@ -1,4 +1,3 @@
-import Dispatching
 import Model
 import Node
 import Seams

@@ -1,4 +1,3 @@
-import Bytes
 import Model
 import Node
 import Primitives
@@ -59,7 +58,7 @@ extension ClusterSimulation {
         }
         try awaitReply(node, .leaveCluster(LeaveCluster()))
         try awaitReply(managers[0], .deleteNode(delete))
-        try send(try joinRequest(as: role), to: node)
+        try submitRequest(try joinRequest(as: role), to: node)
         try advance(
             for: 30, until: { node.daemon?.inspectedNode != nil }, else: { "\(node.host.name) can't join again" })
         return node.daemon?.inspectedNode ?? .none
@@ -71,7 +70,7 @@ extension ClusterSimulation {
         let end = world.now + 120_000_000
         while leaderDaemon?.consensus?.hasRoom != false {
             guard world.now < end else { throw failure("the log does not fill up") }
-            try send(largeConfig(), to: managers[0])
+            try submitRequest(largeConfig(), to: managers[0])
             try advanceSeconds(1)
         }
         news()
@@ -82,7 +81,7 @@ extension ClusterSimulation {
     private var leaderDaemon: Daemon? { managers.first { $0.daemon?.leading != nil }?.daemon }
 
     /// Sends a request without waiting for its answer.
-    private func send(_ operation: Operation, to node: SimulatedNode) throws(Failure) {
+    private func submitRequest(_ operation: Operation, to node: SimulatedNode) throws(Failure) {
         let request = Request { $0.operation = operation }
         guard let process = node.clientProcess() else { throw failure("\(node.host.name) has no power") }
         _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { _ in }

@@ -3,7 +3,6 @@ import Managing
 import Model
 import Node
 import NodeAgent
-import Seams
 
 /// A host with its daemon, which starts and stops.
 final class SimulatedNode: SimulatedLife {

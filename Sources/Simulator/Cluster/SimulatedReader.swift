@@ -1,6 +1,5 @@
 import Histories
 import Model
-import Raft
 import Wire
 
 /// A client that reads the users' secrets one at a time, at any manager, and records the answers in the history.

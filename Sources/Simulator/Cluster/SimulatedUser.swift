@@ -1,7 +1,6 @@
 import Bytes
 import Histories
 import Model
-import Raft
 import Wire
 
 /// A user who changes their own secrets and services, one request at a time, and knows which must exist.

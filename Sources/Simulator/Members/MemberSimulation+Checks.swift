@@ -1,6 +1,5 @@
 import Managing
 import Model
-import Node
 import Raft
 import Segments
 import Storage

@@ -1,8 +1,6 @@
 import Disks
 import Managing
 import Model
-import Node
-import Primitives
 import Raft
 
 // MARK: - Faults

@@ -1,9 +1,6 @@
 import Disks
 import Managing
-import Model
-import Node
 import Raft
-import Segments
 import Storage
 
 // MARK: - Scenes

@@ -1,13 +1,8 @@
 import Bytes
-import Disks
 import Logging
 import Managing
 import Model
-import Node
 import Raft
-import Seams
-import Segments
-import Storage
 import Store
 import Wire
 

@@ -2,12 +2,9 @@ import Bytes
 import Disks
 import Managing
 import Model
-import Node
-import Primitives
 import Raft
 import Seams
 import Segments
-import Storage
 import Store
 import Wire
 

@@ -162,7 +162,7 @@ final class SimulatedConnection: Connection {
         world.plan(after: 0, in: process) { [self] in
             let events = events
             self.events = nil
-            events?.closed(reason)
+            events?.connectionClosed(reason)
         }
     }
 
@@ -187,13 +187,13 @@ final class SimulatedConnection: Connection {
             pendingBytes -= piece.count
         }
         if !segment.isEmpty { transmit(.data(Bytes(segment))) }
-        // A writer of this much may hold more back until `drained`; after small writes the event would only cost time.
+        // A writer of this much may hold more back until `writesDrained`; after small writes the event would only cost time.
         if segment.count >= Self.window / 4 { wasFull = true }
         if unsent.isEmpty {
             if isEnded, !isLast { transmit(.end) }
             if wasFull {
                 wasFull = false
-                world.plan(after: 0, in: process) { [self] in if !isClosed { events?.drained() } }
+                world.plan(after: 0, in: process) { [self] in if !isClosed { events?.writesDrained() } }
             }
         } else {
             wasFull = true
@@ -263,7 +263,7 @@ final class SimulatedConnection: Connection {
                 other.underWay -= bytes.count
                 if !other.unsent.isEmpty, other.process.isAlive { other.flushSoonFromBelow() }
             }
-            events?.received(bytes)
+            events?.bytesReceived(bytes)
         case .end: events?.receivedEnd()
         case .reset: break
         }

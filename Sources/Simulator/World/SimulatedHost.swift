@@ -1,6 +1,5 @@
 import Disks
 import Model
-import Seams
 
 /// A machine: its disk, its memory, its clocks, the tasks that run on it. Outlives the daemons on it.
 package final class SimulatedHost {

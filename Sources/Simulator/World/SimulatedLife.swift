@@ -1,7 +1,6 @@
 import Disks
 import Managing
 import Model
-import Node
 import Raft
 
 /// A program that runs on a host as one restartable process: a daemon, or a part of one.

@@ -1,7 +1,6 @@
 import Disks
 import Model
 import Primitives
-import Raft
 import Seams
 
 /// One run of a process on a simulated host, as its `Environment`; ends when it is killed or the power fails.

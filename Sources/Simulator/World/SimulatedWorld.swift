@@ -1,6 +1,5 @@
 import Bytes
 import Model
-import Raft
 
 /// Hosts, the network between them and all future events, from one seed and in one thread.
 ///

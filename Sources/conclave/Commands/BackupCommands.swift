@@ -7,7 +7,6 @@ import Primitives
 import Storage
 import Store
 import Text
-import Wire
 
 /// `conclave backup`.
 enum BackupCommands {

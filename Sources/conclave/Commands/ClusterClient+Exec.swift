@@ -118,7 +118,7 @@ private final class InputPump: ConnectionEvents {
         self.pass = pass
     }
 
-    func received(_ bytes: Bytes) {
+    func bytesReceived(_ bytes: Bytes) {
         // Each frame holds a copy, which the channel owns.
         defer { bytes.wipe() }
         var offset = 0
@@ -145,8 +145,8 @@ private final class InputPump: ConnectionEvents {
     }
 
     func receivedEnd() {}
-    func drained() {}
-    func closed(_ reason: CloseReason) {
+    func writesDrained() {}
+    func connectionClosed(_ reason: CloseReason) {
         // Input that is not open for reading, as under `nohup`, is empty rather than truncated.
         guard case .failed(let error) = reason, error.code != EBADF else { return _ = pass(Bytes(), true) }
         // A program that took this error for the end of input would continue with partial data.

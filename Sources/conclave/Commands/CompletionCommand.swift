@@ -1,7 +1,6 @@
 import CommandLine
 import Glibc
 import Model
-import Wire
 
 /// `conclave completion`, and the answers that its scripts ask for.
 enum CompletionCommand {

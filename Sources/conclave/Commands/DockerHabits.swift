@@ -2,7 +2,6 @@ import CommandLine
 import DockerJSON
 import Model
 import Text
-import Wire
 
 /// Commands that Docker users type by habit: some work here too, and the others say what to type instead.
 ///

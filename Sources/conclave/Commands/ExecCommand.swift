@@ -1,7 +1,6 @@
 import CommandLine
 import Glibc
 import Model
-import Wire
 
 /// `conclave exec`.
 enum ExecCommand {

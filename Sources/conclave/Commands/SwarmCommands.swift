@@ -2,7 +2,6 @@ import Bytes
 import CommandLine
 import Glibc
 import Model
-import Seams
 import Wire
 
 /// `conclave swarm`.

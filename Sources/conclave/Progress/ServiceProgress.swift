@@ -1,6 +1,5 @@
 import DockerJSON
 import Model
-import Store
 
 /// A service's progress towards the state that its spec asks for.
 struct ServiceProgress {

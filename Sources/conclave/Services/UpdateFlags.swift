@@ -1,6 +1,5 @@
 import CommandLine
 import Model
-import Text
 
 /// `--update-…` and `--rollback-…`: how tasks are replaced.
 enum UpdateFlags {

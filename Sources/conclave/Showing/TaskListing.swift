@@ -1,9 +1,7 @@
 import CommandLine
 import DockerJSON
 import Model
-import Store
 import Text
-import Wire
 
 /// Tasks as `service ps` and `node ps` show them: by service and slot, with earlier tasks below the current one.
 enum TaskListing {

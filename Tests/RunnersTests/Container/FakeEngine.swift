@@ -63,7 +63,7 @@ final class FakeEngine {
             self.answer = answer
         }
 
-        func received(_ bytes: Bytes) {
+        func bytesReceived(_ bytes: Bytes) {
             held += bytes
             let text = String(decoding: held, as: UTF8.self)
             guard let end = text.range(of: "\r\n\r\n") else { return }
@@ -86,8 +86,8 @@ final class FakeEngine {
 
         private func write(_ text: String) { connection.write([Bytes(utf8: text)]) }
         func receivedEnd() { connection.close() }
-        func drained() {}
-        func closed(_ reason: CloseReason) {}
+        func writesDrained() {}
+        func connectionClosed(_ reason: CloseReason) {}
     }
 }
 

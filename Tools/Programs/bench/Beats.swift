@@ -45,7 +45,7 @@ final class Beats: ConnectionEvents {
 
     // MARK: - Events
 
-    func received(_ bytes: Bytes) {
+    func bytesReceived(_ bytes: Bytes) {
         let now = Clock.nanoseconds
         longestSilence = max(longestSilence, now - last)
         last = now
@@ -60,6 +60,6 @@ final class Beats: ConnectionEvents {
     }
 
     func receivedEnd() {}
-    func drained() {}
-    func closed(_ reason: CloseReason) {}
+    func writesDrained() {}
+    func connectionClosed(_ reason: CloseReason) {}
 }

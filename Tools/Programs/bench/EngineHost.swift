@@ -4,7 +4,6 @@ import HTTP
 import Linux
 import Model
 import Runners
-import Seams
 import Text
 
 /// This benchmark's own container engine, which is also a swarm of one manager; ended and removed by `tearDown`.

@@ -2,7 +2,6 @@ import Bytes
 import Linux
 import Managing
 import Model
-import Node
 import Primitives
 import Seams
 import Segments

@@ -1,7 +1,6 @@
 import Bytes
 import DaemonTools
 import Glibc
-import Linux
 import Model
 import Wire
 

@@ -1,9 +1,7 @@
 import Bytes
 import DaemonTools
 import Glibc
-import Linux
 import Model
-import Seams
 import Wire
 
 /// The secrets per second that three managers accept, from one client and from many, at the leader and at a follower.

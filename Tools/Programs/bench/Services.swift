@@ -1,7 +1,6 @@
 import DaemonTools
 import Linux
 import Model
-import Runners
 import Seams
 import Wire
 

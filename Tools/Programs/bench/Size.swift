@@ -1,10 +1,8 @@
-import Bytes
 import DaemonTools
 import Glibc
 import Linux
 import Model
 import Primitives
-import Seams
 import Wire
 
 /// The cost of a large state: whether clients notice snapshots being taken and sent, and how long a start takes.

@@ -2,8 +2,6 @@ import Bytes
 import DaemonTools
 import Linux
 import Model
-import Runners
-import Seams
 import Wire
 
 /// The time from the first request of a change until a program in a container reads the new value, and how long all

@@ -3,7 +3,6 @@ import Glibc
 import Linux
 import Model
 import NetworkHosts
-import Seams
 import TestSupport
 import Wire
 

@@ -5,7 +5,6 @@ import Glibc
 import Histories
 import Linux
 import Model
-import Seams
 import Wire
 
 /// Clients that create, change, remove and read secrets at any manager, one request each, as fast as they are answered.

@@ -1,7 +1,6 @@
 import Bytes
 import Glibc
 import Linux
-import Model
 import Seams
 import TestSupport
 

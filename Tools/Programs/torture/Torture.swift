@@ -1,4 +1,3 @@
-import Bytes
 import DaemonTools
 import Glibc
 import Histories
