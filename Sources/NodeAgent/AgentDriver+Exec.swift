@@ -4,27 +4,41 @@ import Seams
 import Wire
 import Worker
 
+/// An `ExecStream` with the runner's program.
+final class OpenExec {
+    let stream: UInt32
+    let start: ExecStart
+    var core: ExecStream
+    /// `nil` until the program is launched.
+    var execution: (any Execution)?
+
+    init(_ stream: UInt32, _ start: ExecStart, nodeName: String) {
+        self.stream = stream
+        self.start = start
+        core = ExecStream(start, nodeName: nodeName)
+    }
+}
+
 // MARK: - Programs inside tasks
 
 extension AgentDriver {
-    /// The limit on concurrent exec sessions; further ones are refused.
-    private static let mostExecs = 256
-    /// One frame's worth of output; a worker's frames are small.
-    private static let pieceBytes = 32 * 1024
-    /// A program is paused when this much of its output is queued, and resumed below half of it.
-    private static let fullBytes = 256 * 1024
-    /// How often a stalled stream is polled.
-    private static let streamPause = Duration.milliseconds(20)
+    package func receiveExecStart(_ frame: FramedMessage) {
+        guard let start: ExecStart = decodeFrame(frame) else { return }
+        guard execs[frame.stream] == nil else { return endExec(frame.stream) }
+        let (open, others) = (OpenExec(frame.stream, start, nodeName: nodeName), execs.count + detachedExecs)
+        execs[frame.stream] = open
+        stepExec(open, .requested(isTaskRunning: agent.task(start.taskID)?.phase == .running, others: others))
+    }
 
     package func receiveExecInput(_ frame: FramedMessage) {
         guard let input: ExecInput = decodeClientFrame(frame) else { return }
         // The whole body counts against the credit, not only the bytes that the program gets.
         link.returnCredit(frame.body.count - input.data.count, of: frame.stream)
-        guard let relay = execs[frame.stream] else {
+        guard let open = execs[frame.stream] else {
             input.data.wipe()
             return link.returnCredit(input.data.count, of: frame.stream)
         }
-        returnCredit(relay.passInput(input.data, end: input.end || frame.isLast), relay)
+        stepExec(open, .input(input.data, isEnd: input.end || frame.isLast))
     }
 
     package func receiveExecResize(_ frame: FramedMessage) {
@@ -44,60 +58,59 @@ extension AgentDriver {
     private func decodeClientFrame<Body: Message>(_ frame: FramedMessage) -> Body? {
         if isLinked, let body = try? Body.decode(frame.body) { return body }
         frame.wipeSecret()
-        guard let relay = execs[frame.stream] else { return nil }
-        relay.killProgram()
-        concludeExec(relay, 125, Failure(.invalid, "the client sent an invalid message"))
+        if let open = execs[frame.stream] { stepExec(open, .invalidFrame) }
         return nil
-    }
-
-    /// Resumes the programs and log readers that waited for credit or for the connection. A timer calls this too.
-    package func linkDrained() {
-        for stream in execs.keys.sorted() {
-            if let relay = execs[stream] { resumeExec(relay) }
-        }
-        for stream in logs.keys.sorted() {
-            if let relay = logs[stream] { resumeLogs(relay) }
-        }
     }
 
     /// Kills the program of a stream whose asker is gone.
     func endExec(_ stream: UInt32) {
-        guard let relay = execs.removeValue(forKey: stream) else { return }
-        relay.killProgram()
-        link.closeStream(stream)
+        if let open = execs[stream] { stepExec(open, .askerLeft) }
     }
 
-    package func receiveExecStart(_ frame: FramedMessage) {
-        guard let start: ExecStart = decodeFrame(frame) else { return }
-        let stream = frame.stream
-        guard execs[stream] == nil else { return endExec(stream) }
-        let relay = ExecRelay(stream, start)
-        execs[stream] = relay
-        guard execs.count + detachedExecs <= Self.mostExecs else {
-            return concludeExec(relay, 125, Failure(.unavailable, "too many exec sessions are open on this node"))
+    func stepExec(_ open: OpenExec, _ event: ExecStream.Event) {
+        let stream = open.stream
+        for effect in open.core.step(event) {
+            switch effect {
+            case .launch: resolveUser(of: open)
+            case .writeInput(let bytes): open.execution?.writeInput(bytes)
+            case .endInput: open.execution?.endInput()
+            case .pauseOutput: open.execution?.pauseOutput()
+            case .resumeOutput: open.execution?.resumeOutput()
+            case .kill: open.execution?.kill()
+            case .sendOutput(let output):
+                link.sendFrame(.execOutput, stream: stream, flags: .response, output.encoded())
+            case .wipe(let bytes): bytes.wipe()
+            case .returnCredit(let bytes): link.returnCredit(bytes, of: stream)
+            case .measureBacklog: stepExec(open, .backlog(link.heldBytes(of: stream)))
+            case .pollBacklog: pollStreamsLater()
+            case .sendExit(let exit): sendLastFrame(.execExit, stream: stream, exit)
+            case .countUnattended(let change): detachedExecs += change
+            case .close:
+                execs[stream] = nil
+                link.closeStream(stream)
+            }
         }
-        guard agent.task(start.taskID)?.phase == .running else {
-            return concludeExec(relay, 125, Failure(.notFound, "the task is not running on node \(nodeName)"))
-        }
+    }
+
+    private func resolveUser(of open: OpenExec) {
         // A container has its own users.
-        let isContained = launches[start.taskID]?.spec.container != nil
-        guard !start.user.isEmpty, !isContained else { return runExec(start, as: nil, relay) }
-        let users = plan.options.users
-        let files = environment.files
+        let isContained = launches[open.start.taskID]?.spec.container != nil
+        guard !open.start.user.isEmpty, !isContained else { return launchExec(open, as: nil) }
+        let (name, users, files) = (open.start.user, plan.options.users, environment.files)
         environment.work.job {
-            Result { () throws(SystemError) in
-                try users.allowedUser(UserTable.resolveUser(start.user, in: files), in: files)
+            Result { () throws(SystemError) in try users.allowedUser(UserTable.resolveUser(name, in: files), in: files)
             }
         } done: { [self] result in
-            guard !relay.isKilled else { return }
+            guard open.core.awaitsLaunch else { return }
             switch result {
-            case .success(let user): runExec(start, as: user, relay)
-            case .failure(let error): concludeExec(relay, 125, Failure(.invalid, "\(error)"))
+            case .success(let user): launchExec(open, as: user)
+            case .failure(let error): stepExec(open, .refused(Failure(.invalid, "\(error)")))
             }
         }
     }
 
-    private func runExec(_ start: ExecStart, as user: UserTable.User?, _ relay: ExecRelay) {
+    private func launchExec(_ open: OpenExec, as user: UserTable.User?) {
+        let start = open.start
         var launch = ExecLaunch()
         launch.arguments = start.command
         launch.environment = start.environment
@@ -110,105 +123,10 @@ extension AgentDriver {
             launch.terminal = WindowSize(
                 rows: UInt16(clamping: start.rows), columns: UInt16(clamping: start.columns))
         }
-        let execution = runner(of: start.taskID).exec(start.taskID, launch) { [weak self] event in
-            if relay.isDetached {
-                self?.handleExecEvent(detached: relay, event)
-            } else {
-                self?.handleExecEvent(relay, event)
-            }
+        open.execution = runner(of: start.taskID).exec(start.taskID, launch) { [weak self] event in
+            guard let self else { return event.wipe() }
+            stepExec(open, .program(event))
         }
-        relay.attachExecution(execution)
-    }
-
-    /// The asker is answered once the program runs or has failed to start. From then on the program runs unattended.
-    private func handleExecEvent(detached relay: ExecRelay, _ event: ExecEvent) {
-        switch event {
-        case .started:
-            guard execs[relay.stream] === relay else { return }
-            concludeExec(relay, 0, nil)
-            detachedExecs += 1
-            relay.isAlone = true
-        case .ended, .failed, .unreachable:
-            if relay.isAlone { detachedExecs -= 1 } else { handleExecEvent(relay, event) }
-        case .output, .errorOutput, .inputDrained: break
-        }
-    }
-
-    private func handleExecEvent(_ relay: ExecRelay, _ event: ExecEvent) {
-        guard !relay.isKilled, isLinked else { return event.wipe() }
-        switch event {
-        case .started: break
-        case .output(let bytes): sendExecOutput(bytes, isError: false, relay)
-        case .errorOutput(let bytes): sendExecOutput(bytes, isError: true, relay)
-        case .inputDrained: returnCredit(relay.takeOwed(), relay)
-        case .ended(let code): concludeExec(relay, code, nil)
-        case .failed(let code, let reason):
-            let failure =
-                switch code {
-                case 126: Failure(.notExecutable, "exec: \"\(relay.program)\": permission denied")
-                case 127: Failure(.programNotFound, "exec: \"\(relay.program)\": executable file not found in $PATH")
-                default: Failure(.unavailable, reason)
-                }
-            concludeExec(relay, code, failure)
-        case .unreachable(let reason): concludeExec(relay, 125, Failure(.unavailable, reason))
-        }
-    }
-
-    private func sendExecOutput(_ bytes: Bytes, isError: Bool, _ relay: ExecRelay) {
-        // The channel gets a copy, and owns it.
-        defer { bytes.wipe() }
-        var offset = 0
-        while offset < bytes.count {
-            let end = min(offset + Self.pieceBytes, bytes.count)
-            let output = ExecOutput {
-                $0.data = bytes.slice(offset..<end)
-                $0.error = isError
-            }
-            link.sendFrame(.execOutput, stream: relay.stream, flags: .response, output.encoded())
-            offset = end
-        }
-        if !relay.isPaused, link.heldBytes(of: relay.stream) >= Self.fullBytes {
-            relay.isPaused = true
-            relay.execution?.pauseOutput()
-            pollStreamsLater()
-        }
-    }
-
-    private func returnCredit(_ bytes: Int, _ relay: ExecRelay) {
-        if bytes > 0 { link.returnCredit(bytes, of: relay.stream) }
-    }
-
-    private func concludeExec(_ relay: ExecRelay, _ code: Int32, _ failure: Failure?) {
-        relay.exit = ExecExit {
-            $0.code = code
-            $0.failure = failure?.bounded
-        }
-        returnCredit(relay.takeOwed(), relay)
-        resumeExec(relay)
-    }
-
-    /// Resumes a program whose output has drained, and sends the exit message after the last output: that message needs
-    /// no credit, and would overtake output that waits for credit.
-    private func resumeExec(_ relay: ExecRelay) {
-        let held = link.heldBytes(of: relay.stream)
-        if relay.isPaused, held < Self.fullBytes / 2 {
-            relay.isPaused = false
-            relay.execution?.resumeOutput()
-        }
-        guard let exit = relay.exit, held == 0 else {
-            if relay.isPaused || relay.exit != nil { pollStreamsLater() }
-            return
-        }
-        execs[relay.stream] = nil
-        link.sendFrame(.execExit, stream: relay.stream, flags: [.response, .end], exit.encoded())
-        link.closeStream(relay.stream)
-    }
-
-    func pollStreamsLater() {
-        guard streamTimer == nil else { return }
-        streamTimer = environment.time.after(Self.streamPause) { [weak self] in
-            self?.streamTimer = nil
-            self?.linkDrained()
-        }
+        stepExec(open, .launched)
     }
 }

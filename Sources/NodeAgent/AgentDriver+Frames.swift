@@ -64,26 +64,41 @@ extension AgentDriver {
     package func lostStreams() {
         let failure = Failure(.notLeader, "the task's node lost its connection to the leader")
         for stream in execs.keys.sorted() {
-            execs[stream]?.killProgram()
-            var exit = ExecExit()
-            (exit.code, exit.failure) = (125, failure)
-            endStream(stream, .execExit, exit)
+            if let open = execs.removeValue(forKey: stream) { stepExec(open, .sessionLost(failure)) }
         }
-        execs = [:]
         for stream in logs.keys.sorted() {
-            logs[stream]?.reading?.stopReading()
-            self.endStream(stream, .logsEnd, LogsEnd { $0.failure = failure })
+            if let open = logs.removeValue(forKey: stream) { stepLogs(open, .sessionLost(failure)) }
         }
-        logs = [:]
         for stream in usages.keys.sorted() {
-            endStream(stream, .taskUsage, TaskUsage { $0.failure = failure })
+            sendLastFrame(.taskUsage, stream: stream, TaskUsage { $0.failure = failure })
         }
         usages = [:]
         streamTimer?.cancel()
         streamTimer = nil
     }
 
-    private func endStream(_ stream: UInt32, _ type: FrameType, _ message: some Message) {
+    /// Measures the backlog of every exec and log stream, which resumes those that waited for it to shrink.
+    package func linkDrained() {
+        for stream in execs.keys.sorted() {
+            if let open = execs[stream] { stepExec(open, .backlog(link.heldBytes(of: stream))) }
+        }
+        for stream in logs.keys.sorted() {
+            if let open = logs[stream] { stepLogs(open, .backlog(link.heldBytes(of: stream))) }
+        }
+    }
+
+    /// How often a stalled stream is polled.
+    private static let streamPause = Duration.milliseconds(20)
+
+    func pollStreamsLater() {
+        guard streamTimer == nil else { return }
+        streamTimer = environment.time.after(Self.streamPause) { [weak self] in
+            self?.streamTimer = nil
+            self?.linkDrained()
+        }
+    }
+
+    func sendLastFrame(_ type: FrameType, stream: UInt32, _ message: some Message) {
         link.sendFrame(type, stream: stream, flags: [.end, .response], message.encoded())
     }
 

@@ -1,91 +1,62 @@
 import Model
 import Seams
 import Wire
+import Worker
+
+/// A `LogStream` with the runner's reader.
+final class OpenLogs {
+    let stream: UInt32
+    let start: LogsStart
+    var core: LogStream
+    var reading: (any LogReading)?
+
+    init(_ stream: UInt32, _ start: LogsStart) {
+        self.stream = stream
+        self.start = start
+        core = LogStream(of: start.taskID)
+    }
+}
 
 // MARK: - Task logs
 
 extension AgentDriver {
-    /// The limit on concurrent log readers; further ones are refused.
-    private static let mostLogs = 1024
-
     package func receiveLogsStart(_ frame: FramedMessage) {
         guard let start: LogsStart = decodeFrame(frame) else { return }
-        let stream = frame.stream
-        guard logs[stream] == nil else { return endLogs(stream) }
-        let relay = LogRelay(stream, start.taskID)
-        logs[stream] = relay
-        guard logs.count <= Self.mostLogs else {
-            return concludeLogs(relay, Failure(.unavailable, "too many readers of this node's logs"))
-        }
-        var query = LogQuery()
-        query.follow = start.follow
-        query.tail = start.tail
-        query.since = start.since
-        if let known = start.known.first {
-            query.position = known.next
-            if known.time > .zero {
-                query.since = Timestamp(rawValue: known.time.rawValue &+ 1)
-                query.tail = nil
-            }
-        }
-        let runner = runner(of: start.taskID)
-        relay.reading = runner.logs(launches[start.taskID] ?? plan.endedLaunch(start.taskID), query) {
-            [weak self] event in
-            self?.handleLogEvent(relay, event)
-        }
-        if relay.reading == nil {
-            concludeLogs(relay, Failure(.unimplemented, "runner \(runner.name) keeps no output"))
-        }
+        guard logs[frame.stream] == nil else { return endLogs(frame.stream) }
+        let open = OpenLogs(frame.stream, start)
+        logs[frame.stream] = open
+        stepLogs(open, .requested(others: logs.count - 1))
     }
 
     /// Ends the stream of a reader that is gone.
     package func endLogs(_ stream: UInt32) {
-        guard let relay = logs.removeValue(forKey: stream) else { return }
-        relay.reading?.stopReading()
-        link.closeStream(stream)
+        if let open = logs[stream] { stepLogs(open, .readerLeft) }
     }
 
-    private func handleLogEvent(_ relay: LogRelay, _ event: LogEvent) {
-        guard isLinked, logs[relay.stream] === relay else { return }
-        switch event {
-        case .lines(let lines, let missed, let next):
-            let chunk = LogsChunk {
-                $0.taskID = relay.task
-                $0.lines = lines
-                $0.missed = missed
-                $0.next = next
-                $0.time = lines.last?.time ?? .zero
+    func stepLogs(_ open: OpenLogs, _ event: LogStream.Event) {
+        let stream = open.stream
+        for effect in open.core.step(event) {
+            switch effect {
+            case .startReading: startReading(open)
+            case .pauseReading: open.reading?.pause()
+            case .resumeReading: open.reading?.resume()
+            case .stopReading: open.reading?.stopReading()
+            case .sendChunk(let chunk): link.sendFrame(.logsChunk, stream: stream, flags: .response, chunk.encoded())
+            case .measureBacklog: stepLogs(open, .backlog(link.heldBytes(of: stream)))
+            case .pollBacklog: pollStreamsLater()
+            case .sendEnd(let end): sendLastFrame(.logsEnd, stream: stream, end)
+            case .close:
+                logs[stream] = nil
+                link.closeStream(stream)
             }
-            link.sendFrame(.logsChunk, stream: relay.stream, flags: .response, chunk.encoded())
-            if !relay.isPaused, link.heldBytes(of: relay.stream) > 0 {
-                relay.isPaused = true
-                relay.reading?.pause()
-                pollStreamsLater()
-            }
-        case .ended: concludeLogs(relay, nil)
-        case .failed(let reason): concludeLogs(relay, Failure(.unavailable, reason))
         }
     }
 
-    private func concludeLogs(_ relay: LogRelay, _ failure: Failure?) {
-        relay.end = LogsEnd {
-            $0.taskID = relay.task
-            $0.failure = failure?.bounded
+    private func startReading(_ open: OpenLogs) {
+        let (task, runner) = (open.start.taskID, runner(of: open.start.taskID))
+        open.reading = runner.logs(launches[task] ?? plan.endedLaunch(task), LogQuery(open.start)) {
+            [weak self] in self?.stepLogs(open, .output($0))
         }
-        resumeLogs(relay)
-    }
-
-    /// Resumes reading once no output waits for credit; only then is the final message sent.
-    func resumeLogs(_ relay: LogRelay) {
-        guard relay.isPaused || relay.end != nil else { return }
-        guard link.heldBytes(of: relay.stream) == 0 else { return pollStreamsLater() }
-        if relay.isPaused {
-            relay.isPaused = false
-            relay.reading?.resume()
-        }
-        guard let end = relay.end else { return }
-        logs[relay.stream] = nil
-        link.sendFrame(.logsEnd, stream: relay.stream, flags: [.response, .end], end.encoded())
-        link.closeStream(relay.stream)
+        if open.reading == nil { stepLogs(open, .unsupported(runner: runner.name)) }
     }
 }

@@ -47,7 +47,7 @@ extension AgentDriver {
         // By now the stream's number may belong to another request, on another link.
         guard isLinked, usages[stream] == task else { return }
         usages[stream] = nil
-        link.sendFrame(.taskUsage, stream: stream, flags: [.response, .end], usage.encoded())
+        sendLastFrame(.taskUsage, stream: stream, usage)
         link.closeStream(stream)
     }
 }

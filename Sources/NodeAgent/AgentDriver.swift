@@ -56,11 +56,11 @@ package final class AgentDriver {
     var isLinked = false
     /// The stream that carries the session's frames.
     var sessionStream: UInt32 = 1
-    var execs: [UInt32: ExecRelay] = [:]
+    var execs: [UInt32: OpenExec] = [:]
     /// The number of detached programs that run inside tasks.
     var detachedExecs = 0
     /// Readers of tasks' output, by their stream.
-    var logs: [UInt32: LogRelay] = [:]
+    var logs: [UInt32: OpenLogs] = [:]
     /// The tasks whose resource usage is being measured, by the asker's stream.
     var usages: [UInt32: TaskID] = [:]
     var streamTimer: (any Seams.Timer)?

@@ -49,33 +49,6 @@ package struct ExecLaunch: Hashable, Sendable {
     package init() {}
 }
 
-/// An event of a program run inside a task; `ended`, `failed` or `unreachable` comes last, after all output.
-package enum ExecEvent: Hashable, Sendable {
-    case started
-    /// Standard output. The receiver owns the bytes and wipes them after use: a program may print a secret.
-    case output(Bytes)
-    /// Error output, owned and wiped likewise; never sent with a terminal.
-    case errorOutput(Bytes)
-    /// All input so far was taken.
-    case inputDrained
-    case ended(code: Int32)
-    /// The program never ran: 125 our own failure, 126 not executable, 127 not found.
-    case failed(code: Int32, reason: String)
-    /// The task could not be reached, which says nothing about its health: its engine does not answer, it is paused, or
-    /// the node lacks memory.
-    case unreachable(reason: String)
-}
-
-extension ExecEvent {
-    /// Wipes output that will not be delivered.
-    package func wipe() {
-        switch self {
-        case .output(let bytes), .errorOutput(let bytes): bytes.wipe()
-        case .started, .inputDrained, .ended, .failed, .unreachable: break
-        }
-    }
-}
-
 /// A program that runs inside a task. After its last event all calls are without effect.
 package protocol Execution: AnyObject {
     /// Takes `bytes` over: they are wiped once the program has them, or will not get them. `inputDrained` follows once
@@ -89,29 +62,6 @@ package protocol Execution: AnyObject {
     func resumeOutput()
     /// Kills the program, for when its client is gone.
     func kill()
-}
-
-/// The part of a task's output that a reader wants.
-package struct LogQuery: Hashable, Sendable {
-    /// Whether to keep reading until the task has ended.
-    package var follow = false
-    /// The number of lines from the end; `nil`: all that are kept.
-    package var tail: UInt64?
-    /// Only output written from this time on.
-    package var since = Timestamp.zero
-    /// Resumes at a position that an earlier reader was given. `tail` and `since` are then ignored, unless the position
-    /// came from another keeper of the task's output.
-    package var position: UInt64?
-    package init() {}
-}
-
-/// A piece of a task's output; `ended` or `failed` comes last.
-package enum LogEvent: Sendable {
-    /// Lines of at most 32 KiB when encoded, how much was cut off before them, and the position after them; `nil`: the
-    /// runner resumes by time.
-    case lines([LogLine], missed: UInt64, next: UInt64? = nil)
-    case ended
-    case failed(reason: String)
 }
 
 /// A reader of a task's output, which never slows the task. After its last event all calls are without effect.
