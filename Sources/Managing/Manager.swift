@@ -110,7 +110,7 @@ package final class Manager {
         member.startTicking()
         if isLastManager { member.campaign() }
         tickCores()
-        schedule?.scheduleBackup()
+        schedule?.startSchedule()
     }
 
     /// - Parameter done: called when the log's thread has finished.
