@@ -28,11 +28,6 @@ extension Daemon {
                 : "\"conclave status\". Leaving would erase this manager's copy of the cluster's state")
     }
 
-    /// The advice on how this manager can continue alone; recovery needs the lock of its state directory.
-    private var recovery: String {
-        "stop conclaved, then conclaved recover --force-new-cluster --state-dir \(state.path)"
-    }
-
     private var alreadyLeaving: Failure {
         Failure(
             .conflict, "This node is leaving its swarm already", why: "its tasks are being stopped",
@@ -153,7 +148,7 @@ extension Daemon {
                 failure.advice =
                     currentManager == nil
                     ? "conclave swarm leave, or another host"
-                    : "another host. To continue with this manager's own state: \(recovery). \"conclave swarm leave --force\" "
+                    : "another host. To continue with this manager's own state: \(state.recoveryAdvice). \"conclave swarm leave --force\" "
                         + "erases it"
             }
             return done(.failure(failure))
@@ -240,96 +235,47 @@ extension Daemon {
             let (identity, keyring) = try outcome.get()
             try state.createNode(identity, keyring)
             try enterCluster(identity, keyring)
-            awaitSession(since: environment.time.now, until: deadline, done)
+            awaitSession(Arrival(since: environment.time.now, deadline: deadline), done)
         } catch {
             stayOutside(error, done)
         }
     }
 
-    /// How long a joiner keeps dialling an unreachable manager before it reports a failure.
-    private static let dialPatience = Duration.seconds(10)
-
-    /// A joiner dials the addresses that the managers advertise, not the one that it joined at, so only a session shows
-    /// that the join works. Without one the node stays in the cluster, which has its row and may be about to answer.
-    private func awaitSession(since: Moment, until deadline: Moment, _ done: @escaping (Result<Reply, Failure>) -> Void)
-    {
+    private func awaitSession(_ arrival: Arrival, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         guard let node else { return done(.failure(Failure(.unspecified, "the node stopped while it was joining"))) }
-        if node.hasSession, node.manager?.isLed != false {
+        switch arrival.judgeContact(node.leaderContact, at: environment.time.now) {
+        case .joined:
             let joined = Joined {
                 $0.nodeID = node.identity.nodeID
                 $0.role = node.manager == nil ? .worker : .manager
             }
-            return done(.success(Reply { $0.result = .joined(joined) }))
-        }
-        let (now, isCutOff) = (environment.time.now, !node.dialFailures.isEmpty)
-        guard now < deadline, !isCutOff || now - since < Self.dialPatience else {
-            return done(
-                .failure(
-                    Failure(
-                        isCutOff ? .unavailable : .timedOut,
-                        "the cluster accepted this node, but the node has not heard from the leader",
-                        why: node.whyLeaderless,
-                        try: (isCutOff
-                            ? "make the address that each manager advertises reachable from this host; " : "")
-                            + "the node keeps trying, and \"conclave status\" shows its state")))
-        }
-        environment.time.after(.milliseconds(10)) { [weak self] in
-            self?.awaitSession(since: since, until: deadline, done)
+            done(.success(Reply { $0.result = .joined(joined) }))
+        case .waiting(let pause): environment.time.after(pause) { [weak self] in self?.awaitSession(arrival, done) }
+        case .failed(let failure): done(.failure(failure))
         }
     }
 
     func leaveCluster(_ wish: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         if case .leaving = phase { return done(.failure(alreadyLeaving)) }
-        guard case .inside(let node) = phase else {
-            return done(.failure(Failure(.denied, "This node is not part of a swarm")))
-        }
-        guard let manager = node.manager else { return stopAndDiscard(node, done) }
-        guard !node.isResigning else {
-            return done(.failure(Failure(.conflict, "This node is leaving its swarm already")))
-        }
-        if manager.isLastManager {
-            guard wish.force else {
-                return done(
-                    .failure(attemptsToLeave("Removing the last manager erases all current state of the swarm.")))
-            }
-            return stopAndDiscard(node, done)
-        }
-        node.isResigning = true
-        let limit = wish.force ? Self.resignForced : Self.resign
-        manager.submitRequest(.leaveCluster(LeaveCluster()), within: limit) { [weak self] failure in
-            self?.node?.isResigning = false
-            guard let self, case .inside(let node) = phase else { return }
-            if let failure {
-                guard wish.force else {
-                    var refusal = failure
-                    refusal.code = .conflict
-                    refusal.message = "this manager can't leave safely: \(failure.message)"
-                    if failure.code == .unavailable {
-                        refusal.why =
-                            "too few managers answer, though they may still act on the request later. If they have removed this "
-                            + "manager already, \"conclave swarm leave --force\" is right"
-                        refusal.advice =
-                            "again when more than half of the managers are online. If they are lost for good, continue "
-                            + "with this manager's state: \(recovery). \"conclave swarm leave --force\" erases that state"
-                    }
-                    return done(.failure(refusal))
-                }
-                logger.warning(
-                    "this manager leaves while the others still count it in the quorum", ["why": failure.message])
-            }
-            stopAndDiscard(node, done)
-        }
+        guard let node else { return done(.failure(Failure(.denied, "This node is not part of a swarm"))) }
+        let standing: Departure.Standing = node.manager.map { $0.isLastManager ? .lastManager : .manager } ?? .worker
+        stepDeparture(.asked(standing, force: wish.force), done)
     }
 
-    /// How long a leaving manager waits for the others to remove it from the quorum.
-    private static let resign = Duration.seconds(10)
-    private static let resignForced = Duration.seconds(3)
-
-    private func attemptsToLeave(_ consequence: String) -> Failure {
-        Failure(
-            .conflict,
-            "You are attempting to leave the swarm on a node that is participating as a manager. \(consequence) "
-                + "Use `--force` to ignore this message.")
+    private func stepDeparture(_ event: Departure.Event, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        guard let node else { return }
+        for effect in node.departure.step(event) {
+            switch effect {
+            case .resign(let limit):
+                node.manager?.submitRequest(.leaveCluster(LeaveCluster()), within: limit) { [weak self] in
+                    self?.stepDeparture(.resigned($0), done)
+                }
+            case .warnOfQuorum(let why):
+                logger.warning("this manager leaves while the others still count it in the quorum", ["why": why])
+            case .stopNode: stopAndDiscard(node, done)
+            case .refuse(let failure): done(.failure(failure))
+            }
+        }
     }
 
     private func stopAndDiscard(_ node: LocalNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {

@@ -57,8 +57,7 @@ final class LocalNode {
     private var leaderWatch = LeaderWatch()
     private var onFatal: (Failure) -> Void
     private var isStopped = false
-    /// Whether this manager is asking the leader to take its vote away, so that its leaving costs the quorum nothing.
-    var isResigning = false
+    var departure: Departure
     /// The list of managers is being written; `stopNode` waits for that, since the state directory may be discarded next.
     private var isSavingManagers = false
     private var afterSaving: (() -> Void)?
@@ -74,6 +73,7 @@ final class LocalNode {
         self.identity = identity
         self.state = state
         onFatal = fatal
+        departure = Departure(recovery: state.recoveryAdvice)
         var generator = parts.environment.makeGenerator()
         // Generated at each start and never stored: deliveries sealed to it die with this process.
         sealKey = AgreementKey(random: &generator)
@@ -169,6 +169,10 @@ final class LocalNode {
     /// Why this node has no session, as far as it can tell.
     var whyLeaderless: String {
         dialFailures.isEmpty ? "no manager has answered as the leader yet" : dialFailures.joined(separator: "; ")
+    }
+
+    var leaderContact: Arrival.Contact {
+        hasSession && manager?.isLed != false ? .made : .missing(why: whyLeaderless, isCutOff: !dialFailures.isEmpty)
     }
 
     var agentStatus: String { (agent?.status ?? "") + (hasSession ? "" : "; \(whyLeaderless)") }

@@ -32,6 +32,9 @@ final class StateDirectory {
         self.path = path
     }
 
+    /// The advice on how this folder's manager can continue alone; recovery needs the folder's lock.
+    var recoveryAdvice: String { "stop conclaved, then conclaved recover --force-new-cluster --state-dir \(path)" }
+
     private var files: any Files { environment.files }
 
     private func pathOf(_ name: String) -> String { "\(path)/\(name)" }
