@@ -304,7 +304,7 @@ extension RequestBook {
 
     /// Ends a request that got no verdict. A change that reached a leader may have been executed.
     private mutating func endUnanswered(_ asked: OpenRequest, _ failure: Failure) {
-        // A manager that stays is made a member again, whatever became of its request to leave.
+        // A request to leave has no unknown outcome: if the manager keeps running, the leader adds it again.
         let isUnknown = asked.attempts > 0 && asked.request.isChange && !asked.request.isLeaving
         failRequest(asked, isUnknown ? .unknownOutcome(why: "the leader did not answer in time") : failure)
     }

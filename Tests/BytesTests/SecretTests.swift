@@ -39,7 +39,7 @@ private func hostLocksMemory() -> Bool {
             #expect(Self.memory(at: address, count)?.first == 1)
         }
         if let left = Self.memory(at: address, count) {
-            // No other secret has been allocated since the release.
+            // The freed memory is still wiped, since no other secret has reused it.
             #expect(left.allSatisfy { $0 == 0 })
         } else {
             #expect(count > 256, "the memory of small secrets stays mapped")

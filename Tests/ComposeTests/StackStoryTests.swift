@@ -19,7 +19,7 @@ private let stories = [
 
 /// A story holds stack files, the settings for reading them, and the expected plan or problems.
 @Test(arguments: stories)
-func `each stack story produces its recorded plan or problems`(name: String) throws {
+func `each example stack file produces its expected plan or errors`(name: String) throws {
     let story = try Story(name, in: "Tests/ComposeTests/Stacks")
     #expect(try story.departure(of: StackStory(story.told).played) == nil)
 }
@@ -87,7 +87,7 @@ private struct StackStory {
             })
     }
 
-    /// Reads the written file again, from a different folder.
+    /// Parses a written stack file from a different folder, which shows that its paths are absolute.
     private func again(_ text: String) throws(StackProblems) -> StackDefinition {
         var context = reader.context
         context.folder = "/elsewhere"

@@ -246,7 +246,7 @@ private struct Pair {
     #expect(throws: LinkError.tooLarge) {
         try many.receiveBytes(frame(.failure, stream: 99, flags: .more, body: filled(1)), at: .zero)
     }
-    // A hostile worker fills one message's worth of memory, not sixteen.
+    // A hostile worker's unfinished messages together hold no more memory than one message may.
     var worker = Multiplexer(.acceptor, frameBytes: Limits.workerFrameBytes, at: .zero)
     let small = filled(Limits.workerFrameBytes)
     var taken = 0

@@ -6,7 +6,7 @@ import Wire
 @testable import Planning
 
 @Suite struct TimeLimitTests {
-    /// Judges a task that has been in a state since second 100, under a leader that has planned since `begun`.
+    /// The time limits' verdict on a task that entered `state` at second 100; the leader took over at `begun`.
     private func judge(
         _ state: TaskState, after seconds: UInt64, _ health: HealthCheck? = nil, begun: UInt64 = 0
     ) -> TimeLimits.Verdict? {

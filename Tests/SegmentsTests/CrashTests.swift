@@ -152,7 +152,7 @@ struct SnapshotTests {
         #expect(other.snapshots.content(receiver.name)?.count ?? 0 < all.count)
     }
 
-    @Test func `a receiver syncs only a few times, not for every portion`() throws {
+    @Test func `a snapshot being received is synced to disk a few times, not after every portion`() throws {
         let (bench, other) = (Bench(), Bench())
         let piece = SnapshotPieces.Piece(Bytes([UInt8](repeating: 7, count: 1 << 20)), isRaw: true)
         _ = try bench.snapshot(9, pieces: Array(repeating: piece, count: 3))

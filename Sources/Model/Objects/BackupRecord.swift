@@ -60,7 +60,7 @@ public struct BackupRecord: Message {
     /// Zero: no backup has failed since the last one was stored.
     public var failed = Timestamp.zero
     public var failure = ""
-    /// When the last rehearsed backup was taken.
+    /// When the latest backup that passed a test restore was taken.
     public var restorable = Timestamp.zero
     public var unknown = UnknownFields()
 

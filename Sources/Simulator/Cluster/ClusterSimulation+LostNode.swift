@@ -17,8 +17,8 @@ private enum Loss: CaseIterable {
 extension ClusterSimulation {
     /// Loses a worker while services and secrets are updated, and lets it return.
     ///
-    /// The worker's tasks must run elsewhere a lease and a second later. After its return, its old tasks must have
-    /// ended and show no secret, and no task may run twice.
+    /// The worker's tasks must run elsewhere a lease and a second later. When the worker returns, its old tasks
+    /// must have ended and lost their secret files, and no task may run twice.
     package func loseNode() throws(Failure) {
         load = .updates
         thinking = 1_000_000

@@ -48,7 +48,7 @@ struct StackDeployment {
         reportChanges(before, after)
     }
 
-    /// Discards the staged pieces by claiming too many: the cluster forgets a deployment that lacks a piece.
+    /// Cancels a partly uploaded deployment by overstating its number of pieces, so that the cluster drops it.
     private func discardPieces(after failure: Failure) {
         guard pieces > 0, failure.code != .unavailable, failure.code != .timedOut else { return }
         var end = DeployStack()

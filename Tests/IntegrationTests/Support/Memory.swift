@@ -27,7 +27,7 @@ struct Canary {
         return forms.map { ($0.0, Data($0.1.utf8)) }
     }
 
-    /// The names of the forms that `data` holds.
+    /// The names of the canary's encodings that occur in `data`.
     func forms(in data: Data) -> [String] {
         forms.filter { data.range(of: $0.bytes) != nil }.map(\.name)
     }
