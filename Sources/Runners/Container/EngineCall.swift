@@ -12,7 +12,7 @@ final class EngineCall: ConnectionEvents {
     enum Event {
         case head(HTTPHead)
         case body(Bytes)
-        /// All written bytes have been sent; only after `write` found the connection full.
+        /// All written bytes have been sent; the first such event may be for the request itself.
         case drained
         /// The final event.
         case ended

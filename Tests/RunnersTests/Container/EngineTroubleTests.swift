@@ -153,9 +153,14 @@ import Wire
         }
         let engine = try #require(node.runner.engine)
         var ends: [EngineCall.Event] = []
+        func keepEnd(_ event: EngineCall.Event) {
+            // The request itself was sent.
+            if case .drained = event { return }
+            ends.append(event)
+        }
         let calls = [
-            engine.startExec("e1", terminal: true) { ends.append($0) },
-            engine.logs(of: "c1", follow: false, since: .zero, tail: nil) { ends.append($0) },
+            engine.startExec("e1", terminal: true, events: keepEnd),
+            engine.logs(of: "c1", follow: false, since: .zero, tail: nil, events: keepEnd),
         ]
         node.wait { ends.count == calls.count }
         for end in ends {
