@@ -43,15 +43,13 @@ extension AgentDriver {
 
     package func receiveExecResize(_ frame: FramedMessage) {
         guard let size: ExecResize = decodeClientFrame(frame) else { return }
-        execs[frame.stream]?.execution?.resize(
-            WindowSize(rows: UInt16(clamping: size.rows), columns: UInt16(clamping: size.columns)))
+        if let open = execs[frame.stream] { stepExec(open, .resize(size)) }
     }
 
     package func receiveExecSignal(_ frame: FramedMessage) {
         guard let signal: ExecSignal = decodeClientFrame(frame) else { return }
         // After the asker's last message nobody reads the program's output.
-        if frame.isLast { return endExec(frame.stream) }
-        if (1...64).contains(signal.number) { execs[frame.stream]?.execution?.signal(Int32(signal.number)) }
+        if let open = execs[frame.stream] { stepExec(open, frame.isLast ? .askerLeft : .signal(signal)) }
     }
 
     /// Managers pass a client's frames on unread, so an invalid one ends only its own program, not the session.
@@ -73,6 +71,10 @@ extension AgentDriver {
             switch effect {
             case .launch: resolveUser(of: open)
             case .writeInput(let bytes): open.execution?.writeInput(bytes)
+            case .signal(let number): open.execution?.signal(number)
+            case .resize(let size):
+                open.execution?.resize(
+                    WindowSize(rows: UInt16(clamping: size.rows), columns: UInt16(clamping: size.columns)))
             case .endInput: open.execution?.endInput()
             case .pauseOutput: open.execution?.pauseOutput()
             case .resumeOutput: open.execution?.resumeOutput()

@@ -20,6 +20,8 @@ package struct ExecStream {
         case launched
         case refused(Failure)
         case input(Bytes, isEnd: Bool)
+        case signal(ExecSignal)
+        case resize(ExecResize)
         case program(ExecEvent)
         /// The bytes of output that wait for credit or for the channel; the answer to `measureBacklog`.
         case backlog(Int)
@@ -32,6 +34,8 @@ package struct ExecStream {
     package enum Effect: Equatable {
         case launch
         case writeInput(Bytes)
+        case signal(Int32)
+        case resize(ExecResize)
         case endInput, pauseOutput, resumeOutput, kill
         case sendOutput(ExecOutput)
         case wipe(Bytes)
@@ -48,8 +52,8 @@ package struct ExecStream {
     }
 
     private enum State {
-        /// The program's user is being looked up; meanwhile input is kept.
-        case preparing(input: [Bytes], isEnd: Bool)
+        /// The program's user is being looked up; meanwhile the effects for the program are kept.
+        case preparing(kept: [Effect])
         case running(isPaused: Bool)
         /// The exit message needs no credit, so it would overtake output that still waits.
         case ending(ExecExit)
@@ -71,7 +75,7 @@ package struct ExecStream {
     private let nodeName: String
     /// Whether the asker waits only until the program has started.
     private let isDetached: Bool
-    private var state = State.preparing(input: [], isEnd: false)
+    private var state = State.preparing(kept: [])
     /// Bytes of input that have arrived and that the program has not consumed yet.
     private var owed = 0
 
@@ -95,12 +99,15 @@ package struct ExecStream {
             }
             if isTaskRunning { return [.launch] }
             return endStream(Failure(.notFound, "the task is not running on node \(nodeName)"))
-        case (.preparing(let input, let isEnd), .launched):
+        case (.preparing(let kept), .launched):
             state = .running(isPaused: false)
-            return input.map(Effect.writeInput) + (isEnd ? [.endInput] : [])
+            return kept
         case (.preparing, .refused(let failure)): return endStream(failure)
         case (_, .requested), (_, .launched), (_, .refused): preconditionFailure("an exec's driver is out of step")
         case (_, .input(let bytes, let isEnd)): return inputReceived(bytes, isEnd: isEnd)
+        case (_, .signal(let signal)):
+            return (1...64).contains(signal.number) ? passOn(.signal(Int32(signal.number))) : []
+        case (_, .resize(let size)): return passOn(.resize(size))
         case (_, .backlog(let bytes)): return backlogMeasured(bytes)
         case (.running, .program(let event)): return programReported(event)
         case (.unattended, .program(.ended)), (.unattended, .program(.failed)), (.unattended, .program(.unreachable)):
@@ -118,14 +125,29 @@ package struct ExecStream {
     private mutating func inputReceived(_ bytes: Bytes, isEnd: Bool) -> [Effect] {
         let pieces = bytes.isEmpty ? [] : [bytes]
         switch state {
-        case .preparing(let earlier, let wasEnd):
+        case .preparing, .running:
             owed += bytes.count
-            state = .preparing(input: earlier + pieces, isEnd: wasEnd || isEnd)
-            return []
-        case .running:
-            owed += bytes.count
-            return pieces.map(Effect.writeInput) + (isEnd ? [.endInput] : [])
+            return pieces.flatMap { passOn(.writeInput($0)) } + (isEnd ? passOn(.endInput) : [])
         case .ending, .unattended, .closed: return pieces.flatMap { [.wipe($0), .returnCredit($0.count)] }
+        }
+    }
+
+    /// An effect for the program waits for its launch. Only input needs credit, so the others must not pile up.
+    private mutating func passOn(_ effect: Effect) -> [Effect] {
+        switch state {
+        case .running: return [effect]
+        case .ending, .unattended, .closed: return []
+        case .preparing(var kept):
+            // Released, so that the array changes in place.
+            state = .closed
+            switch effect {
+            case .writeInput: break
+            case .resize: kept.removeAll { if case .resize = $0 { true } else { false } }
+            default: kept.removeAll { $0 == effect }
+            }
+            kept.append(effect)
+            state = .preparing(kept: kept)
+            return []
         }
     }
 
@@ -184,8 +206,8 @@ package struct ExecStream {
     /// Input that was kept for a program that will not run is wiped.
     private mutating func leaveState(for next: State) -> [Effect] {
         defer { state = next }
-        guard case .preparing(let input, _) = state else { return [] }
-        return input.map(Effect.wipe)
+        guard case .preparing(let kept) = state else { return [] }
+        return kept.compactMap { if case .writeInput(let bytes) = $0 { .wipe(bytes) } else { nil } }
     }
 
     private mutating func returnOwed() -> [Effect] {

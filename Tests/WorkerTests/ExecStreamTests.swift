@@ -44,6 +44,13 @@ import Wire
         #expect(stream.step(.program(.inputDrained)) == [])
     }
 
+    @Test func `early signals and the latest terminal size reach the program, each once`() {
+        var stream = preparing()
+        for number in [15, 2, 15, 0, 65] { _ = stream.step(.signal(ExecSignal { $0.number = .init(number) })) }
+        for rows in [24, 30] { _ = stream.step(.resize(ExecResize { $0.rows = .init(rows) })) }
+        #expect(stream.step(.launched) == [.signal(2), .signal(15), .resize(ExecResize { $0.rows = 30 })])
+    }
+
     @Test(arguments: 0..<4) func `early input is wiped if the program never runs`(way: Int) {
         let failure = Failure(.invalid, "no such user")
         let ends: [ExecStream.Event] = [.refused(failure), .askerLeft, .invalidFrame, .sessionLost(failure)]
