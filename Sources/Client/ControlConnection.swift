@@ -90,13 +90,7 @@ extension ControlConnection {
     ///
     /// - Parameter done: called once, also when the connection is lost.
     package func sendRequest(_ request: Request, done: @escaping (Result<Reply, Failure>) -> Void) {
-        sendRequest(encoded: request.encodedForWiping(), of: request.operation, done: done)
-    }
-
-    /// - Parameter operation: decides the order in which the pages of a list are joined.
-    package func sendRequest(
-        encoded body: Bytes, of operation: Operation?, done: @escaping (Result<Reply, Failure>) -> Void
-    ) {
+        let operation = request.operation
         var pages: [Reply] = []
         var isDone = false
         let stream = openStream { result in
@@ -113,7 +107,7 @@ extension ControlConnection {
                 done(.failure(error))
             }
         }
-        sendFrame(.request, stream: stream, flags: .end, body)
+        sendFrame(.request, stream: stream, flags: .end, request.encodedForWiping())
     }
 }
 
@@ -132,7 +126,7 @@ extension Reply {
     /// The reply in a message of a request's stream; `nil`: the message is of another type.
     ///
     /// - Throws: the failure that the message or the reply carries.
-    init?(_ message: FramedMessage) throws(Failure) {
+    package init?(_ message: FramedMessage) throws(Failure) {
         if message.flags.contains(.error) {
             throw (try? Failure.decode(message.body)) ?? Failure(.unspecified, "the daemon refused the request")
         }

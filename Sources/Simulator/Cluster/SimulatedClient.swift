@@ -9,6 +9,8 @@ final class SimulatedClient {
 
     /// The total time that a daemon may take, in microseconds.
     static let patience: UInt64 = 12_000_000
+    /// The pages after which a greedy user hangs up: a list that names one large object many times has gigabytes.
+    private static let mostPages = 64
     /// The answer when the connection or the host was lost, or the daemon took too long.
     static let unknown = Answer.failure(ControlConnection.lost)
 
@@ -23,25 +25,26 @@ final class SimulatedClient {
         connection.sendRequest(request, done: deliverAnswer)
     }
 
-    /// Opens any stream. The last message of one that is not a request counts as an empty reply.
+    /// Opens any stream. Its answer is the first reply without a next page, since a watch never ends; the last message
+    /// of a stream that is not a request counts as an empty reply.
     convenience init(
         _ process: SimulatedProcess, socket: String, opening: (type: FrameType, body: Bytes),
         done: @escaping (Answer) -> Void
     ) {
         self.init(process, socket, done)
-        guard opening.type != .request else {
-            connection.sendRequest(encoded: opening.body, of: nil, done: deliverAnswer)
-            return
-        }
+        var pages = 0
         let stream = connection.openStream { [self] result in
-            switch result {
-            case .failure(let failure): deliverAnswer(.failure(failure))
-            case .success(let message) where message.flags.contains(.error):
-                deliverAnswer(.failure((try? Failure.decode(message.body)) ?? .unexpected))
-            case .success(let message): if message.isLast { deliverAnswer(.success(Reply())) }
+            do throws(Failure) {
+                let message = try result.get()
+                let reply = try Reply(message)
+                if reply != nil { pages += 1 }
+                guard message.isLast || reply?.nextPage == PageID.none || pages == Self.mostPages else { return }
+                deliverAnswer(.success(reply ?? Reply()))
+            } catch {
+                deliverAnswer(.failure(error))
             }
         }
-        connection.sendFrame(opening.type, stream: stream, opening.body)
+        connection.sendFrame(opening.type, stream: stream, flags: opening.type == .request ? .end : [], opening.body)
     }
 
     private init(_ process: SimulatedProcess, _ socket: String, _ done: @escaping (Answer) -> Void) {
