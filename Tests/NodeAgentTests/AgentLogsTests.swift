@@ -46,12 +46,18 @@ import Wire
         slow.events(lines)
         quick.events(lines)
         #expect(slow.log == ["pause"] && quick.log.isEmpty)
+        bench.link.held[2] = 0
+        let isResumed = bench.wait { slow.log == ["pause", "resume"] }
+        #expect(isResumed)
+
+        bench.link.held[2] = 1
+        slow.events(lines)
         slow.events(.ended)
         quick.events(.ended)
         #expect(bench.link.sent.filter { $0.type == .logsEnd }.map(\.stream) == [4])
         bench.link.held[2] = 0
         let isTold = bench.wait { bench.link.count(.logsEnd) == 2 }
-        #expect(isTold && slow.log == ["pause", "resume"])
+        #expect(isTold && slow.log == ["pause", "resume", "pause"])
     }
 
     @Test func `a reader that already knows a task resumes by position or by time`() throws {
