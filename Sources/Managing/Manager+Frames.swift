@@ -17,9 +17,10 @@ import Wire
 
 extension Manager {
     package func receiveRaft(_ frame: FramedMessage, from port: Port) {
-        // A message of consensus counts only on its sender's own channel.
+        // A message of consensus counts only on its sender's own channel. The index is asked first: it copies no row.
         guard let message = try? RaftMessage.decode(frame.body), message.to == identity.member,
-            message.from == store.node(port.node)?.member ?? port.claimedMember
+            store.nodeID(of: message.from) == port.node
+                || message.from == store.node(port.node)?.member ?? port.claimedMember
         else { return }
         member.receiveRaftMessage(message)
     }

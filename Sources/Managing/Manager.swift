@@ -193,7 +193,7 @@ extension Manager {
 
     /// A member's link, found by the node table or, until the table has the member, by the peer's own claim.
     private func peer(of member: MemberID) -> Peer? {
-        if let row = store.node(of: member) { return links.peers[row.id] }
+        if let node = store.nodeID(of: member) { return links.peers[node] }
         return links.managerPeers.first { $0.parameters.member == member }
     }
 }

@@ -238,7 +238,8 @@ extension Member {
     func step(_ event: Consensus.Event) {
         guard !isStopped else { return }
         queue.append(event)
-        if !isTurnEnding, event != .endTurn {
+        let endsTurn = if case .endTurn = event { true } else { false }
+        if !isTurnEnding, !endsTurn {
             isTurnEnding = true
             environment.time.atEndOfTurn { [weak self] in
                 self?.isTurnEnding = false

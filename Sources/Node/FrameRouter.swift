@@ -19,7 +19,7 @@ struct FrameRouter {
     var agent: (FramedMessage, Port) -> AgentDriver? = { _, _ in nil }
 
     func routeFrame(_ frame: FramedMessage, from port: Port) {
-        guard frame.type.senders.contains(port.sender) else { return refuseFrame(frame, from: port) }
+        guard frame.type.isAllowed(from: port.sender) else { return refuseFrame(frame, from: port) }
         func toAgent() -> AgentDriver? { agent(frame, port) }
         switch frame.type {
         // `Peer` and `Multiplexer` have handled these; only a joiner's channel carries `enrolAnswer`.

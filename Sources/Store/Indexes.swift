@@ -20,6 +20,7 @@ struct Joint<First: Comparable & Hashable & Sendable, Second: Comparable & Hasha
 struct Present: Sendable {}
 
 /// Lookups by name and by reference that avoid a scan of all objects. Derived from the objects alone.
+@usableFromInline
 struct Indexes: Sendable {
     var secretNames: [String: SecretID] = [:]
     var configNames: [String: ConfigID] = [:]
@@ -34,7 +35,7 @@ struct Indexes: Sendable {
     var servicesByConfig = Shelf<Joint<ConfigID, ServiceID>, Present>()
     /// By folded name, which several rows may have.
     var nodesByName = Shelf<Joint<String, NodeID>, Present>()
-    var nodesByMember: [MemberID: NodeID] = [:]
+    @usableFromInline var nodesByMember: [MemberID: NodeID] = [:]
     /// The number of services and live tasks that use each user ordinal.
     var ordinals: [UInt32: Int] = [:]
     var footprint = Footprint()

@@ -9,8 +9,11 @@ extension ReplicatedStore {
     package func config(_ id: ConfigID) -> Config? { configs[id] }
     package func service(_ id: ServiceID) -> Service? { services[id] }
     package func task(_ id: TaskID) -> StoredTask? { tasks[id] }
-    package func nodeID(of member: MemberID) -> NodeID? { indexes.nodesByMember[member] }
     package func node(of member: MemberID) -> Node? { nodeID(of: member).flatMap { nodes[$0] } }
+
+    /// Inlinable, because every Raft message asks: for an opaque call, a class that holds the store copies all of it.
+    @inlinable
+    package func nodeID(of member: MemberID) -> NodeID? { indexes.nodesByMember[member] }
 
     /// All nodes, ordered by ID.
     package var allNodes: [Node] { nodes.values }

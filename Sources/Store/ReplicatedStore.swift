@@ -8,6 +8,7 @@ import Wire
 /// share their unchanged parts. Time, randomness and sealed bytes come from the entries; values are never opened.
 ///
 /// Objects by ID and the request memory are saved; the indexes are derived from them and rebuilt by `StoreLoader`.
+@usableFromInline
 package struct ReplicatedStore: Sendable {
     /// The index of the last applied entry.
     package internal(set) var index = Index.zero
@@ -31,7 +32,7 @@ package struct ReplicatedStore: Sendable {
 
     // MARK: Derived
 
-    var indexes = Indexes()
+    @usableFromInline var indexes = Indexes()
     /// The changes of the most recent entries, for watchers; not saved.
     var watched = ChangeRing()
     /// The changes made so far by the entry that is being applied.

@@ -181,6 +181,9 @@ extension FrameType {
 
     package var senders: Senders { row.senders }
 
+    /// Whether this kind of peer may send the frame.
+    package func isAllowed(from sender: Senders) -> Bool { row.senders.contains(sender) }
+
     /// Whether a frame opens the stream that it came on.
     public var isOpening: Bool { row.traits.contains(.opening) }
 
