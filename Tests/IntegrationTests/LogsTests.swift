@@ -31,8 +31,11 @@ struct LogsTests {
         // `--follow` shows new output, even from a task that did not exist when it began.
         let conclave = productsFolder.appending(path: "conclave").path
         let host = ["--host", "unix://\(cluster.socket(asked))"]
-        let follower = try Running(conclave, host + ["service", "logs", "--follow", "--tail", "0", "count"])
+        let follower = try Running(conclave, host + ["service", "logs", "--follow", "--tail", "1", "count"])
         defer { end(follower) }
+        // The tail limit would also cut a task that began before the follower asked.
+        let isAttached = eventually { follower.output.components(separatedBy: "| line 5").count == 3 }
+        try #require(isAttached, "\(follower.output)\(follower.errors)")
         try cluster.must("m1", "service", "scale", "--detach", "count=3")
         let isFollowed = eventually { follower.output.components(separatedBy: "count.3.").count == 6 }
         #expect(isFollowed, "\(follower.output)\(follower.errors)")
