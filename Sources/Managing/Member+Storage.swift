@@ -31,6 +31,9 @@ extension Member {
         case .discard: transfers.discardReceived()
         case .received(let mark, let from, let term): step(.snapshotReceived(mark, from: from, term: term))
         case .receiving(let isReceiving): step(.receivingSnapshot(isReceiving))
+        case .turnLog: turnLog()
+        case .sweepSnapshots(let kept): sweepSnapshots(keeping: kept)
+        case .keyTurned: keyTurned()
         }
     }
 
@@ -121,8 +124,8 @@ extension Member {
             return stepStorage(.notTaken)
         }
         let writing = SnapshotWriting(
-            snapshots, identity: identity, keys: keys, head: mark, store: store.snapshot(environment.caution),
-            random: environment.makeGenerator())
+            snapshots, identity: identity, keys: keys.withoutOlder, head: mark,
+            store: store.snapshot(environment.caution), random: environment.makeGenerator())
         writeSnapshot(writing)
     }
 
@@ -202,7 +205,8 @@ extension Member {
     }
 
     private func scrubSnapshot(_ mark: LogMark) {
-        let source = SnapshotSource { [files = snapshots.reopened, identity, keys] () throws(LogError) in
+        let keys = keys(toRead: mark)
+        let source = SnapshotSource { [files = snapshots.reopened, identity] () throws(LogError) in
             try SnapshotReader(files, identity: identity, keys: keys, name: SnapshotFile.name(mark))
         }
         scrubSnapshot(mark, source, upTo: SnapshotWriting.portionBytes)

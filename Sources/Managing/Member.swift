@@ -37,7 +37,9 @@ package final class Member {
     let environment: any Environment
     let logger: Logger
     let identity: LogIdentity
-    let keys: LogKeys
+    var keys: LogKeys
+    /// Called when the turn of the log key that is in progress has finished.
+    var turnDone: (() -> Void)?
     let writer: LogWriter
     let writing: any SerialWorker
     let snapshots: LogFolder
@@ -167,6 +169,7 @@ package final class Member {
     package func stopMember(_ done: @escaping () -> Void) {
         stepStorage(.closing)
         isStopped = true
+        turnDone = nil
         failPending(all: .managerStops)
         snapshotting.finishThread {}
         writing.finishThread(done)

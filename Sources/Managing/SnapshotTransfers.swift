@@ -71,7 +71,7 @@ package final class SnapshotTransfers {
     package func sendSnapshot(
         _ mark: LogMark, term: Term, over port: any SnapshotChannel, done: @escaping (Bool) -> Void
     ) {
-        let (files, identity, keys) = (member.snapshots, member.identity, member.keys)
+        let (files, identity, keys) = (member.snapshots, member.identity, member.keys(toRead: mark))
         let sender = SnapshotSender(
             port, mark, term: term, member.environment, member.snapshotting,
             makeReader: { () throws(LogError) in
@@ -162,7 +162,7 @@ package final class SnapshotTransfers {
         let receiver =
             receiver
             ?? SnapshotReceiver(
-                mark, files: member.snapshots, identity: member.identity, keys: member.keys,
+                mark, files: member.snapshots, identity: member.identity, keys: member.keys.withoutOlder,
                 random: member.environment.makeGenerator())
         self.receiver = receiver
         member.snapshotting.submit(

@@ -44,6 +44,9 @@ package struct LogKeys: Sendable {
 
     package var current: LogKey { keys[keys.count - 1] }
 
+    /// The newest key alone.
+    package var withoutOlder: LogKeys { LogKeys([current]) }
+
     /// The key that seals the file `file`, checked against the file's commitment before anything is opened.
     func fileKey(
         _ id: UInt32, _ fileID: FileID, _ identity: LogIdentity, personal: StaticString, commitment: Digest,

@@ -63,6 +63,8 @@ extension LogWriter {
         try writer.voidSegments(all.map(\.name))
         log.life = try writer.beginLife(isSure: isSure)
         try writer.fillSpares()
+        // An older key's segment is left, unless the next segment would take the spare that is reserved for votes.
+        if writer.current?.header.keyID != keys.current.id, writer.spares.count > 1 { writer.current = nil }
         return (writer, log)
     }
 

@@ -15,12 +15,15 @@ package final class LogWriter: @unchecked Sendable {
         var seq: UInt64
         var firstIndex: Index
         var name: String
+        var keyID: UInt32
     }
 
     let files: any SegmentFiles
     let identity: LogIdentity
     let segmentBytes: Int
-    let keys: LogKeys
+    var keys: LogKeys
+    /// Whether both bounds pages and both pages of the tail are known to be sealed with the newest key.
+    var arePagesTurned = false
     var random: any RandomNumberGenerator
     var bounds: Bounds
     /// Ascending; the last one is `current`, unless that is `nil`.
@@ -114,17 +117,17 @@ package final class LogWriter: @unchecked Sendable {
     /// Turns segments that the last snapshot mark fully covers into spares, oldest first.
     package func recycleSegments() throws(LogError) {
         try unlessBroken { () throws(LogError) in
-            guard let mark else { return }
-            var isChanged = false
-            while segments.count > 1, segments[1].firstIndex <= mark.index + 1 {
+            let covered = mark?.index ?? .zero
+            // After a truncation a segment may begin at a lower index than the segments before it.
+            let count = segments.lastIndex { $0.firstIndex <= covered + 1 } ?? 0
+            for _ in 0..<count {
                 let name = segments[0].name
                 let spare = newSpareName()
                 try withFileErrors(name) { () throws(FileError) in try files.rename(name, to: spare) }
                 spares.append(spare)
                 segments.removeFirst()
-                isChanged = true
             }
-            if isChanged { try withFileErrors("log") { () throws(FileError) in try files.syncFolder() } }
+            if count > 0 { try withFileErrors("log") { () throws(FileError) in try files.syncFolder() } }
             try removeSurplusSpares()
         }
     }
@@ -275,7 +278,7 @@ package final class LogWriter: @unchecked Sendable {
         }
         spares.removeFirst()
         isSpareRefused = false
-        segments.append(Kept(seq: header.seq, firstIndex: header.firstIndex, name: name))
+        segments.append(Kept(seq: header.seq, firstIndex: header.firstIndex, name: name, keyID: header.keyID))
         current = segment
         offset = end
         nextSeq += 1

@@ -22,7 +22,7 @@ struct Scan {
     private var damage: RecoveredLog.Place?
     /// Set with `damage`: the facts that could be read beyond it.
     private var remains: Remains?
-    /// Where the log begins, by the oldest header that a batch has authenticated.
+    /// Where the log begins, by the lowest first index of the headers that a batch has authenticated.
     private var firstIndex: Index?
     /// The last batch that counts, and where it is.
     private(set) var newest: (file: String, offset: Int, bytes: Bytes)?
@@ -97,7 +97,8 @@ struct Scan {
         guard header.previousOrdinal == writer.ordinal, header.previousFile == writer.file,
             header.previousTag == writer.tag
         else { throw .forged(file: name, offset: 96) }
-        writer.segments.append(LogWriter.Kept(seq: header.seq, firstIndex: header.firstIndex, name: name))
+        writer.segments.append(
+            LogWriter.Kept(seq: header.seq, firstIndex: header.firstIndex, name: name, keyID: header.keyID))
         writer.nextOrdinal = header.firstOrdinal
         try scanRecords(bytes, seal, unreadable, end: end, isLast: isLast)
         // Never append to a segment whose size has changed, since it may lack space, or that has unreadable pages.
@@ -131,7 +132,7 @@ struct Scan {
             writer.tag = tag
             writer.file = seal.header.fileID
             writer.offset = offset
-            firstIndex = firstIndex ?? seal.header.firstIndex
+            firstIndex = min(firstIndex ?? seal.header.firstIndex, seal.header.firstIndex)
             newest = (name, begin, bytes.slice(begin..<offset))
             begin = offset
         }
@@ -159,7 +160,7 @@ struct Scan {
             cut = RecoveredLog.Place(file: seal.header.name, offset: wholeTo)
             // The torn part may have used any ordinal up to the bound, and no ordinal may be used twice.
             writer.nextOrdinal = writer.bounds.ordinal + 1
-        } else if seal.header.keyID == writer.keys.current.id, seal.header.bytes == writer.segmentBytes {
+        } else if seal.header.bytes == writer.segmentBytes {
             writer.current = seal
             writer.offset = offset
         }

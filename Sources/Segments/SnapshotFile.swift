@@ -132,10 +132,41 @@ package struct SnapshotFile {
 
     /// Removes the files that no mark names: other snapshots with their copies, and unfinished ones.
     package static func removeUnnamed(_ files: any SegmentFiles, keeping keep: [String]) throws(LogError) {
+        try remove(listFiles(files, except: keep), files)
+    }
+
+    /// Removes the snapshots, copies and unfinished files that are not sealed with the key `keyID`, except `keep` and
+    /// their copies. Always synchronises the folder, since an earlier removal may not have been.
+    package static func removeOlder(
+        thanKey keyID: UInt32, _ files: any SegmentFiles, keeping keep: [String]
+    ) throws(LogError) {
+        for name in try listFiles(files, except: keep) {
+            try withFileErrors(name) { () throws(FileError) in
+                if try !isSealed(name, withKey: keyID, files) { try files.remove(name) }
+            }
+        }
+        try withFileErrors("snapshots") { () throws(FileError) in try files.syncFolder() }
+    }
+
+    /// Whether the file's header names the key. An empty file counts: its writer has not stored the header yet.
+    private static func isSealed(
+        _ name: String, withKey keyID: UInt32, _ files: any SegmentFiles
+    ) throws(FileError) -> Bool {
+        do throws(FileError) {
+            let page = try files.read(name, at: 0, count: LogLimits.pageBytes)
+            return page.isEmpty || page.hasGoodSum && page.number(at: 12) == keyID
+        } catch {
+            guard error == .unreadable else { throw error }
+            return false
+        }
+    }
+
+    /// The snapshots, copies and unfinished files in the folder, without `keep` and their copies.
+    private static func listFiles(_ files: any SegmentFiles, except keep: [String]) throws(LogError) -> [String] {
         let names = try withFileErrors("snapshots") { () throws(FileError) in try files.list() }
         let kept = keep + keep.map(SnapshotCopy.name)
         let ours = [".tmp", ".csnap", SnapshotCopy.suffix]
-        try remove(names.filter { name in !kept.contains(name) && ours.contains { name.hasSuffix($0) } }, files)
+        return names.filter { name in !kept.contains(name) && ours.contains { name.hasSuffix($0) } }
     }
 
     /// Removes `names` with their copies; some may be gone already.

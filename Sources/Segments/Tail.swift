@@ -17,7 +17,7 @@ struct Tail: Equatable {
 
 /// The file `tail`: two pages, of which the one that was synchronised last is never overwritten.
 ///
-/// Its key is derived once per start, so that recording a batch costs a keyed hash and one small write.
+/// Its key is derived once per start and log key, so that recording a batch costs a keyed hash and one small write.
 final class TailFile {
     static let name = "tail"
     private static let magic: StaticString = "CNCLTAL1"
@@ -26,7 +26,7 @@ final class TailFile {
     private static let knownBytes = 24
 
     private let files: any SegmentFiles
-    private let key: CommittedKey
+    private var key: CommittedKey
     /// The page buffer; each write changes only a few numbers in it.
     private var page: [UInt8]
     private var generation: UInt64
@@ -67,6 +67,15 @@ final class TailFile {
         place = 1 - (found?.place ?? 1)
         content = found?.content ?? Tail()
         self.files = files
+    }
+
+    /// Authenticates all later writes with `logKey`.
+    func turnKey(to logKey: LogKey, _ identity: LogIdentity, random: inout some RandomNumberGenerator) {
+        let fileID = FileID(random: &random)
+        key = LogKeys.deriveFileKey(logKey, fileID, identity, personal: Self.personal)
+        page.put(logKey.id, at: 12)
+        page.put(fileID, at: 56)
+        page.put(key.commitment, at: 80)
     }
 
     /// Writes `content` without a sync: it survives the end of this process, but not a power cut.

@@ -176,6 +176,7 @@ extension Persistence {
         } else {
             copyIfAlone(&effects)
         }
+        tickTurn(&effects)
         scrubIfDue(&effects)
         // An idle cluster applies no entry that would trigger the retry after a failure.
         takeSnapshotIfDue(&effects)

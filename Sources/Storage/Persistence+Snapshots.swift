@@ -41,7 +41,9 @@ extension Persistence {
     /// A snapshot writes the whole state. Going by the number of entries alone, a large, growing state would be written
     /// again and again, and cost more than the entries themselves. On a full disk any snapshot frees segments.
     func isSnapshotDue() -> Bool {
-        guard case .none = own, pause == 0, arrival == nil else { return false }
+        guard case .none = own, pause == 0 else { return false }
+        if isSnapshotDueForTurn { return true }
+        guard arrival == nil else { return false }
         let news = applied - (named?.index ?? .zero)
         if isSpoilt { return true }
         guard news > 0 else { return false }
@@ -50,7 +52,7 @@ extension Persistence {
     }
 
     /// Whether the newest snapshot can no longer be read, so that its state is only in memory.
-    private var isSpoilt: Bool { named.map { $0.file == spoilt } ?? false }
+    var isSpoilt: Bool { named.map { $0.file == spoilt } ?? false }
 
     mutating func takeSnapshotIfDue(_ effects: inout [Effect]) {
         guard isSnapshotDue() else { return }
@@ -61,7 +63,8 @@ extension Persistence {
 
     mutating func snapshotTaken(_ mark: LogMark, _ effects: inout [Effect]) {
         guard case .taking = own else { preconditionFailure("L5: a snapshot of \(mark.index) that nobody asked for") }
-        files.append(File(mark))
+        files.append(File(mark, isOld: turn?.isTakingOld == true))
+        turn?.isTakingOld = false
         own = .taken(mark)
         startWriteIfIdle(&effects)
     }
@@ -69,6 +72,7 @@ extension Persistence {
     mutating func snapshotFailed() {
         guard case .taking = own else { preconditionFailure("L5: a snapshot failed that nobody asked for") }
         own = .none
+        turn?.isTakingOld = false
         pause = Self.ticksAfterFailure << min(failures, 3)
         failures += 1
     }
@@ -78,7 +82,8 @@ extension Persistence {
     /// Waiting entries that the snapshot covers are never written: the log then restarts after the snapshot.
     mutating func dueMark() -> LogMark? {
         guard case .taken(var mark) = own else { return nil }
-        let isNews = mark.index > named?.index ?? .zero || isSpoilt && mark.index == named?.index
+        let isBetter = isSpoilt || hasNewKey(mark) && named.map(hasNewKey) == false
+        let isNews = mark.index > named?.index ?? .zero || isBetter && mark.index == named?.index
         guard isNews, !waiting.contains(where: { $0.snapshot != nil }) else {
             // A leader's snapshot has overtaken it.
             own = .none
@@ -106,6 +111,8 @@ extension Persistence {
         guard let mark else { return }
         named = mark
         failures = 0
+        // The mark may have freed the old segments, or a spare.
+        if case .due? = turn?.log { turn?.log = .due(0) }
         if ticksUnscrubbed != nil { ticksUnscrubbed = 0 }
         // The local snapshot is now named, or a leader's has overtaken it.
         if case .taken(let own) = own, own.file == mark.file || own.index < mark.index { self.own = .none }
@@ -114,13 +121,15 @@ extension Persistence {
         removeOldSnapshots(&effects)
     }
 
-    /// Removes each snapshot file that has no readers, once the log on disk names a newer one (L5).
+    /// Removes each snapshot file that has no readers, once the log on disk names a newer one (L5). A leader's snapshot
+    /// that was not installed does not wait for that if it has an older key.
     mutating func removeOldSnapshots(_ effects: inout [Effect]) {
-        guard let named else { return }
-        var kept = [SnapshotFile.name(named)]
+        var kept = [named, installing].compactMap { $0.map(SnapshotFile.name) }
         if case .taken(let own) = own { kept.append(SnapshotFile.name(own)) }
+        if case .loaded(let mark)? = arrival?.stage { kept.append(SnapshotFile.name(mark)) }
+        let covered = named?.index ?? .zero
         func mayGo(_ file: File) -> Bool {
-            file.readers == 0 && !kept.contains(file.name) && file.index <= named.index
+            file.readers == 0 && !kept.contains(file.name) && (file.index <= covered || file.isOld)
         }
         let gone = files.filter(mayGo)
         guard !gone.isEmpty else { return }
@@ -211,7 +220,7 @@ extension Persistence {
         guard let arrival, case .loading = arrival.stage else {
             preconditionFailure("L5: a snapshot of \(mark.index) that nobody sends")
         }
-        files.append(File(mark))
+        files.append(File(mark, isOld: arrival.isOld))
         self.arrival?.stage = .loaded(mark)
         reportSnapshotReceived(&effects)
     }

@@ -11,13 +11,16 @@ import Segments
 ///     own snapshot  none ──due──▶ taking ──written, read back──▶ taken ──named by the log on disk──▶ none
 ///     arriving one  none ──offered──▶ receiving ──whole──▶ loading ──read back──▶ loaded ──installed──▶ none
 ///                                     └─cut─▶ waits to be offered again, and resumes where it stopped
+///     the log key   none ──added──▶ turning ──old segments recycled, old snapshots removed──▶ sweeping ──swept──▶ none
+///                                   ⟲ the log is asked at each tick; one snapshot, once it would cover the old segments
 ///
 /// Consensus issues batches; those still waiting are written as one, without the entries that later ones undo. A local
 /// snapshot's mark joins the same queue, so that it can't overtake entries that it doesn't cover; waiting entries that
 /// it does cover no longer need to be written.
 ///
 /// There is one rule for files: **a snapshot's file is removed only when the log on disk names a newer snapshot that
-/// was read back** (L5), and never while it has readers. Drivers only act: every decision about files is made here.
+/// was read back** (L5), and never while it has readers. Only a turn of the log key also removes snapshots that the
+/// log will never name. Drivers only act: every decision about files is made here.
 package struct Persistence: Sendable {
     package enum Event: Sendable {
         /// Consensus wants this batch on disk, after all earlier ones.
@@ -52,6 +55,14 @@ package struct Persistence: Sendable {
         /// A reader begins, or finishes, reading the snapshot's file.
         case reading(LogMark)
         case read(LogMark)
+        /// A new log key seals the snapshots that are begun from now on; the store is at the index.
+        case keyAdded(at: Index)
+        /// The log has the new key, and reports what still needs an older one.
+        case logTurned(LogWriter.KeyProgress)
+        /// The log has no space to leave its old segment.
+        case logNotTurned
+        /// The sweep of the snapshots' folder has ended; `isClean`: without an error.
+        case swept(isClean: Bool)
         /// `Persistence.tickTimers` has passed.
         case tick
         /// The member is shutting down cleanly.
@@ -94,6 +105,12 @@ package struct Persistence: Sendable {
         case received(SnapshotMark, from: MemberID, term: Term)
         /// Whether a snapshot is arriving: no candidacy meanwhile.
         case receiving(Bool)
+        /// Moves the log to the new key as far as is possible now, and reports `logTurned` or `logNotTurned`.
+        case turnLog
+        /// Removes all other files of snapshots that lack the new key, synchronises the folder, and reports `swept`.
+        case sweepSnapshots(keeping: [String])
+        /// No file needs an older log key any more (L8).
+        case keyTurned
     }
 
     /// How often `tick` comes.
@@ -140,6 +157,9 @@ package struct Persistence: Sendable {
     /// Whether this member is the only voter, with no peer to recover lost data from.
     package var isAlone = false
 
+    /// The turn of the log key that is in progress.
+    var turn: Turn?
+
     /// The number of entries after which a snapshot is due; set from the cluster's spec.
     package var snapshotEntries: UInt64 = 10_000
 
@@ -177,6 +197,8 @@ package struct Persistence: Sendable {
         var offer: UInt64?
         var offset: UInt64 = 0
         var stage = Stage.receiving
+        /// Whether the transfer began before the log key was turned.
+        var isOld = false
 
         /// Whether the snapshot is neither being received nor being loaded.
         var isEnded: Bool {
@@ -190,8 +212,11 @@ package struct Persistence: Sendable {
         var name: String
         var index: Index
         var readers = 0
+        /// Whether the file was begun before the log key was turned.
+        var isOld: Bool
 
-        init(_ mark: LogMark) {
+        init(_ mark: LogMark, isOld: Bool = false) {
+            self.isOld = isOld
             name = SnapshotFile.name(mark)
             index = mark.index
         }
@@ -235,9 +260,14 @@ package struct Persistence: Sendable {
         case .read(let mark):
             changeReaders(mark, by: -1)
             removeOldSnapshots(&effects)
+        case .keyAdded(let index): beginTurn(at: index)
+        case .logTurned(let progress): logTurned(progress)
+        case .logNotTurned: logTurned(nil)
+        case .swept(let isClean): snapshotsSwept(isClean: isClean, &effects)
         case .tick: tickTimers(&effects)
         case .closing: if witness.isDue { effects.append(.witness) }
         }
+        advanceTurn(&effects)
     }
 
     /// Checks the invariants that hold between two steps.
@@ -247,5 +277,6 @@ package struct Persistence: Sendable {
             precondition(files.contains { $0.name == name }, "L5: the snapshot of \(named.index) is gone")
         }
         for file in files { precondition(file.readers >= 0, "L5: \(file.name) has \(file.readers) readers") }
+        precondition(turn != nil || !files.contains(where: \.isOld), "L8: a snapshot has outlived its key")
     }
 }

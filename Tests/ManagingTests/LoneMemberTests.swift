@@ -82,6 +82,26 @@ import Testing
         member.stop(on: linux.loop)
     }
 
+    @Test func `an idle manager turns its log key again and again, and then starts with the last key alone`() throws {
+        var member = try found(snapshotAfter: 100)
+        var keys = keys
+        for id in 2...4 as ClosedRange<UInt32> {
+            keys = LogKeys([keys.current, LogKey(id: id, secret: MaskedCanary().secret)])
+            var isDone = false
+            member.turnLogKey(to: keys) { isDone = true }
+            try #require(wait(until: { isDone }))
+            #expect(member.keys.keys.map(\.id) == [id])
+            let named = try #require(member.persistence.named)
+            #expect(named.index == member.store.index)
+            let name = SnapshotFile.name(named)
+            #expect(try linux.files.list(folder["snapshots"]) == [name, SnapshotCopy.name(of: name)])
+        }
+        member.stop(on: linux.loop)
+        member = try start(keys.withoutOlder)
+        #expect(member.store.cluster != nil && member.damage == nil)
+        member.stop(on: linux.loop)
+    }
+
     /// Founds a cluster whose first snapshot is due after `entries` more entries.
     private func found(snapshotAfter entries: UInt64) throws -> Member {
         for name in ["log", "snapshots"] { try linux.files.makeDirectory(folder[name], mode: 0o700) }
@@ -112,7 +132,8 @@ import Testing
         return member
     }
 
-    private func start() throws -> Member {
+    private func start(_ turned: LogKeys? = nil) throws -> Member {
+        let keys = turned ?? keys
         let identity = LogIdentity(
             cluster: ClusterID(high: 1, low: 1), member: MemberID(1), incarnation: Incarnation(high: 1, low: 1))
         let logger = Logger(level: .error) { [errors] line in errors.lines.withLock { $0.append(line) } }

@@ -423,3 +423,81 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.tick) == [.take])
     }
 }
+
+// MARK: - Turning the log key
+
+extension PersistenceTests {
+    /// A member whose log names a snapshot of all its five entries.
+    private func idle() -> Bench {
+        var bench = Bench()
+        bench.core = Persistence(named: Bench.mark(5))
+        return bench
+    }
+
+    @Test func `a turn replaces a snapshot at the same index, and waits for the old one's reader`() {
+        var bench = idle()
+        let (old, new) = (Bench.mark(5), Bench.mark(5, file: 9))
+        _ = bench.step(.reading(old))
+        #expect(bench.step(.keyAdded(at: Index(5))) == [.turnLog])
+        #expect(bench.step(.logTurned(.finished)) == [.take])
+        #expect(bench.step(.taken(new)).written == LogBatchView(mark: 5))
+        #expect(bench.step(.written) == [.compact(.zero)])
+        #expect(
+            bench.step(.read(old)) == [
+                .remove([SnapshotFile.name(old)]), .sweepSnapshots(keeping: [SnapshotFile.name(new)]),
+            ])
+        #expect(bench.step(.swept(isClean: false)).isEmpty)
+        let retries = (0..<40).flatMap { _ in bench.step(.tick) }
+        #expect(retries.count { $0 == .sweepSnapshots(keeping: [SnapshotFile.name(new)]) } == 1)
+        #expect(bench.step(.swept(isClean: true)) == [.keyTurned])
+    }
+
+    @Test func `a turn takes its snapshot only when the snapshot would cover the old segments`() {
+        var bench = idle()
+        _ = bench.step(.keyAdded(at: Index(5)))
+        #expect(bench.step(.logTurned(.needsSnapshot(Index(8)))).isEmpty)
+        #expect(bench.step(.applied(Index(7), bytes: 1, weight: 1)).isEmpty)
+        #expect(bench.step(.tick) == [.turnLog])
+        // The eighth entry was truncated.
+        #expect(bench.step(.logTurned(.needsSnapshot(Index(7)))) == [.take])
+    }
+
+    @Test func `a snapshot that was begun before the turn does not count`() {
+        var bench = Bench()
+        bench.core.snapshotEntries = 5
+        bench.store(through: 5)
+        _ = bench.step(.keyAdded(at: Index(5)))
+        #expect(bench.step(.logTurned(.finished)).isEmpty)
+        _ = bench.step(.taken(Bench.mark(5)))
+        #expect(bench.step(.written).last == .take)
+    }
+
+    @Test func `applied entries that wait for the disk are not sealed with the new key`() {
+        var bench = Bench()
+        _ = bench.step(.issued(bench.batch(1...1)))
+        _ = bench.step(.issued(bench.batch(2...3)))
+        _ = bench.step(.applied(Index(3), bytes: 1, weight: 1))
+        #expect(bench.step(.keyAdded(at: Index(3))).isEmpty)
+        #expect(!bench.step(.written).contains(.turnLog))
+        #expect(bench.step(.written).last == .turnLog)
+    }
+
+    @Test func `a turn discards a received snapshot of an older key that was not installed`() {
+        var bench = idle()
+        let received = Bench.mark(9)
+        _ = bench.step(.offered(received.place, offer: 1, from: MemberID(2), term: Term(1)))
+        _ = bench.step(.portion(offer: 1, offset: 0, count: 10, isLast: true))
+        _ = bench.step(.keyAdded(at: Index(5)))
+        #expect(bench.step(.loaded(received)).removed.isEmpty)
+        #expect(bench.step(.tick) == [.discard, .remove([SnapshotFile.name(received)])])
+    }
+
+    @Test func `a log without space is asked again after a second`() {
+        var bench = Bench()
+        _ = bench.step(.keyAdded(at: .zero))
+        #expect(bench.step(.logNotTurned).isEmpty)
+        #expect((1..<20).flatMap { _ in bench.step(.tick) }.isEmpty)
+        #expect(bench.step(.tick) == [.turnLog])
+        #expect(bench.step(.logTurned(.finished)) == [.sweepSnapshots(keeping: [])])
+    }
+}

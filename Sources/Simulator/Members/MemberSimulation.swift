@@ -32,6 +32,8 @@ package final class MemberSimulation {
     let longestPeace: UInt64
     /// Entries between two snapshots. Usually few, but not always: a newer snapshot hides mistakes of log recovery.
     let snapshotEntries: UInt64
+    /// One in this many rounds of load turns a member's log key; 0: none does, since each turn takes a snapshot.
+    private let roundsPerTurn: UInt64
     /// Requests whose outcome is not known.
     private var openRequests = 0
 
@@ -48,6 +50,8 @@ package final class MemberSimulation {
     /// Starts at which the log had a torn end.
     package internal(set) var torn = 0
     package internal(set) var installs = 0
+    /// Turns of a log key that finished.
+    package internal(set) var turns = 0
 
     /// A client's request, with its outcome once that is known.
     private final class KnownRequest {
@@ -73,6 +77,7 @@ package final class MemberSimulation {
         faults = (0..<24).filter { Self.healing.contains($0) || world.below(2) == 0 }
         longestPeace = world.pick([300_000, 700_000, 1_500_000])
         snapshotEntries = world.pick([40, 40, 600])
+        roundsPerTurn = world.pick([0, 2, 10])
         let count = world.pick([1, 3, 3, 3, 5])
         let founding = Configuration(voters: (1...count).map { MemberID(UInt64($0)) })
         for place in 0..<count {
@@ -94,6 +99,7 @@ package final class MemberSimulation {
         heal()
         try settle()
         try playScenes()
+        try finishTurns()
     }
 
     func pass(milliseconds: UInt64) throws(ClusterSimulation.Failure) {
@@ -107,6 +113,22 @@ package final class MemberSimulation {
             guard world.now < last else { throw failure("no agreement a minute after all was healed: \(what)") }
             try advance()
         }
+    }
+
+    /// Requires that all turns of log keys finish in an idle cluster, and that the members start with the keys left.
+    private func finishTurns() throws(ClusterSimulation.Failure) {
+        guard roundsPerTurn > 0 else { return }
+        world.pick(members).turnLogKey()
+        try pass(milliseconds: 1)
+        // Allows for the longest backoff of snapshots that a full disk may have caused.
+        let last = world.now + 300_000_000
+        while let member = members.first(where: \.hasOldKeys) {
+            guard world.now < last else { throw failure("L8: \(member.host.name) does not finish turning its key") }
+            try advance()
+        }
+        for member in members { member.losePower() }
+        heal()
+        try settle()
     }
 
     func advance() throws(ClusterSimulation.Failure) {
@@ -153,6 +175,7 @@ package final class MemberSimulation {
 
     private func generateLoad() {
         if world.below(4) == 0 { requestRead(at: world.pick(members)) }
+        if roundsPerTurn > 0, world.below(roundsPerTurn) == 0 { world.pick(members).turnLogKey() }
         guard let leader else { return }
         if world.below(10) == 0 { changeMembers(at: leader) }
         for _ in 0..<(world.below(8) == 0 ? 60 : 1 + world.below(6)) { proposeChange(at: leader) }

@@ -13,8 +13,12 @@ final class SimulatedMember: SimulatedLife {
     let id: MemberID
     private(set) var member: Member?
     private let founding: Configuration
-    private unowned let simulation: MemberSimulation
+    unowned let simulation: MemberSimulation
     private var channels: [Int: SimulatedChannel] = [:]
+    /// The keyring on disk.
+    var keys = LogKeys([SimulatedMember.logKey(1)])
+    /// Whether the running process is turning its log key.
+    var isTurning = false
     // The state at the last check.
     var steps: UInt64 = 0
     var index = Index.zero
@@ -47,13 +51,6 @@ final class SimulatedMember: SimulatedLife {
 
     private var world: SimulatedWorld { simulation.world }
 
-    private static let keys: LogKeys = {
-        let secret = unsafe SecretBytes(count: 32) { buffer in
-            for place in 0..<32 { unsafe buffer[place] = UInt8(place) }
-        }
-        return LogKeys([LogKey(id: 1, secret: SecretBox(secret))])
-    }()
-
     func boot() {
         guard process == nil else { return }
         let process = startProcess()
@@ -64,7 +61,7 @@ final class SimulatedMember: SimulatedLife {
         process.turn {
             do throws(Model.Failure) {
                 let member = try Member.open(
-                    environment: process, logger: simulation.logger(host.name), identity: identity, keys: Self.keys,
+                    environment: process, logger: simulation.logger(host.name), identity: identity, keys: keys,
                     stateDirectory: Self.state, founding: founding, segmentBytes: Self.segmentBytes)
                 self.member = member
                 simulation.checkStart(self, member.consensus)
@@ -78,6 +75,7 @@ final class SimulatedMember: SimulatedLife {
                 haltProcess(error)
             }
         }
+        if hasOldKeys { turnLogKey() }
         for other in simulation.members where other !== self { reconnect(other) }
     }
 
@@ -174,7 +172,7 @@ final class SimulatedMember: SimulatedLife {
 
     private var records: [LogSurvey.Record] {
         var records: [LogSurvey.Record] = []
-        try? LogSurvey.walk(LogFolder(host.files, "\(Self.state)/log"), keys: Self.keys) { item in
+        try? LogSurvey.walk(LogFolder(host.files, "\(Self.state)/log"), keys: keys) { item in
             if case .record(let record) = item { records.append(record) }
         }
         return records
@@ -191,6 +189,7 @@ final class SimulatedMember: SimulatedLife {
     override func forget() {
         super.forget()
         member = nil
+        isTurning = false
         for channel in channels.values { channel.close() }
         channels = [:]
         for other in simulation.members { other.channels.removeValue(forKey: host.place)?.close() }

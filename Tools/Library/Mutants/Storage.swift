@@ -29,7 +29,7 @@ extension Mutant {
         Mutant(
             "segment-reused-early", "a segment is written over while an entry in it is still needed",
             in: "Segments/LogWriter.swift",
-            "segments[1].firstIndex <= mark.index + 1 {", "segments[1].firstIndex <= mark.index + (PLANTED ? 2 : 1) {"),
+            "$0.firstIndex <= covered + 1 }", "$0.firstIndex <= covered + (PLANTED ? 2 : 1) }"),
         Mutant(
             "entries-said-on-full-disk", "on a full disk entries are acknowledged with the hard state alone",
             in: "Raft/RaftMessage.swift",
@@ -128,8 +128,8 @@ extension Mutant {
         Mutant(
             "newer-snapshot-removed", "the snapshot that the log will name next is removed with the older ones",
             in: "Storage/Persistence+Snapshots.swift",
-            "!kept.contains(file.name) && file.index <= named.index",
-            "(PLANTED ? file.name != kept[0] : !kept.contains(file.name) && file.index <= named.index)"),
+            "!kept.contains(file.name) && (file.index <= covered || file.isOld)",
+            "(PLANTED ? file.name != kept.first : !kept.contains(file.name) && (file.index <= covered || file.isOld))"),
     ]
 
     static let requests = [
