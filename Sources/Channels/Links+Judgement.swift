@@ -20,7 +20,8 @@ extension Links {
             $0.maxFrame = UInt32(Limits.frameBytes)
             $0.window = UInt32(Limits.initialCredit)
             $0.time = environment.time.wallClock
-            $0.level = 1
+            $0.level = StoreLimits.level
+            $0.address = identity.address
         }
     }
 
@@ -38,12 +39,19 @@ extension Links {
         case .join:
             guard let token = events.joinToken(hello.handle) else { return nil }
             key = token.sharedKey
+        case .unlock:
+            guard let proof = events.unlockProof(of: NodeID(standingFor: hello.handle), epoch: hello.epoch) else {
+                return nil
+            }
+            key = proof
         }
         let payload = ResponderPayload {
             $0.parameters = parameters()
             $0.certificate = identity.certificate
             $0.issuer = identity.issuer
             $0.rootKey = identity.rootKey
+            // A joiner's token may name a root under which this manager has no certificate yet.
+            $0.roots = hello.purpose == .join && !events.tableRoots.isEmpty ? events.tableRoots : identity.roots
         }
         return (key, payload)
     }
@@ -54,39 +62,100 @@ extension Links {
         guard let events else { throw .refused }
         try applyVerdict(
             to: peer,
-            judge.judgeResponder(payload, key: key, expected: peer.node, events, at: environment.time.wallClock))
+            PeerJudge(own: identity).judgeResponder(
+                payload, key: key, expected: peer.node, events, at: environment.time.wallClock))
         return InitiatorPayload {
             $0.parameters = parameters()
             $0.certificate = identity.certificate
             $0.issuer = identity.issuer
             $0.expected = peer.node
+            if events.isManager { $0.roots = identity.roots }
         }
     }
 
     package func judgeInitiator(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer)
         throws(LinkError)
     {
-        guard hello.purpose == .node else {
-            (peer.enrol, peer.enrolledBy) = (try PeerJudge.judgeJoiner(payload, key: key), hello)
-            return
+        switch hello.purpose {
+        case .join: return peer.enrol = try PeerJudge.judgeJoiner(payload, key: key, at: environment.time.wallClock)
+        // The pre-shared key has proved all that a locked manager can prove.
+        case .unlock: return
+        case .node: break
         }
         guard let events else { throw .refused }
-        let verdict = judge.judgeInitiator(
+        let verdict = PeerJudge(own: identity).judgeInitiator(
             payload, key: key, ticket: hello.handle, events, at: environment.time.wallClock)
-        guard let certified = verdict.certified else { return try applyVerdict(to: peer, verdict) }
-        switch (verdict.role, events.row(of: certified.nodeID)) {
-        case (.failure, nil) where certified.role == .manager && [.none, identity.nodeID].contains(payload.expected):
+        if case .failure = verdict.admission, let certified = verdict.certified, certified.role == .manager,
+            events.row(of: certified.nodeID) == nil, [.none, identity.nodeID].contains(payload.expected)
+        {
             events.managerTurnedAway(certified, peer)
-        case (.success, let row?) where certified.isExpired:
-            logger.warning("the certificate of manager \(row.name) has expired", ["node": row.id.description])
-        default: break
         }
         try applyVerdict(to: peer, verdict)
     }
 
     private func applyVerdict(to peer: Peer, _ verdict: PeerJudge.Verdict) throws(LinkError) {
-        peer.certified = verdict.certified?.nodeID ?? .none
-        peer.role = try verdict.role.get()
-        peer.node = peer.certified
+        peer.certified = verdict.certified
+        let admission = try verdict.admission.get()
+        (peer.role, peer.access, peer.isProvisional) = (admission.role, admission.access, admission.isProvisional)
+        peer.node = verdict.certified?.nodeID ?? .none
+        noteClock(of: peer.node, peer.parameters.time)
+        if let skew = clockSkew(of: peer.node) {
+            warn(ClockSkew.sentence(skew, of: shownName(of: peer.node), against: identity.name), about: peer)
+        } else if verdict.certified?.isExpired == true, admission.role == .manager {
+            warn("the certificate of manager \(shownName(of: peer.node)) has expired", about: peer)
+        }
+    }
+
+    private func shownName(of node: NodeID) -> String {
+        events?.row(of: node)?.name ?? identity.managers.first { $0.nodeID == node }?.shownName ?? node.short
+    }
+}
+
+// MARK: - Changes of the table
+
+extension Links {
+    /// Applies a change of a node's row to its channel: its rights end now, not at some expiry.
+    package func recheck(_ node: NodeID) {
+        guard let events, let peer = peers[node], peer.isOpen, let certified = peer.certified else { return }
+        let admission = PeerJudge.Admission(peer.role, peer.access, isProvisional: peer.isProvisional)
+        switch PeerJudge(own: identity).review(certified, admission, events) {
+        case .keep(let admission): peer.isProvisional = admission.isProvisional
+        case .close(let why): peer.closeChannel(Failure(.denied, why))
+        case .demote:
+            (peer.role, peer.access, peer.isProvisional) = (.worker, .renewal, false)
+            peer.closeBulk()
+            environment.time.after(Self.demotionGrace) { [weak peer] in
+                peer?.closeChannel(Failure(.denied, "this node is no longer a manager"))
+            }
+        }
+    }
+
+    /// Checks every channel against the node table, which a snapshot has replaced.
+    package func recheckAll() {
+        for node in peers.keys.sorted() { recheck(node) }
+    }
+
+    /// Checks the channels to managers that were admitted ahead of the table.
+    package func recheckProvisional() {
+        for node in peers.filter(\.value.isProvisional).keys.sorted() { recheck(node) }
+    }
+}
+
+// MARK: - Clocks
+
+extension Links {
+    /// Records the wall clock that a node has just reported.
+    package func noteClock(of node: NodeID, _ time: Timestamp) {
+        let now = environment.time.now
+        if clocks.count > 2 * StoreLimits.workers { clocks = clocks.filter { peers[$0.key] != nil } }
+        clocks[node] = time == .zero ? nil : (time, now)
+    }
+
+    /// The seconds by which a node's clock is ahead of this one, as this one is now; `nil`: it is not known to be wrong.
+    package func clockSkew(of node: NodeID) -> Int64? {
+        guard let (time, at) = clocks[node] else { return nil }
+        let age = environment.time.now - at
+        guard peers[node] != nil || age < .seconds(30) else { return nil }
+        return ClockSkew.seconds(of: time.adding(milliseconds: age.milliseconds), against: environment.time.wallClock)
     }
 }

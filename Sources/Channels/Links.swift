@@ -13,6 +13,10 @@ package protocol LinksEvents: AnyObject, NodeTable {
     func joinToken(_ handle: Handle) -> JoinSecret?
     /// The cluster's link key of an epoch; only a manager has one.
     func linkKey(_ epoch: UInt32) -> SecretBox?
+    /// The key with which a locked manager proves itself, under the unlock key of `epoch`; only a manager has one.
+    func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox?
+    /// A locked manager has connected; it gets one answer.
+    func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer)
     /// A manager without a row in the node table was refused.
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer)
     func linkOpened(_ peer: Peer)
@@ -27,10 +31,9 @@ package final class Links: LinkAuthority {
     let environment: any Environment
     let logger: Logger
     package weak var events: (any LinksEvents)?
-    let identity: NodeIdentity
-    let judge: PeerJudge
-    package let localKey: AgreementKey
-    private let ticket: LinkTicket
+    private let holder: KeyHolder
+    var identity: NodeIdentity { holder.identity }
+    package var localKey: AgreementKey { holder.nodeKey }
     /// The newest open channel to each node; its bulk connection, if there is one, is beside it.
     package private(set) var peers: [NodeID: Peer] = [:]
     /// Connections that this end dialled and that are not open yet.
@@ -40,6 +43,10 @@ package final class Links: LinkAuthority {
     private var dialling: Set<NodeID> = []
     /// Why the last attempt to dial a manager failed, for people; forgotten when a channel to it opens.
     package private(set) var dialFailures: [NodeID: String] = [:]
+    /// When a dial to each address last failed; forgotten when one succeeds.
+    package private(set) var failedAddresses: [String: Moment] = [:]
+    /// The wall clock that each admitted node last reported, and when.
+    var clocks: [NodeID: (time: Timestamp, at: Moment)] = [:]
     private var diallingBulk: Set<NodeID> = []
     var gate = Gate()
     private var isStopped = false
@@ -53,28 +60,27 @@ package final class Links: LinkAuthority {
     /// The limit on unauthenticated connections, which buffer 512 bytes each; a further one evicts the oldest.
     static let mostStrangers = 256
 
-    package init(
-        environment: any Environment, logger: Logger, identity: NodeIdentity, keyring: Keyring
-    ) throws(Failure) {
+    /// How long a demoted manager's channel stays open, for its last reply and its new certificate.
+    static let demotionGrace = Duration.milliseconds(500)
+
+    package init(environment: any Environment, logger: Logger, holder: KeyHolder) {
         self.environment = environment
         self.logger = logger
-        self.identity = identity
-        guard let rootKey = VerifyingKey(identity.rootKey), let nodeKey = keyring.nodeKey,
-            let ticketKey = keyring.ticketKey
-        else { throw Failure(.integrity, "the node's identity is incomplete") }
-        judge = PeerJudge(own: identity.nodeID, anchor: Anchor(clusterID: identity.clusterID, rootKey: rootKey))
-        localKey = AgreementKey(secret: nodeKey)
-        ticket = LinkTicket(handle: keyring.ticket, key: ticketKey)
+        self.holder = holder
     }
 
+    /// Closes all channels for good.
     package func closeAllLinks() {
         isStopped = true
+        resetLinks()
+        (peers, opening, strangers) = ([:], [:], [:])
+    }
+
+    /// Closes all channels, because this node's role has changed; new ones may open.
+    package func resetLinks() {
         for node in peers.keys.sorted() { peers[node]?.closeChannel() }
         for number in opening.keys.sorted() { opening[number]?.closeChannel() }
         for number in strangers.keys.sorted() { strangers[number]?.closeChannel() }
-        peers = [:]
-        opening = [:]
-        strangers = [:]
     }
 
     /// Handles a connection that arrived at the listening port.
@@ -104,7 +110,10 @@ package final class Links: LinkAuthority {
         guard !isStopped, !dialling.contains(node), let target = SocketAddress(address) else { return failed() }
         dialling.insert(node)
         dialConnection(node, target) { [weak self] isOpen in
-            self?.dialling.remove(node)
+            guard let self else { return }
+            dialling.remove(node)
+            if failedAddresses.count > 4 * StoreLimits.managers { failedAddresses = [:] }
+            failedAddresses[address] = isOpen ? nil : environment.time.now
             if !isOpen { failed() }
         }
     }
@@ -131,10 +140,13 @@ package final class Links: LinkAuthority {
                 if !isBulk { dialFailures[node] = "\(target) can't be reached: \(error.detail)" }
                 done(false)
             case .success(let connection):
-                var hello = LinkHello(purpose: .node, epoch: identity.ticketEpoch, handle: ticket.handle)
+                guard let ticketKey = holder.keyring.ticketKey else {
+                    preconditionFailure("a keyring without a ticket")
+                }
+                var hello = LinkHello(purpose: .node, epoch: identity.ticketEpoch, handle: holder.keyring.ticket)
                 hello.wantsBulk = isBulk
                 let peer = Peer(
-                    dial: connection, hello: hello, key: ticket.key, environment: environment, authority: self)
+                    dial: connection, hello: hello, key: ticketKey, environment: environment, authority: self)
                 peer.node = node
                 opening[peer.number] = peer
                 peer.onOpen = { [weak self, weak peer] in
@@ -153,7 +165,7 @@ package final class Links: LinkAuthority {
     /// Why a connection's handshake did not finish, for people.
     private static func refusal(by peer: Peer?) -> String {
         guard let failure = peer?.failure, failure != .cut else {
-            return "closed the connection: it is not a manager of this cluster, or it does not accept this node"
+            return "closed the connection: it is locked, is not a manager of this cluster, or does not accept this node"
         }
         return "failed the handshake: \(failure)"
     }
@@ -161,15 +173,25 @@ package final class Links: LinkAuthority {
     private func handshakeFinished(_ peer: Peer) {
         forgetOpening(peer)
         peer.onClosed = { [weak self, weak peer] in if let peer { self?.connectionClosed(peer) } }
-        if let enrol = peer.enrol, let hello = peer.enrolledBy {
+        if peer.isGuest, let hello = peer.hello {
             peer.onMessage = { _ in }
-            events?.joinerArrived(enrol, token: hello.handle, peer: peer)
-            // One request, one answer: a joiner's channel lives no longer than this.
+            if let enrol = peer.enrol {
+                events?.joinerArrived(enrol, token: hello.handle, peer: peer)
+            } else {
+                events?.unlockAsked(by: NodeID(standingFor: hello.handle), epoch: hello.epoch, peer: peer)
+            }
+            // One request, one answer: a guest's channel lives no longer than this.
             environment.time.after(.seconds(60)) { [weak peer] in peer?.closeChannel() }
             return
         }
+        if case .goodbye(let failure) = peer.access {
+            if !peer.isBulk { dialFailures[peer.node] = failure.message }
+            warn(failure.message, about: peer)
+            return peer.closeChannel(failure)
+        }
         peer.onMessage = { [weak self, weak peer] message in
             guard let self, let peer else { return }
+            guard peer.access == .full || message.type.isForRenewal else { return message.wipeSecret() }
             events?.frameReceived(message, from: peer)
         }
         if peer.isBulk {
@@ -203,7 +225,7 @@ package final class Links: LinkAuthority {
         heldBytes -= peer.weight
         peer.weight = 0
         logLinkEnd(peer)
-        guard peer.enrol == nil else { return }
+        guard !peer.isGuest else { return }
         if peers[peer.node] === peer { peers[peer.node] = nil }
         events?.linkClosed(peer)
         peers[peer.node]?.lostBulk(peer)
@@ -219,27 +241,15 @@ package final class Links: LinkAuthority {
         } else {
             return
         }
+        warn(sentence, about: peer)
+    }
+
+    /// Logs a sentence about a peer, unless it was just logged.
+    func warn(_ sentence: String, about peer: Peer) {
         guard gate.isWorthLogging(sentence, of: peer.connection.peer, at: environment.time.now) else { return }
         // An open port attracts many unauthenticated peers, so they are not worth a warning.
-        guard peer.certified != .none else { return logger.info(sentence, ["address": peer.address]) }
-        logger.warning(sentence, ["node": peer.certified.description, "address": peer.address])
-    }
-
-    /// Applies a change of a node's row to its channel: without a row the channel closes now, not at some expiry.
-    package func recheck(_ node: NodeID, otherwise reason: String = "this node was removed from the cluster") {
-        guard let peer = peers[node], let row = events?.row(of: node) else {
-            peers[node]?.closeChannel(Failure(.denied, reason))
-            return
-        }
-        peer.role = row.role
-        peer.beside.peer?.role = row.role
-    }
-
-    /// Checks every channel against the node table. A manager may have been admitted before this one had caught up.
-    package func recheckAll() {
-        for node in peers.filter({ events?.row(of: $0.key)?.role != $0.value.role }).keys.sorted() {
-            recheck(node, otherwise: "this cluster has no such node")
-        }
+        guard let node = peer.certified?.nodeID else { return logger.info(sentence, ["address": peer.address]) }
+        logger.warning(sentence, ["node": node.description, "address": peer.address])
     }
 
     /// The channels to other managers, oldest first.

@@ -67,6 +67,8 @@ extension Peer {
         let old = beside.peer
         beside.peer = peer
         peer.beside.control = self
+        // The second handshake may show a certificate that the link is just replacing.
+        peer.access = access
         old?.closeChannel()
         settleBulk(peer)
     }

@@ -1,4 +1,5 @@
 import Bytes
+import Identity
 import Link
 import Model
 import Primitives
@@ -60,15 +61,34 @@ package final class Peer: Port, ConnectionEvents {
     private(set) var failure: LinkError?
     /// The reason that the other end gave in its goodbye, if any.
     private(set) var goodbye: Failure?
-    /// The node whose certificate the peer presented, whether admitted or not.
-    var certified = NodeID.none
+    /// The certificate that the peer presented, whether admitted or not.
+    var certified: CertifiedNode?
+    /// Whether the peer has not been compared with its row yet.
+    var isProvisional = false
     /// A joiner's enrolment request, from its handshake.
     var enrol: Enrol?
-    var enrolledBy: LinkHello?
+    /// Whether the peer is a joiner or a locked manager, which gets one answer and no link.
+    var isGuest: Bool { hello.map { $0.purpose != .node } ?? false }
+    /// The credential with which the peer dialled this end.
+    package var provenCredential: Credential? {
+        guard let certified, let hello, !isDialler else { return nil }
+        return Credential {
+            ($0.key, $0.serial, $0.rootEpoch) = (certified.key.bytes, certified.serial, certified.rootEpoch)
+            ($0.ticket, $0.ticketEpoch) = (hello.handle, hello.epoch)
+        }
+    }
     /// The parameters that the peer sent in its handshake.
     package var parameters = LinkParameters()
     package override var credentials: Credentials? { connection.credentials }
     package override var claimedMember: MemberID? { parameters.member }
+    /// The address that the peer named in its handshake; `nil`: none that could be dialled.
+    package private(set) lazy var claimedAddress: String? = {
+        let text = parameters.address
+        guard text.utf8.count <= StoreLimits.addressBytes, text.utf8.allSatisfy({ (0x21...0x7e).contains($0) }),
+            case .tcp(let host, let port)? = SocketAddress(text), port != 0, !SocketAddress.isWildcard(host)
+        else { return nil }
+        return text
+    }()
     package var remoteAddress: SocketAddress { connection.peer }
 
     /// The time limits for a whole handshake and for its hello: the first 32 bytes, which need no key.
@@ -84,6 +104,7 @@ package final class Peer: Port, ConnectionEvents {
         multiplexer = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: environment.time.now)
         handshake = LinkHandshake(accept: authority.localKey)
         super.init()
+        localKey = authority.localKey
         startHandshakeTimers()
     }
 
@@ -100,6 +121,7 @@ package final class Peer: Port, ConnectionEvents {
         multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: environment.time.now)
         super.init()
         let local = authority.localKey
+        localKey = local
         isComputing = true
         let generator = environment.makeGenerator()
         environment.work.job(
@@ -287,5 +309,22 @@ extension Peer {
         // The handler never runs inside the call that noticed the end. The peer stays alive until then, even if its
         // owner has released it.
         environment.time.atEndOfTurn { [self] in withExtendedLifetime(self) { closed?() } }
+    }
+}
+
+/// The authority of an end that only dials, for one answer: a joiner or a locked manager.
+package protocol GuestAuthority: LinkAuthority {}
+
+extension GuestAuthority {
+    package var isWorker: Bool { false }
+    package func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)? { nil }
+    package func isFreshOpening(_ ephemeral: Bytes) -> Bool { false }
+    package func dialBulk(beside control: Peer) {}
+    package func weighChannel(_ peer: Peer) {}
+
+    package func judgeInitiator(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer)
+        throws(LinkError)
+    {
+        throw .refused
     }
 }

@@ -36,6 +36,10 @@ package class Port {
     package var credentials: Credentials? { nil }
     /// The key that the handshake authenticated.
     package internal(set) var remoteKey: PublicKey?
+    /// This end's key in that handshake. The channel keeps both when its nodes renew their certificates.
+    package internal(set) var localKey: AgreementKey?
+    /// Whether the channel carries everything, or only a renewal.
+    package internal(set) var access = PeerJudge.Access.full
     /// The member that the peer named in its handshake.
     package var claimedMember: MemberID? { nil }
 
@@ -103,9 +107,13 @@ package final class LocalPort: Port {
     }
 
     /// - Parameter address: where other nodes reach this one.
-    package static func pair(_ environment: any Environment, node: NodeID, address: String) -> (LocalPort, LocalPort) {
+    /// - Parameter key: stands in for both keys of a handshake.
+    package static func pair(
+        _ environment: any Environment, node: NodeID, address: String, key: AgreementKey? = nil
+    ) -> (LocalPort, LocalPort) {
         let first = LocalPort(environment, isFirst: true, node: node, address: address)
         let second = LocalPort(environment, isFirst: false, node: node, address: address)
+        for port in [first, second] { (port.localKey, port.remoteKey) = (key, key?.publicKey) }
         first.other = second
         second.other = first
         return (first, second)

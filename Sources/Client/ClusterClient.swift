@@ -9,8 +9,10 @@ import Wire
 /// `README.md` in this folder shows a whole program. To keep many requests in flight, use `ControlConnection`.
 public final class ClusterClient {
     package let loop = Loop()
-    package let connection: ControlConnection
-    let timeout: Duration
+    package private(set) var connection: ControlConnection
+    /// How long the daemon may try to answer each request.
+    package var timeout: Duration
+    private let host: String
     /// Messages that have come and were not taken yet.
     private var inbox: [FramedMessage] = []
     /// How long this end has waited without hearing from the daemon, not counting time spent stopped or blocked.
@@ -27,12 +29,22 @@ public final class ClusterClient {
     ///   `invalid` for a host that is not a path.
     public init(host: String = "unix:///run/conclave/control.sock", timeout: Duration = .seconds(30)) throws(Failure) {
         self.timeout = timeout
+        self.host = host
         connection = try ControlConnection(loop, socket: host)
     }
 
     deinit {
         for message in inbox { message.wipeSecret() }
         connection.closeConnection()
+    }
+
+    /// Dials again if the connection was lost, as after a restart of the daemon.
+    package func reconnectIfLost() throws(Failure) {
+        guard !connection.isOpen else { return }
+        // The new connection numbers its streams from the start.
+        for message in inbox { message.wipeSecret() }
+        inbox = []
+        connection = try ControlConnection(loop, socket: host)
     }
 
     /// Sends a request and waits for the reply; the pages of a list are joined. `proto/README.md` §4.

@@ -20,7 +20,8 @@ extension Gateway {
         case .listTasks(let list): reply.result = .tasks(try listTasks(list, &page, observed))
         case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .changeNode, .deleteNode,
             .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig, .putService, .replaceService,
-            .deleteService, .putPiece, .deployStack, .watchEvents, .createBackup, .restoreCluster, .noteBackup, nil:
+            .deleteService, .putPiece, .deployStack, .watchEvents, .createBackup, .restoreCluster, .noteBackup,
+            .changeCluster, .getUnlockKey, .unlockNode, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
         reply.index = store.index
@@ -50,7 +51,7 @@ extension Gateway {
             ) { key in
                 switch key {
                 case "role": node.role == .manager ? "manager" : "worker"
-                case "membership": "accepted"
+                case "membership": node.pending ? "pending" : "accepted"
                 default: nil
                 }
             }
@@ -59,6 +60,7 @@ extension Gateway {
                 $0.node = node
                 $0.leader = node.id == observed.leader
                 $0.reachable = observed.reachable.contains(node.id)
+                $0.problem = observed.problems[node.id] ?? ""
             }
         }
         return answer

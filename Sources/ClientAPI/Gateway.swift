@@ -40,12 +40,13 @@ package struct Gateway {
     package static func place(of request: Request) -> Place {
         switch request.operation {
         case .getStatus(let status): status.local ? .here : .leader
-        case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, nil: .here
+        case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .unlockNode, nil: .here
         case .watchEvents, .createBackup: .anyManager
         case .listSecrets, .listConfigs, .getJoinToken: request.needsLeader ? .leader : .anyManager
         case .listNodes, .listServices, .listTasks: request.stale ? .anyManager : .leader
         case .changeNode, .deleteNode, .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig,
-            .putService, .replaceService, .deleteService, .putPiece, .deployStack, .noteBackup:
+            .putService, .replaceService, .deleteService, .putPiece, .deployStack, .noteBackup, .changeCluster,
+            .getUnlockKey:
             .leader
         }
     }
@@ -56,19 +57,19 @@ extension Request {
     package var isChange: Bool {
         switch operation {
         case .getStatus, .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup,
-            nil:
+            .getUnlockKey, .unlockNode, nil:
             false
-        case .getJoinToken(let token): token.rotate
+        case .getJoinToken(let token): token.isChange
         case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .changeNode, .deleteNode, .putSecret,
             .replaceSecret, .deleteSecret, .putConfig, .deleteConfig, .putService, .replaceService, .deleteService,
-            .putPiece, .deployStack, .noteBackup:
+            .putPiece, .deployStack, .noteBackup, .changeCluster:
             true
         }
     }
 
     fileprivate var needsLeader: Bool {
         switch operation {
-        case .getJoinToken(let token): token.rotate
+        case .getJoinToken(let token): token.isChange
         // Only the leader knows how many tasks hold a version.
         case .listSecrets: !stale
         default: false
@@ -142,13 +143,15 @@ extension Gateway {
             return Planned(command: .publishStack(command))
         case .changeNode(let change): return try plan(change)
         case .noteBackup(let note): return Planned(command: .noteBackup(note))
+        case .changeCluster(let change): return Planned(command: .changeCluster(change))
         case .deleteNode(let delete):
             var command = RemoveNode()
             command.id = try store.findNode(delete.reference).id
             command.force = delete.force
             return Planned(command: .removeNode(command))
         case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .listNodes, .listSecrets,
-            .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup, .restoreCluster, nil:
+            .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup, .restoreCluster, .getUnlockKey,
+            .unlockNode, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
     }
@@ -242,13 +245,9 @@ extension Gateway {
         let node = try store.findNode(change.reference)
         var spec = node.spec ?? NodeSpec()
         if change.availability != .unspecified { spec.availability = change.availability }
-        guard change.role == .unspecified || change.role == node.role else {
-            // Losing the last manager would end the cluster.
-            let isLast = node.role == .manager && store.allNodes.count { $0.role == .manager } == 1
-            throw Failure(
-                .unimplemented, "a node's role can't be changed",
-                try: (isLast ? "join another manager first; then " : "")
-                    + "conclave swarm leave on that node, and join it again with the other role's token")
+        if change.role != .unspecified { spec.role = try checkedRole(change.role, for: node) }
+        guard node.pending || !change.approve else {
+            throw Failure(.conflict, "node \(store.shownName(node)) is not waiting for approval")
         }
         try self.changeLabels(&spec.labels, change.labelsAdded, change.labelsRemoved, of: "node")
         var command = UpdateNode()
@@ -256,7 +255,18 @@ extension Gateway {
         command.expected = change.expected == .zero ? node.meta?.specRevision ?? .zero : change.expected
         command.spec = spec
         if change.acceptClaims { command.accepted = node.description }
+        command.approve = change.approve
+        // A demotion takes effect with this entry, a promotion with the node's next certificate.
+        if change.role == .worker { command.role = .worker }
         return Planned(command: .updateNode(command))
+    }
+
+    private func checkedRole(_ role: Role, for node: Node) throws(Failure) -> Role {
+        guard role == .worker || role == .manager else { throw Failure(.invalid, "unknown role") }
+        guard role == .manager, node.spec?.role != .manager,
+            store.allNodes.count(where: { $0.spec?.role == .manager }) >= StoreLimits.managers
+        else { return role }
+        throw Failure(.invalid, "a cluster can have at most \(StoreLimits.managers) managers")
     }
 
     private func changeLabels(

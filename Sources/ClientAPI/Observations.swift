@@ -6,6 +6,8 @@ package struct Observations: Sendable {
     package var held: [TaskID: [HeldVersion]] = [:]
     package var leader = NodeID.none
     package var reachable: Set<NodeID> = []
+    /// Overdue certificates and wrong clocks, in words.
+    package var problems: [NodeID: String] = [:]
 
     package init() {}
 

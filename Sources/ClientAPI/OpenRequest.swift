@@ -73,6 +73,19 @@ extension Failure {
         why: "it waits for a manager that is catching up, or whose disk is slow",
         try: "a longer --timeout, or bring another manager back")
 
+    static let noUnlockKey = Failure(.notFound, "no unlock key is set", try: "conclave swarm update --autolock=true")
+    static let keyIsTurning = Failure(
+        .unavailable, "the new key is not ready yet", why: "too few managers have stored it so far",
+        try: "conclave status")
+
+    /// The failure, with the managers that could not be reached added to its reason.
+    func namingMissing(_ view: some ManagerView) -> Failure {
+        var failure = self
+        let missing = view.missingManagers
+        if !missing.isEmpty { failure.why = (why.isEmpty ? "" : why + " ") + "Not reachable: \(missing)" }
+        return failure
+    }
+
     static func unknownOutcome(why: String) -> Failure {
         Failure(
             .unknownOutcome, "it is not known whether this was done", why: why,

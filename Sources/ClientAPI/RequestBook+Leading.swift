@@ -9,7 +9,8 @@ extension RequestBook {
     mutating func leadRequest(_ asked: OpenRequest, _ view: some RequestView) {
         switch asked.request.operation {
         case .getStatus: confirmLeader(for: asked, then: .showStatus)
-        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks: confirmLeader(for: asked, then: .read)
+        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .getUnlockKey:
+            confirmLeader(for: asked, then: .read)
         default: leadChange(asked, view)
         }
     }
@@ -39,6 +40,13 @@ extension RequestBook {
     private mutating func planCommand(_ asked: OpenRequest, _ view: some RequestView) {
         do throws(Failure) {
             let plan = try Gateway(view.store).plan(asked.request, generator: &generator)
+            if case .updateNode(let update) = plan.command, update.role == .worker,
+                let row = view.store.node(update.id),
+                view.members.contains(row.member)
+            {
+                guard view.members.voters != [row.member] else { throw Self.lastManagerRefusal }
+                return removeMember(of: row, for: asked, then: plan.command, view)
+            }
             guard plan.value != nil else { return proposeCommand(plan.command, for: asked, view) }
             keepRequest(asked, as: .sealing(plan.command, plan.secret))
             effects.append(.seal(asked.number, plan))
@@ -51,6 +59,10 @@ extension RequestBook {
     mutating func valueSealed(_ number: Number, _ sealed: Sealed, _ view: some RequestView) {
         guard let asked = takeRequest(number), case .sealing(let command, let secret) = asked.state else { return }
         switch sealed {
+        // The payload key was turned while the value was being sealed, and the old one may soon be gone (K3).
+        case .envelope(let envelope)
+        where ![0, view.store.cluster?.payloadEpoch].contains(ValueEnvelope.epoch(of: envelope)):
+            keepWaiting(asked)
         case .envelope(let envelope): proposeCommand(command, sealed: envelope, for: asked, view)
         case .noKeys: keepWaiting(asked)
         case .outdated(let version):
@@ -71,6 +83,12 @@ extension RequestBook {
             // The envelope travels beside the command, where no compressor sees it (L4).
             let sealed = token.sealed
             token.sealed = Bytes()
+            if case .getJoinToken(let get)? = asked.request.operation, get.isLimited {
+                (token.limited, token.approve, token.uses) = (true, get.approve, get.uses == 0 ? nil : get.uses)
+                if get.expiresMilliseconds > 0 {
+                    token.expires = view.wallClock.adding(milliseconds: get.expiresMilliseconds)
+                }
+            }
             proposeCommand(.rotateToken(RotateToken { $0.token = token }), sealed: sealed, for: asked, view)
         }
     }
@@ -86,12 +104,12 @@ extension RequestBook {
             .propose(asked.number, Proposal(command, for: asked.request, at: view.wallClock), sealed: sealed))
     }
 
-    mutating func proposalEnded(_ number: Number, _ result: Result<Applied, Failure>) {
+    mutating func proposalEnded(_ number: Number, _ result: Result<Applied, Failure>, _ view: some RequestView) {
         guard let asked = takeRequest(number) else { return }
         proposedIDs.remove(asked.request.id)
         guard asked.isProposed else { return }
         switch result {
-        case .success(let applied): answerWithOutcome(asked, applied.outcome, at: applied.index)
+        case .success(let applied): answerWithOutcome(asked, applied.outcome, at: applied.index, view)
         case .failure(let failure) where failure.code == .notLeader && !asked.isForwarded: keepWaiting(asked)
         case .failure(let failure): failRequest(asked, failure)
         }
@@ -101,14 +119,20 @@ extension RequestBook {
     private mutating func answerFromMemory(_ asked: OpenRequest, _ view: some RequestView) -> Bool {
         let store = view.store
         guard let outcome = Gateway(store).rememberedOutcome(asked.request) else { return false }
-        answerWithOutcome(asked, outcome, at: store.index)
+        answerWithOutcome(asked, outcome, at: store.index, view)
         return true
     }
 
-    private mutating func answerWithOutcome(_ asked: OpenRequest, _ outcome: Outcome, at index: Index) {
+    private mutating func answerWithOutcome(
+        _ asked: OpenRequest, _ outcome: Outcome, at index: Index, _ view: some RequestView
+    ) {
         // Outcomes are remembered, so none holds a token: the token is read from the store.
         if case .getJoinToken(let get)? = asked.request.operation, outcome.failure == nil {
-            return effects.append(.showToken(get.role, to: asked.replyTo))
+            guard get.isLimited, outcome.id.count == Handle.byteCount else {
+                return showStandingToken(get.role, asked, view)
+            }
+            let handle = unsafe outcome.id.withUnsafeBytes { unsafe Handle(bytes: $0) }
+            return effects.append(.showToken(handle, to: asked.replyTo))
         }
         let reply = Reply {
             $0.failure = outcome.failure
@@ -149,6 +173,10 @@ extension RequestBook {
 // MARK: - Managers that leave or are removed
 
 extension RequestBook {
+    private static let lastManagerRefusal = Failure(
+        .conflict, "attempting to demote the last manager of the swarm",
+        why: "no other manager has a vote", try: "conclave node promote for another node first")
+
     /// Takes away the vote of the manager that asks, then its role.
     private mutating func demoteAsker(_ asked: OpenRequest, _ view: some RequestView) {
         guard let row = view.store.node(asked.asker(view)), row.role == .manager else {
@@ -198,7 +226,7 @@ extension RequestBook {
         switch (failure, command) {
         case (let failure?, _) where failure.code == .unavailable: keepWaiting(asked, because: failure)
         case (let failure?, _) where failure.code == .notLeader: keepWaiting(asked)
-        case (let failure?, _): failRequest(asked, failure)
+        case (let failure?, _): failRequest(asked, failure.namingMissing(view))
         case (nil, let command?) where view.now < asked.deadline: proposeCommand(command, for: asked, view)
         // A manager that was told that it can't leave keeps its role, and is made a member again.
         case (nil, _?): keepWaiting(asked)

@@ -75,8 +75,9 @@ package struct RequestBook {
         case propose(Number, Proposal, sealed: Bytes)
         case removeMember(Number, MemberID)
         case transferLeadership
-        /// These three hand a stream over, and the book forgets its request.
-        case showToken(Role, to: StreamAddress)
+        /// These four hand a stream over, and the book forgets its request.
+        case showToken(Handle, to: StreamAddress)
+        case showUnlockKey(to: StreamAddress)
         case watchEvents(WatchEvents, to: StreamAddress)
         case sendBackup(CreateBackup, to: StreamAddress)
         case wakeAt(Moment)
@@ -116,7 +117,7 @@ package struct RequestBook {
         case .confirmed(let number, let isCurrent): readConfirmed(number, isCurrent, view)
         case .sealed(let number, let sealed): valueSealed(number, sealed, view)
         case .tokenMade(let number, let token): tokenMade(number, token, view)
-        case .applied(let number, let result): proposalEnded(number, result)
+        case .applied(let number, let result): proposalEnded(number, result, view)
         case .memberRemoved(let number, let failure): memberRemoved(number, failure, view)
         case .channelClosed(let channel): takeBackForwards { stream, _ in stream.channel == channel }
         case .leaderChanged:
@@ -279,7 +280,7 @@ extension RequestBook {
         guard view.now >= asked.deadline else { return serveRequest(asked, view) }
         // The manager that forwarded the request asks again until its own deadline.
         if asked.isForwarded { return failRequest(asked, Failure(.notLeader, "this manager could not answer in time")) }
-        endUnanswered(asked, asked.reason ?? (view.isLed ? .leaderIsNotReady : .noLeader))
+        endUnanswered(asked, asked.reason ?? (view.isLed ? .leaderIsNotReady : .noLeader.namingMissing(view)))
     }
 
     /// Answers clients whose deadline passes while their entry waits for disks. A forwarder does that for its own.
@@ -318,7 +319,15 @@ extension RequestBook {
         switch asked.request.operation {
         case .watchEvents(let watch): effects.append(.watchEvents(watch, to: asked.replyTo))
         case .createBackup(let create): effects.append(.sendBackup(create, to: asked.replyTo))
-        case .getJoinToken(let get): effects.append(.showToken(get.role, to: asked.replyTo))
+        case .getJoinToken(let get): showStandingToken(get.role, asked, view)
+        case .getUnlockKey:
+            guard let cluster = view.store.cluster, cluster.lock?.autolock == true else {
+                return failRequest(asked, .noUnlockKey)
+            }
+            guard cluster.keyState?.isTurning(.unlock) != true else {
+                return keepWaiting(asked, because: .keyIsTurning)
+            }
+            effects.append(.showUnlockKey(to: asked.replyTo))
         case _ where view.backlog(of: asked.replyTo.channel)?.isCongested == true:
             keepWaiting(asked, because: .managerIsBusy)
         default:
@@ -329,6 +338,14 @@ extension RequestBook {
                 failRequest(asked, error)
             }
         }
+    }
+
+    mutating func showStandingToken(_ role: Role, _ asked: OpenRequest, _ view: some RequestView) {
+        guard role == .worker || role == .manager else { return failRequest(asked, Failure(.invalid, "unknown role")) }
+        guard let token = view.store.cluster?.standingToken(role) else {
+            return keepWaiting(asked, because: .keyIsTurning)
+        }
+        effects.append(.showToken(token.handle, to: asked.replyTo))
     }
 
     /// Answers with a reply that may be one page of several. The client's own manager asks for the next page.

@@ -9,22 +9,18 @@ import Wire
 package struct Applicant {
     package let token: JoinSecret
     package let nodeKey: AgreementKey
-    package let enrol: Enrol
-    /// Only a manager has one.
-    private let issuingSeed: SecretBox?
+    package var enrol: Enrol
     private let logKey: SecretBox
 
     /// - Parameter wish: the node's name, address, availability and description.
     package init(_ wish: Enrol, token: JoinSecret, from generator: inout SecureGenerator) {
         self.token = token
         nodeKey = AgreementKey(random: &generator)
-        issuingSeed = token.role == .manager ? SecretBox(Random.secret(32, from: &generator)) : nil
         logKey = SecretBox(Random.secret(32, from: &generator))
         var enrol = wish
         enrol.key = nodeKey.publicKey.bytes
         enrol.incarnation = Incarnation(random: &generator)
-        enrol.issuingKey = issuingSeed.map { SigningKey(seed: $0).publicKey.bytes } ?? Bytes()
-        enrol.level = 1
+        enrol.level = StoreLimits.level
         enrol.sign(by: token)
         self.enrol = enrol
     }
@@ -37,26 +33,36 @@ package struct Applicant {
         _ payload: ResponderPayload, key: PublicKey, at time: Timestamp
     ) throws(IdentityError) -> InitiatorPayload {
         let clusterID = payload.parameters?.clusterID ?? .none
-        guard let root = VerifyingKey(payload.rootKey),
-            Root.digest(clusterID: clusterID, rootKey: root).matches(token.rootDigest)
-        else { throw .certificate("the token is for another cluster") }
-        let certified = try Anchor(clusterID: clusterID, rootKey: root).checkChain(
-            certificate: payload.certificate, issuer: payload.issuer, at: time)
-        guard certified.key == key, certified.role == .manager, !certified.isExpired else {
-            throw .certificate("it is not a manager")
+        let offered = Anchor(clusterID: clusterID, rootKey: payload.rootKey, roots: payload.roots).roots
+        // A token of an earlier root still proves the cluster, whose leader can then say that it was rotated.
+        let trusted = offered.first { root in
+            VerifyingKey(root.key).map { Root.digest(clusterID: clusterID, rootKey: $0).matches(token.rootDigest) }
+                ?? false
         }
-        var own = InitiatorPayload()
-        own.parameters = LinkParameters {
-            ($0.version, $0.clusterID, $0.incarnation) = (1, clusterID, enrol.incarnation)
+        guard let trusted else { throw .certificate("the token is for another cluster") }
+        let certified = try Anchor(clusterID: clusterID, rootKey: trusted.key, roots: [trusted]).extended(by: offered)
+            .checkChain(certificate: payload.certificate, issuer: payload.issuer, at: time)
+        guard certified.key == key, certified.role == .manager else { throw .certificate("it is not a manager") }
+        guard certified.isTimely else {
+            guard let skew = ClockSkew.seconds(of: payload.parameters?.time ?? .zero, against: time) else {
+                throw .certificate("its certificate is not valid now, and has not been renewed yet")
+            }
+            throw .clock(ClockSkew.sentence(-skew, of: "this host", against: "the manager"))
         }
+        var own = greeting(at: time)
         own.enrol = enrol
         return own
     }
 
+    /// The node's part of the handshake without its request: enough for a manager to see that the clocks differ.
+    package func greeting(at time: Timestamp) -> InitiatorPayload {
+        InitiatorPayload {
+            $0.parameters = LinkParameters { ($0.version, $0.incarnation, $0.time) = (1, enrol.incarnation, time) }
+        }
+    }
+
     /// The first contents of the node's state directory.
-    ///
-    /// - Parameter rootKey: the one that `judgeManager` accepted.
-    package func makeNode(from answer: EnrolAnswer, rootKey: Bytes, at time: Timestamp) -> (NodeIdentity, Keyring) {
+    package func makeNode(from answer: EnrolAnswer, at time: Timestamp) -> (NodeIdentity, Keyring) {
         let identity = NodeIdentity {
             $0.version = NodeIdentity.currentVersion
             $0.clusterID = answer.clusterID
@@ -65,10 +71,9 @@ package struct Applicant {
             $0.incarnation = enrol.incarnation
             $0.name = enrol.name
             $0.address = enrol.address
-            $0.rootKey = rootKey
+            ($0.rootKey, $0.roots) = (answer.rootKey, answer.roots)
             $0.certificate = answer.certificate
             $0.issuer = answer.issuer
-            $0.ownIssuer = answer.ownIssuer
             $0.managers = answer.managers
             $0.managersKnownAt = time
             $0.ticketEpoch = answer.ticketEpoch
@@ -78,11 +83,9 @@ package struct Applicant {
             $0.clusterID = answer.clusterID
             $0.nodeID = answer.nodeID
             $0.nodeKey = nodeKey.secret
-            $0.issuingSeed = issuingSeed
             $0.ticket = answer.ticket
             $0.ticketKey = answer.ticketKey
-            $0.logKeys = [EpochKey(epoch: 1, key: logKey)]
-            $0.logEpoch = 1
+            $0.addLogKey(logKey)
         }
         return (identity, keyring)
     }

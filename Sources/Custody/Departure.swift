@@ -42,6 +42,9 @@ package struct Departure {
     /// - Parameter recovery: the advice on how this manager can continue alone.
     package init(recovery: String) { self.recovery = recovery }
 
+    /// Whether the others are being asked; the demotion that follows is then not to be carried out here.
+    package var isResigning: Bool { if case .resigning = state { true } else { false } }
+
     /// Takes one event and returns what the driver must do, in order.
     package mutating func step(_ event: Event) -> [Effect] {
         switch (state, event) {

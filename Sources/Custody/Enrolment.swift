@@ -9,7 +9,7 @@ import Wire
 /// The joiners at one manager, from their request to their certificate. `proto/README.md` §5.
 ///
 ///     arrived ──▶ probed, if it is a manager ──▶ row proposed ──applied──▶ answered with its identity
-///        └──────────────────┴─────────────────────────┴──▶ answered with a failure
+///        └──────────────────┴─────────────────────────┴──▶ answered with a failure, or that its row waits for approval
 ///
 /// A joiner's row is committed before it gets a certificate, so no certificate exists without a row.
 package struct Enrolment {
@@ -21,6 +21,8 @@ package struct Enrolment {
         package var source: SocketAddress
         /// The addresses of this manager's host, without loopback.
         package var ownAddresses: [String]
+        /// The joiner's wall clock; zero: not known.
+        package var time = Timestamp.zero
 
         package init(_ enrol: Enrol, token: Handle, source: SocketAddress, ownAddresses: [String]) {
             self.enrol = enrol
@@ -46,8 +48,8 @@ package struct Enrolment {
     }
 
     private struct Joiner {
-        let row: Node
-        let issuingKey: IssuingKey?
+        var row: Node
+        let token: Handle
         let source: SocketAddress
         var isProposed = false
     }
@@ -90,10 +92,21 @@ package struct Enrolment {
             answer.leader = view.leader.flatMap { view.store.node($0)?.address } ?? ""
             return .answer(answer)
         }
-        let row = try makeRow(for: arrival, keys, view)
-        let issuingKey = row.role == .manager ? try certifyIssuingKey(arrival.enrol, of: row, keys, view) : nil
+        guard let token = view.store.cluster?.tokens.first(where: { $0.handle == arrival.token }),
+            (try? arrival.enrol.checkTokenSignature(tokenKey: token.publicKey)) != nil
+        else { throw Failure(.denied, "A valid join token is necessary to join this cluster") }
+        // The token may have ended since it admitted this very joiner.
+        if let row = Self.earlierRow(key: arrival.enrol.key, arrival.enrol.incarnation, view) {
+            return .answer(try identity(of: row, keys, view))
+        }
+        guard arrival.enrol.awaited == .none else {
+            throw Failure(.denied, "this node was not approved", why: "an operator removed it while it waited")
+        }
+        try Self.checkLimits(of: token, arrival, view)
+        let row = try makeRow(for: arrival.enrol, with: token)
+        if row.role == .manager { try Self.checkAddressIsFree(row.address, view) }
         try Self.checkLoopback(of: row, arrival, view)
-        let joiner = Joiner(row: row, issuingKey: issuingKey, source: arrival.source)
+        let joiner = Joiner(row: row, token: token.handle, source: arrival.source)
         guard row.role == .manager else { return try proposeRow(of: joiner, on: channel, view) }
         // A manager that can't be dialled would vote over its own links to this leader, and be missing when the others
         // need it to elect the next one.
@@ -112,9 +125,15 @@ package struct Enrolment {
         try Admission.checkJoiner(joiner.row, among: view.store.allNodes + proposed) {
             view.sessionChannel(of: $0) != nil
         }
+        var joiner = joiner
+        let cluster = view.store.cluster ?? Cluster()
+        joiner.row.credential = Credential(key: joiner.row.key, in: cluster, from: &generator)
+        (joiner.row.certificateStart, joiner.row.certificateEnd) = (
+            view.wallClock, cluster.certificateEnd(from: view.wallClock)
+        )
+        joiner.isProposed = true
         joiners[channel] = joiner
-        joiners[channel]?.isProposed = true
-        let add = AddNode { ($0.node, $0.issuingKey) = (joiner.row, joiner.issuingKey) }
+        let add = AddNode { ($0.node, $0.token) = (joiner.row, joiner.token) }
         return .propose(Proposal(.addNode(add), cause: "join from \(joiner.source)", at: view.wallClock))
     }
 }
@@ -124,13 +143,18 @@ package struct Enrolment {
 extension Enrolment {
     private static let incomplete = Failure(.invalid, "the enrolment is incomplete")
 
-    private mutating func makeRow(
-        for arrival: Arrival, _ keys: ManagerKeys, _ view: some ManagerView
-    ) throws(Failure) -> Node {
-        let enrol = arrival.enrol
-        guard let token = view.store.cluster?.tokens.first(where: { $0.handle == arrival.token }),
-            (try? enrol.checkTokenSignature(tokenKey: token.publicKey)) != nil
-        else { throw Failure(.denied, "A valid join token is necessary to join this cluster") }
+    private static func checkLimits(of token: JoinToken, _ arrival: Arrival, _ view: some ManagerView) throws(Failure) {
+        guard var refusal = token.refusal(at: view.wallClock) else { return }
+        if token.refusal(at: arrival.time) == nil,
+            let skew = ClockSkew.seconds(of: arrival.time, against: view.wallClock)
+        {
+            refusal.why = ClockSkew.sentence(skew, of: "this host", against: view.identity.name)
+        }
+        throw refusal
+    }
+
+    /// A node that waits for approval is a worker until then; if its token is for a manager, it is promoted afterwards.
+    private mutating func makeRow(for enrol: Enrol, with token: JoinToken) throws(Failure) -> Node {
         guard PublicKey(enrol.key) != nil, enrol.address.utf8.count <= StoreLimits.addressBytes,
             enrol.description?.encodedSize ?? 0 <= StoreLimits.descriptionBytes
         else { throw Self.incomplete }
@@ -138,33 +162,14 @@ extension Enrolment {
         row.id = NodeID(random: &generator)
         row.name = enrol.name
         row.spec = NodeSpec { ($0.availability, $0.role) = (enrol.availability.effective, token.role) }
-        row.role = token.role
-        row.memberState = token.role == .manager ? .learner : .unspecified
+        (row.role, row.pending) = (token.approve ? .worker : token.role, token.approve)
+        row.memberState = row.role == .manager ? .learner : .unspecified
         row.description = enrol.description ?? NodeDescription()
         row.description?.hostname = enrol.name
         row.incarnation = enrol.incarnation
         row.address = enrol.address
         row.key = enrol.key
-        row.serial = Serial(random: &generator)
-        row.certificateEnd = Timestamp(seconds: view.certificateValidity.end)
-        row.ticket = Handle(random: &generator)
-        row.ticketEpoch = keys.cluster?.linkEpoch ?? 0
         return row
-    }
-
-    private mutating func certifyIssuingKey(
-        _ enrol: Enrol, of row: Node, _ keys: ManagerKeys, _ view: some ManagerView
-    ) throws(Failure) -> IssuingKey {
-        guard let key = VerifyingKey(enrol.issuingKey) else { throw Self.incomplete }
-        try Self.checkAddressIsFree(row.address, view)
-        guard let seed = keys.cluster?.rootSeed else {
-            throw Failure(.unavailable, "this manager does not hold the root key")
-        }
-        let certificate = Root.certify(
-            issuingKey: key, of: row.id, clusterID: view.identity.clusterID, serial: Serial(random: &generator),
-            epoch: view.certificateEpoch, validity: Validity(from: view.wallClock, seconds: CertificateBody.maxSeconds),
-            root: SigningKey(seed: seed))
-        return IssuingKey { ($0.nodeID, $0.certificate) = (row.id, certificate) }
     }
 
     /// Of two managers with one address, only one could be dialled. A host that has lost its state no longer has a
@@ -187,9 +192,8 @@ extension Enrolment {
             throw Failure(
                 .unavailable, "manager \(identity.name) advertises \(identity.address), which other hosts can't reach",
                 why: why,
-                try: view.store.managerAddresses.count == 1
-                    ? "on \(identity.name), restart conclaved with --advertise \(own.first ?? "ADDRESS"); then join again"
-                    : "join from the managers' own host; a manager can change its address only while it is the only one"
+                try:
+                    "on \(identity.name), restart conclaved with --advertise \(own.first ?? "ADDRESS"); then join again"
             )
         }
         if row.role == .manager, SocketAddress(row.address)?.isLoopback == true {
@@ -203,44 +207,25 @@ extension Enrolment {
 // MARK: - The identity
 
 extension Enrolment {
-    private func identity(
+    /// The row from a joiner's earlier attempt: it waits for approval, or its answer was lost with a leader.
+    private static func earlierRow(key: Bytes, _ incarnation: Incarnation, _ view: some ManagerView) -> Node? {
+        view.store.allNodes.first { $0.key == key && $0.incarnation == incarnation }
+    }
+
+    private mutating func identity(
         of joiner: Joiner, after outcome: Outcome, _ keys: ManagerKeys, _ view: some ManagerView
     ) throws(Failure) -> EnrolAnswer {
-        var (row, issuingKey) = (joiner.row, joiner.issuingKey)
-        row.member = outcome.member
-        if let failure = outcome.failure {
-            // The joiner may have a row from an earlier attempt, whose answer was lost with the leader that gave it.
-            let earlier = view.store.allNodes.first { $0.key == row.key && $0.incarnation == row.incarnation }
-            guard let earlier else { throw failure }
-            (row, issuingKey) = (earlier, view.store.cluster?.issuingKeys.first { $0.nodeID == earlier.id })
+        let own = joiner.row
+        guard let row = view.store.node(own.id) ?? Self.earlierRow(key: own.key, own.incarnation, view) else {
+            throw outcome.failure ?? Self.incomplete
         }
-        guard let issuer = keys.issuingKey, let key = PublicKey(row.key), let linkKey = keys.linkKey(row.ticketEpoch)
-        else { throw Failure(.unavailable, "this manager can't issue certificates yet", try: "again in a second") }
-        let own = view.identity
-        var answer = EnrolAnswer()
-        answer.nodeID = row.id
-        answer.member = row.member
-        answer.role = row.role
-        answer.clusterID = own.clusterID
-        answer.rootKey = own.rootKey
-        answer.certificate = issuer.certify(
-            node: row.id, role: row.role, key: key, clusterID: own.clusterID, serial: row.serial,
-            epoch: view.certificateEpoch, validity: view.certificateValidity)
-        answer.issuer = own.ownIssuer
-        answer.ownIssuer = issuingKey?.certificate ?? Bytes()
-        answer.ticket = row.ticket
-        answer.ticketKey = linkKey.lend { LinkTicket(handle: row.ticket, linkKey: $0).key }
-        answer.ticketEpoch = row.ticketEpoch
-        answer.managers = view.store.managerAddresses
-        return answer
-    }
-}
-
-extension ManagerView {
-    /// The validity of a node's certificate that is issued now.
-    fileprivate var certificateValidity: Validity {
-        Validity(from: wallClock, seconds: (store.cluster?.spec ?? ClusterSpec()).effectiveCertificateSeconds)
+        return try identity(of: row, keys, view)
     }
 
-    fileprivate var certificateEpoch: UInt32 { max(1, store.cluster?.certificateEpoch ?? 0) }
+    private mutating func identity(
+        of row: Node, _ keys: ManagerKeys, _ view: some ManagerView
+    ) throws(Failure) -> EnrolAnswer {
+        guard !row.pending else { return EnrolAnswer { ($0.nodeID, $0.pending) = (row.id, true) } }
+        return try keys.issueIdentity(for: row, view, from: &generator)
+    }
 }

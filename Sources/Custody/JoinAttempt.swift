@@ -5,6 +5,8 @@ import Model
 ///     resting ──wake──▶ dialling ──connected──▶ talking ──enrolled or refused──▶ finished
 ///        ▲               ⟲ failed ◀──closed, or "not the leader"──┘                 ▲
 ///        └──all tried, and a leader is missing        all tried, or timed out───────┘
+///
+/// A node that waits for approval keeps going round until it is enrolled, refused or cancelled.
 package struct JoinAttempt {
     package enum Event {
         /// The first event, and the answer to `wakeAfter`.
@@ -14,9 +16,12 @@ package struct JoinAttempt {
         case connected
         /// The other end has proved that it is a manager of the token's cluster.
         case proven
+        /// The other end knows the token, but this node does not accept it as a manager.
+        case distrusted(Failure)
         case answered(EnrolAnswer)
         case closed
         case timedOut
+        case cancelled(Failure)
     }
 
     package enum Effect: Equatable {
@@ -26,6 +31,8 @@ package struct JoinAttempt {
         /// Closes the connection, if there is one; `closed` follows.
         case hangUp
         case wakeAfter(Duration)
+        /// Tells the user that this row waits for approval; comes once.
+        case announcePending(NodeID)
         case finish(Result<EnrolAnswer, Failure>)
     }
 
@@ -51,6 +58,7 @@ package struct JoinAttempt {
     private var tried: [String] = []
     /// Whether a leader was missing, or vanished without an answer: the next one finishes what it began.
     private var awaitsLeader = false
+    private var isPending = false
     private var lastFailure: Failure?
     /// Why addresses could not be dialled; a follower may go on naming one of them as its leader's.
     private var dialErrors: [String: String] = [:]
@@ -65,9 +73,10 @@ package struct JoinAttempt {
         switch (state, event) {
         // A late connection stays unused: the user was told of a failure, and a row would only block the node's name.
         case (.finished, _): return []
-        case (_, .timedOut): return finishAttempt(.failure(lastFailure ?? timeoutFailure))
+        case (_, .cancelled(let failure)): return finishAttempt(.failure(failure))
+        case (_, .timedOut): return isPending ? [] : finishAttempt(.failure(lastFailure ?? timeoutFailure))
         case (.resting, .wake):
-            (untried, tried, awaitsLeader) = (managers, [], false)
+            (untried, tried, awaitsLeader) = (managers, [], isPending)
             return dialNext()
         case (.dialling(let target), .dialFailed(let detail, let isReset)):
             if !isReset { dialErrors[target.text] = detail }
@@ -78,6 +87,10 @@ package struct JoinAttempt {
             return [.greet]
         case (.talking(let target, _), .proven):
             state = .talking(target, isProven: true)
+            return []
+        case (.talking, .distrusted(let failure)):
+            // A manager's certificate is renewed, or a root's successor is known, within moments.
+            (lastFailure, awaitsLeader) = (failure, awaitsLeader || failure.code == .unavailable)
             return []
         case (.talking, .answered(let answer)): return answerReceived(answer)
         case (.talking(let target, let isProven), .closed):
@@ -106,10 +119,14 @@ package struct JoinAttempt {
             return finishAttempt(.failure(lastFailure ?? unreached))
         }
         state = .resting
-        return [.wakeAfter(.milliseconds(500))]
+        return [.wakeAfter(.milliseconds(isPending ? 1000 : 500))]
     }
 
     private mutating func answerReceived(_ answer: EnrolAnswer) -> [Effect] {
+        if answer.pending {
+            defer { (isPending, awaitsLeader, untried) = (true, true, []) }
+            return isPending ? [.hangUp] : [.hangUp, .announcePending(answer.nodeID)]
+        }
         guard let failure = answer.failure else { return finishAttempt(.success(answer)) }
         guard failure.code == .notLeader else { return finishAttempt(.failure(failure)) }
         awaitsLeader = true
@@ -151,7 +168,7 @@ package struct JoinAttempt {
             .denied, "A valid join token is necessary to join this cluster",
             why: target.isLoopback
                 ? "\(target) is this host, and no manager here accepts this token"
-                : "\(target) is not a manager or has just stopped, or the token was rotated or is another cluster's",
+                : "the token is wrong: \(target) does not know it, or is not a running manager",
             try: "on a manager: conclave swarm join-token " + (role == .manager ? "manager" : "worker"))
     }
 }

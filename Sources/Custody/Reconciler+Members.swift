@@ -51,7 +51,7 @@ extension Reconciler {
         guard !view.isReachable(row.id), !row.address.isEmpty else { return false }
         return rows.contains { other in
             other.address == row.address && other.member > row.member && other.role == .manager
-                && view.isReachable(other.id)
+                && !other.moved && view.isReachable(other.id)
         }
     }
 }
@@ -70,8 +70,8 @@ extension Reconciler {
         keysDue = keysDue.filter { $0.value > now }
         var effects: [Effect] = []
         for row in rows where row.memberState == .voter || learners.contains(row.member) {
-            guard let link = view.link(to: row.id) else { continue }
-            if confirmedKeys[row.id]?.link == link {
+            guard view.link(to: row.id) != nil else { continue }
+            if hasConfirmedKeys(row.id, view) {
                 effects += reconcileApproval(of: row)
             } else if keysDue[row.id] == nil {
                 keysDue[row.id] = now + Self.keysPause
@@ -79,6 +79,12 @@ extension Reconciler {
             }
         }
         return effects
+    }
+
+    /// Whether another manager has confirmed the current keys on its open link.
+    package func hasConfirmedKeys(_ node: NodeID, _ view: some ManagerView) -> Bool {
+        guard let confirmed = confirmedKeys[node], let link = view.link(to: node) else { return false }
+        return confirmed.link == link && confirmed.commitment == view.store.cluster?.keyringCommitment
     }
 
     /// A learner may vote only once the log says that it has the keys on disk.
@@ -89,9 +95,4 @@ extension Reconciler {
         let approve = ApproveMember { ($0.id, $0.commitment) = (row.id, keys.commitment) }
         return [.propose(.approveMember(approve), as: .approval(row.id))]
     }
-}
-
-extension ManagerView {
-    /// Whether a node is this one, or has an open link to it.
-    func isReachable(_ node: NodeID) -> Bool { node == identity.nodeID || link(to: node) != nil }
 }

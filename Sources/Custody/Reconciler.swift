@@ -12,6 +12,7 @@ import Wire
 /// |---------------------------|-----------------------------------------------------|
 /// | the cluster's first entry | the founder's identity                              |
 /// | a node's status           | its session (`Presence`)                            |
+/// | a node's address          | the one that it named on its link                   |
 /// | the members of consensus  | the managers' rows                                  |
 /// | the keys that were sent   | the keys that each manager has confirmed on its link |
 /// | a learner's approval      | the keys that it has confirmed                      |
@@ -25,6 +26,7 @@ package struct Reconciler {
         case statuses([NodeID])
         case members(MemberChange)
         case ownAddress
+        case address(NodeID)
         /// Removes the row of a manager that another one has replaced.
         case replacedRow(NodeID, address: String)
         case approval(NodeID)
@@ -37,6 +39,8 @@ package struct Reconciler {
         case presenceChanged([NodeID])
         /// A manager has the cluster's keys with this commitment on disk.
         case keysStored(NodeID, commitment: Bytes)
+        /// The cluster's keys or this manager's have changed. Only a hint, like `presenceChanged`.
+        case keysChanged
         /// A request is removing this member, and changes its row right after that.
         case releasing(MemberID)
         /// A correction was applied (`nil`), or refused by the log or the store.
@@ -73,6 +77,8 @@ package struct Reconciler {
     /// When each manager may be sent the keys again.
     var keysDue: [NodeID: Moment] = [:]
     var approving: Set<NodeID> = []
+    /// Nodes whose address is being committed; at most 32, so that a whole subnet that moves takes its turn.
+    private var readdressing: Set<NodeID> = []
 
     package init() {}
 
@@ -81,7 +87,12 @@ package struct Reconciler {
         switch event {
         case .tick:
             guard view.store.cluster != nil else { return reconcileBootstrap(view) }
-            return reconcileStatuses(of: view.store.allNodes, view) + reconcileMembers(view) + reconcileKeys(view)
+            let rows = view.store.allNodes
+            return reconcileStatuses(of: rows, view) + reconcileAddresses(of: rows, view) + reconcileMembers(view)
+                + reconcileKeys(view)
+        case .keysChanged:
+            keysDue = [:]
+            return reconcileKeys(view)
         case .presenceChanged(let nodes):
             return reconcileStatuses(of: nodes.compactMap(view.store.node), view)
         case .keysStored(let node, let commitment):
@@ -109,6 +120,9 @@ package struct Reconciler {
             // A session may have changed while its last state was being committed.
             return [.unfence(nodes)] + reconcileStatuses(of: nodes.compactMap(view.store.node), view)
         case .members, .ownAddress, .replacedRow: isChangingMembers = false
+        case .address(let node):
+            readdressing.remove(node)
+            if isRefused { pausedUntil = view.now + Self.refusalPause }
         case .approval(let node):
             approving.remove(node)
             // The manager's keys may differ from the cluster's, so they are sent again.
@@ -121,6 +135,19 @@ package struct Reconciler {
         guard view.identity.founder, !isBootstrapping, view.now >= pausedUntil else { return [] }
         isBootstrapping = true
         return [.bootstrap]
+    }
+
+    private mutating func reconcileAddresses(of rows: [Node], _ view: some ManagerView) -> [Effect] {
+        guard view.now >= pausedUntil else { return [] }
+        var effects: [Effect] = []
+        for row in rows where readdressing.count < 32 {
+            guard let address = view.claimedAddress(of: row.id), address != row.address,
+                readdressing.insert(row.id).inserted
+            else { continue }
+            effects.append(
+                .propose(.updateNode(UpdateNode { ($0.id, $0.address) = (row.id, address) }), as: .address(row.id)))
+        }
+        return effects
     }
 
     private mutating func reconcileStatuses(of rows: [Node], _ view: some ManagerView) -> [Effect] {

@@ -8,8 +8,9 @@ import Wire
 package struct Sealer: Sendable {
     let clusterID: ClusterID
     let keys: ClusterKeyring
+    /// The payload key in use.
+    let epoch: UInt32
     let key: SecretBox
-    let nodeKey: AgreementKey
 
     /// - Parameter current: an envelope of the same secret; when it holds the same value, nothing is sealed.
     /// - Returns: the envelope; empty: `current` already holds the value.
@@ -20,7 +21,7 @@ package struct Sealer: Sendable {
         return key.lend { key in
             value.lend { value in
                 ValueEnvelope(
-                    sealing: value, secretID: secret, clusterID: clusterID, epoch: keys.payloadEpoch, payloadKey: key,
+                    sealing: value, secretID: secret, clusterID: clusterID, epoch: epoch, payloadKey: key,
                     random: &generator)
             }
         }.encoded()
@@ -44,9 +45,11 @@ package struct Sealer: Sendable {
     }
 
     /// Opens a value and seals it to a worker; the plaintext exists only here (D3). `nil`: it can't be opened.
+    ///
+    /// - Parameter nodeKey: the key by which the worker knows this end of its link.
     package func sealDelivery(
         _ envelope: Bytes, of secret: SecretID, version: UInt64, to task: TaskID, on node: NodeID, sealKey: Bytes,
-        from generator: inout SecureGenerator
+        nodeKey: AgreementKey, from generator: inout SecureGenerator
     ) -> AssignedValue? {
         guard let recipient = PublicKey(sealKey), let envelope = try? ValueEnvelope.decode(envelope),
             let value = try? envelope.open(secretID: secret, clusterID: clusterID, keys: keys)

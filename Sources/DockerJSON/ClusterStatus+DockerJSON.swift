@@ -20,15 +20,17 @@ extension ClusterStatus {
                         "Voter": .bool(member.voter), "Leader": .bool(member.leader),
                         "Reachable": .bool(member.reachable), "Match": JSON(member.match.rawValue),
                         "Lag": JSON(lag(of: member)), "Full": .bool(member.full),
-                        "Recovering": .bool(member.recovering),
+                        "Recovering": .bool(member.recovering), "Purged": JSON(member.purged.rawValue),
+                        "HasKeys": .bool(member.hasKeys), "Need": .string(member.need),
                     ]
                 }),
-            "SurvivableFailures": JSON(max(0, survivableFailures)), "LogBytes": JSON(logBytes),
+            "SurvivableFailures": JSON(hasLeadingMember ? max(0, survivableFailures) : 0), "LogBytes": JSON(logBytes),
             "Nodes": JSON(nodes), "NodesReady": JSON(nodesReady), "Services": JSON(services),
             "TasksRunning": JSON(tasksRunning), "Secrets": JSON(secrets),
             "CertificateEnd": certificateEnd.dockerJSON, "MemoryLocked": .bool(memoryLocked),
             "RecoveringThrough": JSON(recoveringThrough.rawValue), "Full": .bool(full),
             "Backups": (backups ?? BackupRecord()).dockerJSON, "Careful": careful.dockerJSON,
+            "Keys": (keys ?? KeyStatus()).dockerJSON, "Warnings": warnings.dockerJSON, "Locked": .bool(locked),
         ]
     }
 
@@ -40,10 +42,12 @@ extension ClusterStatus {
         return sound.count - (voters.count / 2 + 1)
     }
 
-    /// How many entries of the leader's log `member` lacks.
+    /// How many entries of the leader's log `member` lacks; 0 without a leader.
     package func lag(of member: MemberStatus) -> UInt64 {
-        last > member.match && !member.leader ? last - member.match : 0
+        hasLeadingMember && last > member.match && !member.leader ? last - member.match : 0
     }
+
+    private var hasLeadingMember: Bool { members.contains(where: \.leader) }
 
     /// The node's role; `none` outside a cluster.
     package var roleWord: String {

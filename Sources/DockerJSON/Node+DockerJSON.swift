@@ -36,8 +36,16 @@ extension ShownNode {
             ]
         }
         object["CertificateEnd"] = node.certificateEnd.dockerJSON
+        object["Membership"] = .string(node.pending ? "pending" : "accepted")
+        object["TLSStatus"] = .string(certificateWord)
+        if !problem.isEmpty { object["Problem"] = .string(problem) }
+        if node.unlockedAt != .zero { object["UnlockedAt"] = node.unlockedAt.dockerJSON }
+        if !node.refusedPromotion.isEmpty { object["RefusedPromotion"] = .string(node.refusedPromotion) }
         return .object(object)
     }
+
+    /// Docker's `TLS STATUS`.
+    package var certificateWord: String { node?.previous != nil || !problem.isEmpty ? "Needs Rotation" : "Ready" }
 }
 
 // MARK: - Words
@@ -46,6 +54,7 @@ extension Node {
     /// Capitalised, as in Docker's tables; JSON has the word in lowercase.
     package var stateWord: String {
         switch status?.state ?? .unspecified {
+        case _ where pending: "Pending"
         case .ready: "Ready"
         case .down: "Down"
         default: "Unknown"

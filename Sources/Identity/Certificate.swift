@@ -46,14 +46,16 @@ package struct CertificateBody: Message {
     package var epoch: UInt32 = 0
     /// Seconds since 1970.
     package var notBefore: UInt64 = 0
-    /// Seconds since 1970; at most 30 days later.
+    /// Seconds since 1970; at most three years later.
     package var notAfter: UInt64 = 0
+    /// The entry that issued a node's certificate; 0: an earlier version did.
+    package var revision = Index.zero
     package var unknown = UnknownFields()
 
     package static let format1: UInt32 = 1
     package static let linkUsage: UInt32 = 1
     package static let issuingUsage: UInt32 = 2
-    package static let maxSeconds: UInt64 = 30 * 86_400
+    package static let maxSeconds: UInt64 = 3 * 366 * 86_400
 
     package init() {}
 
@@ -81,6 +83,7 @@ package struct CertificateBody: Message {
         try coder.uint32(9, "epoch", &epoch)
         try coder.uint64(10, "not_before_s", &notBefore)
         try coder.uint64(11, "not_after_s", &notAfter)
+        try coder.uint64(32, "revision", &revision)
         try coder.unknown(&unknown)
     }
 
@@ -103,4 +106,16 @@ package enum KeyID {
         stream.update(key.bytes)
         return stream.digest().bytes.slice(0..<8).copied()
     }
+}
+
+extension NodeIdentity {
+    /// The body of the node's own certificate, unverified; empty if it can't be read.
+    package var certificateBody: CertificateBody {
+        (try? CertificateBody.decode(Certificate.decode(certificate).body)) ?? CertificateBody()
+    }
+}
+
+extension CertificateBody {
+    /// When the certificate was issued, in seconds since 1970.
+    package var issuedAt: UInt64 { min(notBefore, .max - Validity.allowance) + Validity.allowance }
 }

@@ -4,6 +4,8 @@ package enum IdentityError: Error, Equatable {
     case certificate(String)
     /// The node table does not have this node, key, serial or ticket; says which.
     case notListed(String)
+    /// The certificate is not valid by this host's clock, which differs from its owner's; says by how much.
+    case clock(String)
     /// The text is not a join token; says why, for the person who typed it.
     case token(String)
 }
@@ -11,7 +13,7 @@ package enum IdentityError: Error, Equatable {
 extension IdentityError: CustomStringConvertible {
     package var description: String {
         switch self {
-        case .certificate(let why), .token(let why): why
+        case .certificate(let why), .clock(let why), .token(let why): why
         case .notListed("node"): "this cluster has no such node"
         case .notListed(let what): "this cluster knows the node by another \(what)"
         }

@@ -131,7 +131,7 @@ extension Enrol {
     private static let prefix: StaticString = "conclave/enrol/v1\0"
     private var signed: Bytes { Bytes(key.array + issuingKey.array) }
 
-    /// Signs the keys being enrolled with the token.
+    /// Signs the key being enrolled with the token.
     package mutating func sign(by token: JoinSecret) {
         tokenSignature = token.signingKey.sign(signed, prefix: Self.prefix)
     }

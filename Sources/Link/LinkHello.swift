@@ -8,6 +8,8 @@ package struct LinkHello: Equatable, Sendable {
         case node = 1
         /// From a joining node; the handle is a join token's.
         case join = 2
+        /// From a locked manager; the handle is its node ID, and the epoch is that of the unlock key.
+        case unlock = 3
     }
 
     package var purpose: Purpose

@@ -2,35 +2,66 @@ import Bytes
 import Identity
 import Model
 import Primitives
+import Wire
 
 /// A node's knowledge of the cluster's other nodes, as a `PeerJudge` reads it.
 package protocol NodeTable {
     /// Whether this node keeps the node table. A worker has only certificates to go by.
     var isManager: Bool { get }
-    /// Whether this manager hears a leader that is in its table. Without one, its table may be out of date.
-    var isLed: Bool { get }
-    /// The time as of which this node knows the managers.
-    var managersKnownAt: Timestamp { get }
+    /// The leader that this manager hears and has in its table. Without one, its table may be out of date.
+    var heardLeader: NodeID? { get }
+    /// The last entry that the table reflects; zero at a worker.
+    var tableIndex: Index { get }
+    /// The cluster's roots, as far as the table has them.
+    var tableRoots: [RootTransition] { get }
     /// A node's applied row; always `nil` at a worker.
     func row(of node: NodeID) -> Node?
 }
 
-/// Decides whether the other end of a handshake gets a channel, and in which role (N1). `proto/README.md` §2.2.
+/// Decides whether the other end of a handshake gets a channel, in which role, and for what (N1).
+/// `proto/README.md` §2.2.
+///
+/// The row decides, not the clock. A certificate names the entry that issued it, so a node can tell a peer that its
+/// table has not heard of yet from one that the table has dropped.
 package struct PeerJudge {
+    /// How much an admitted peer may do.
+    package enum Access: Equatable, Sendable {
+        case full
+        /// One end's certificate must be renewed before anything else.
+        case renewal
+        /// The channel opens only so that both ends learn this reason.
+        case goodbye(Failure)
+    }
+
+    package struct Admission: Equatable, Sendable {
+        /// The row decides the role; the certificate can only lower it.
+        package var role: Role
+        package var access = Access.full
+        /// Whether the peer was admitted by its certificate alone, and must be compared with its row later.
+        package var isProvisional = false
+
+        package init(_ role: Role, _ access: Access = .full, isProvisional: Bool = false) {
+            (self.role, self.access, self.isProvisional) = (role, access, isProvisional)
+        }
+    }
+
     package struct Verdict {
         /// The certificate that the peer proved, whether it is admitted or not; `nil`: it proved none.
         package var certified: CertifiedNode?
-        /// The peer's role, which its row decides and not its certificate; or the reason to refuse it.
-        package var role: Result<Role, LinkError>
+        package var admission: Result<Admission, LinkError>
     }
 
-    private let own: NodeID
-    private let anchor: Anchor
-
-    package init(own: NodeID, anchor: Anchor) {
-        self.own = own
-        self.anchor = anchor
+    /// The fate of an open channel, once the table has changed.
+    package enum Review: Equatable {
+        case keep(Admission)
+        /// The peer is no longer a manager: it may only renew, and its channel ends shortly.
+        case demote
+        case close(String)
     }
+
+    private let own: NodeIdentity
+
+    package init(own: NodeIdentity) { self.own = own }
 
     /// Judges the manager that this node dialled.
     ///
@@ -38,20 +69,24 @@ package struct PeerJudge {
     package func judgeResponder(
         _ payload: ResponderPayload, key: PublicKey, expected: NodeID, _ table: some NodeTable, at time: Timestamp
     ) -> Verdict {
-        verdict(on: payload.certificate, payload.issuer, key: key, at: time) { peer throws(LinkError) in
+        verdict(on: payload.certificate, payload.issuer, payload.roots, key: key, table, at: time) {
+            peer throws(LinkError) in
             guard peer.role == .manager else { throw .unauthorised("it is not a manager") }
-            guard expected == .none || expected == peer.nodeID || Self.isSuccessor(peer, table) else {
+            let known = own.managers.first { $0.nodeID == peer.nodeID }
+            // Two clusters that were restored from one backup count the same entries, so there the time must tell.
+            let isNewer = peer.revision > own.managers.listedAt || peer.issuedAt > own.managersKnownAt.seconds
+            guard expected == .none || expected == peer.nodeID || isNewer || known != nil else {
                 throw .unauthorised("it is not the expected node")
             }
-            guard peer.nodeID != own else { throw .unauthorised("it is this node itself") }
-            // The dialled node's ticket is not part of this handshake, so only its key and incarnation are compared.
-            guard table.isManager, let row = table.row(of: peer.nodeID) else {
-                guard !peer.isExpired else { throw .unauthorised("its certificate has expired") }
-                return .manager
+            guard table.isManager else {
+                try checkRoot(of: peer)
+                return Admission(.manager, try access(to: peer, known: known, payload.parameters, at: time))
             }
-            guard row.key == key.bytes else { throw .unauthorised("its key differs from the one in the node table") }
-            try Self.checkIncarnation(payload.parameters, against: row)
-            return .manager
+            if try isAheadOfTable(peer, table) { return Admission(.manager, isProvisional: true) }
+            guard try listedRole(of: peer, ticket: nil, payload.parameters, table) == .manager else {
+                throw .unauthorised("it is no longer a manager")
+            }
+            return Admission(.manager)
         }
     }
 
@@ -59,57 +94,134 @@ package struct PeerJudge {
     package func judgeInitiator(
         _ payload: InitiatorPayload, key: PublicKey, ticket: Handle, _ table: some NodeTable, at time: Timestamp
     ) -> Verdict {
-        verdict(on: payload.certificate, payload.issuer, key: key, at: time) { peer throws(LinkError) in
-            guard payload.expected == .none || payload.expected == own else {
+        verdict(on: payload.certificate, payload.issuer, payload.roots, key: key, table, at: time) {
+            peer throws(LinkError) in
+            guard payload.expected == .none || payload.expected == own.nodeID else {
                 throw .unauthorised("it expected a different node")
             }
-            guard peer.nodeID != own else { throw .unauthorised("it is this node itself") }
-            // All managers in this table may be gone: without the new ones this manager would never learn of them.
-            if peer.role == .manager, !peer.isExpired, !table.isLed, Self.isSuccessor(peer, table) { return .manager }
-            let row = table.row(of: peer.nodeID)
-            do throws(IdentityError) { try peer.checkListed(against: row, handle: ticket, at: time) } catch {
-                throw .unauthorised("\(error)")
+            if try isAheadOfTable(peer, table) { return Admission(.manager, isProvisional: true) }
+            guard let row = table.row(of: peer.nodeID) else {
+                throw .unauthorised("\(IdentityError.notListed("node"))")
             }
-            guard let row else { throw .unauthorised("no such node") }
-            try Self.checkIncarnation(payload.parameters, against: row)
-            // Between managers a current row outweighs the clock, or a cluster that was off for too long would be lost.
-            guard !peer.isExpired || row.role == .manager else { throw .unauthorised("its certificate has expired") }
-            return row.role
+            // The cluster that the row was restored from may have renewed the certificate after the backup.
+            if row.restored, peer.revision > row.certifiedAt, row.incarnation == payload.parameters?.incarnation {
+                return Admission(.worker, .renewal)
+            }
+            // Managers need each other for every renewal, so no certificate of a current row keeps them apart.
+            if try listedRole(of: peer, ticket: ticket, payload.parameters, table) == .manager {
+                return Admission(.manager)
+            }
+            let isCurrent =
+                peer.isTimely && peer.revision >= row.roleSince && peer.rootEpoch >= table.tableRoots.last?.epoch ?? 0
+            return Admission(.worker, isCurrent ? .full : .renewal)
         }
     }
 
     /// The request of a joiner, if it is for the key that the handshake proved.
-    package static func judgeJoiner(_ payload: InitiatorPayload, key: PublicKey) throws(LinkError) -> Enrol {
-        guard let enrol = payload.enrol, enrol.key == key.bytes else {
+    package static func judgeJoiner(
+        _ payload: InitiatorPayload, key: PublicKey, at time: Timestamp
+    ) throws(LinkError) -> Enrol {
+        if let enrol = payload.enrol, enrol.key == key.bytes { return enrol }
+        guard let skew = ClockSkew.seconds(of: payload.parameters?.time ?? .zero, against: time) else {
             throw .unauthorised("its join request is missing or invalid")
         }
-        return enrol
+        throw .unauthorised("it can't join: " + ClockSkew.sentence(skew, of: "that host", against: "this one"))
     }
 
+    /// Compares an open channel with the table as it is now. A renewal changes nothing: the channel keeps its keys.
+    package func review(_ peer: CertifiedNode, _ admission: Admission, _ table: some NodeTable) -> Review {
+        let row = table.row(of: peer.nodeID)
+        var admission = admission
+        if admission.isProvisional {
+            if peer.revision > table.tableIndex || peer.revision == .zero && row == nil {
+                // The leader brings the table up to date; any other peer can dial again once that is done.
+                let isNeeded = table.heardLeader.map { $0 == peer.nodeID } ?? true
+                return isNeeded ? .keep(admission) : .close("this manager's table does not have that certificate")
+            }
+            do throws(IdentityError) { try peer.checkListed(against: row, handle: nil) } catch {
+                return .close("\(error)")
+            }
+            admission.isProvisional = false
+        }
+        guard let row else { return .close("this node was removed from the cluster") }
+        return admission.role == .manager && Self.role(of: peer, row) != .manager ? .demote : .keep(admission)
+    }
+}
+
+// MARK: - Rules
+
+extension PeerJudge {
     /// Checks the chain, then applies `rules` to the node that it certifies.
     private func verdict(
-        on certificate: Bytes, _ issuer: Bytes, key: PublicKey, at time: Timestamp,
-        rules: (CertifiedNode) throws(LinkError) -> Role
+        on certificate: Bytes, _ issuer: Bytes, _ roots: [RootTransition], key: PublicKey, _ table: some NodeTable,
+        at time: Timestamp, rules: (CertifiedNode) throws(LinkError) -> Admission
     ) -> Verdict {
         do throws(IdentityError) {
+            let anchor = Anchor(own).extended(by: table.tableRoots).extended(by: roots)
             let peer = try anchor.checkChain(certificate: certificate, issuer: issuer, at: time)
             guard peer.key == key else { throw .certificate("the certificate's key differs from the handshake's") }
-            return Verdict(certified: peer, role: Result { () throws(LinkError) in try rules(peer) })
+            guard peer.nodeID != own.nodeID else { throw .certificate("it is this node itself") }
+            return Verdict(certified: peer, admission: Result { () throws(LinkError) in try rules(peer) })
         } catch {
-            return Verdict(certified: nil, role: .failure(.unauthorised("\(error)")))
+            return Verdict(certified: nil, admission: .failure(.unauthorised("\(error)")))
         }
     }
 
-    /// Whether a manager may be too new for this node to know: managers were replaced while this node was away, or its
-    /// cluster was recreated. A removed manager's certificate is older than the news of its removal.
-    private static func isSuccessor(_ manager: CertifiedNode, _ table: some NodeTable) -> Bool {
-        table.row(of: manager.nodeID) == nil
-            && manager.issuedAt + Anchor.toleranceSeconds >= table.managersKnownAt.seconds
+    /// Whether a manager's certificate is newer than this manager's table, which only a leader can bring up to date.
+    ///
+    /// - Throws: if the list of managers, which a start does not set back as it does the table, has dropped the peer.
+    private func isAheadOfTable(_ peer: CertifiedNode, _ table: some NodeTable) throws(LinkError) -> Bool {
+        guard peer.role == .manager, table.heardLeader == nil else { return false }
+        let (isKnown, listedAt) = (own.managers.contains { $0.nodeID == peer.nodeID }, own.managers.listedAt)
+        guard isKnown || listedAt <= table.tableIndex || peer.revision > listedAt else {
+            throw .unauthorised("it is no longer a manager")
+        }
+        // Certificates of earlier versions name no entry.
+        guard peer.revision > table.tableIndex || peer.revision == .zero && isKnown && table.row(of: peer.nodeID) == nil
+        else { return false }
+        try checkRoot(of: peer)
+        return true
     }
 
-    private static func checkIncarnation(_ parameters: LinkParameters?, against row: Node) throws(LinkError) {
-        guard row.incarnation == .none || row.incarnation == parameters?.incarnation else {
+    /// Without a row to compare, a root counts only while some manager may still have a certificate under it.
+    private func checkRoot(of peer: CertifiedNode) throws(LinkError) {
+        guard peer.rootEpoch >= own.managers.leastRootEpoch else {
+            throw .unauthorised("its certificate is from a root that was rotated")
+        }
+    }
+
+    private func listedRole(
+        of peer: CertifiedNode, ticket: Handle?, _ parameters: LinkParameters?, _ table: some NodeTable
+    ) throws(LinkError) -> Role {
+        let row = table.row(of: peer.nodeID)
+        do throws(IdentityError) { try peer.checkListed(against: row, handle: ticket) } catch {
+            throw .unauthorised("\(error)")
+        }
+        guard let row, row.incarnation == .none || row.incarnation == parameters?.incarnation else {
             throw .unauthorised("its state directory is not the one it joined with")
         }
+        return Self.role(of: peer, row)
+    }
+
+    private static func role(of peer: CertifiedNode, _ row: Node) -> Role {
+        row.role == .manager && peer.role == .manager && peer.revision >= row.roleSince ? .manager : .worker
+    }
+
+    /// A worker has no table, so a manager's certificate must be valid, unless the worker knew that very key.
+    private func access(
+        to peer: CertifiedNode, known: ManagerAddress?, _ parameters: LinkParameters?, at time: Timestamp
+    ) throws(LinkError) -> Access {
+        if peer.isTimely { return .full }
+        let state = peer.isExpired ? "has expired" : "is not valid yet"
+        if let skew = ClockSkew.seconds(of: parameters?.time ?? .zero, against: time) {
+            let manager = known?.shownName ?? peer.nodeID.short
+            return .goodbye(
+                Failure(
+                    .denied,
+                    ClockSkew.sentence(-skew, of: own.name, against: manager) + ", so for \(own.name) the certificate "
+                        + "of \(manager) \(state)", try: ClockSkew.advice))
+        }
+        guard known?.key == peer.key.bytes else { throw .unauthorised("its certificate \(state)") }
+        return .renewal
     }
 }

@@ -18,7 +18,8 @@ struct BackupSource: Sendable {
 
     /// - Throws: `Failure` if the manager lacks the cluster's state or keys, or the backup could not be restored.
     init(_ manager: Manager) throws(Failure) {
-        guard manager.store.cluster != nil, let keys = manager.keys.cluster else {
+        guard let cluster = manager.store.cluster, let keys = manager.keys.cluster, keys.holds(cluster.neededKeys)
+        else {
             throw Failure(
                 .unavailable, "this manager has not received the cluster's state yet", try: "again in a second")
         }
@@ -33,7 +34,7 @@ struct BackupSource: Sendable {
         head.index = manager.store.index
         head.version = manager.version
         self.head = head
-        self.keys = keys
+        self.keys = cluster.keyState == nil ? keys : keys.keeping(cluster.neededKeys)
         saved = manager.store.snapshot(manager.environment.caution)
         let names = saved.omitted.compactMap { manager.store.service($0)?.name }.joined(separator: ", ")
         warning = names.isEmpty ? "" : "this backup lacks the services that the manager crashed on: \(names)"

@@ -6,6 +6,7 @@ import Logging
 import Model
 import Planning
 import Seams
+import Store
 import Wire
 
 // MARK: - Sessions and assignments
@@ -91,7 +92,17 @@ extension Leading {
         // A term can end between two effects; then nothing is opened.
         guard !isStopped else { return }
         precondition(manager.leading === self, "D3: values are opened outside of the leader's term")
-        guard let sealer = manager.keys.sealer else { return stepDispatcher(.sealed(node, session, [])) }
+        let store = manager.store
+        guard let sealer = manager.keys.sealer(for: store.cluster),
+            let nodeKey = dispatcher.channel(of: node).flatMap({ sessionPorts[$0]?.localKey })
+        else { return stepDispatcher(.sealed(node, session, [])) }
+        // An assignment may be older than the last turn of the payload key.
+        let requests = requests.map { request in
+            var request = request
+            let current = store.secret(request.secret)?.versions.last { $0.number == request.version }
+            request.envelope = current?.sealed ?? request.envelope
+            return request
+        }
         var (values, left) = ([AssignedValue](), requests.count)
         for start in stride(from: 0, to: requests.count, by: Self.sealedTogether) {
             let part = requests[start..<min(start + Self.sealedTogether, requests.count)]
@@ -101,7 +112,7 @@ extension Leading {
                 return part.compactMap { request in
                     sealer.sealDelivery(
                         request.envelope, of: request.secret, version: request.version, to: request.task,
-                        on: request.node, sealKey: request.sealKey, from: &generator)
+                        on: request.node, sealKey: request.sealKey, nodeKey: nodeKey, from: &generator)
                 }
             } done: { [weak self] sealed in
                 values += sealed

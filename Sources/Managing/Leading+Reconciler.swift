@@ -33,7 +33,7 @@ extension Leading {
         var generator = environment.makeGenerator()
         do throws(Failure) {
             var bootstrap = try Founding.bootstrap(
-                manager.keys, availability: manager.foundingAvailability, from: &generator)
+                manager.keys, availability: manager.foundingAvailability, spec: manager.foundingSpec, from: &generator)
             bootstrap.cluster?.spec?.snapshotEntries = manager.sizes.snapshotEntries
             bootstrap.cluster?.spec?.tickMilliseconds = Member.tick.milliseconds
             proposeCommand(.bootstrap(bootstrap)) { $0.concludeCorrection(.bootstrap, $1) }
@@ -44,11 +44,13 @@ extension Leading {
 
     private func sendClusterKeys(to node: NodeID) {
         var generator = environment.makeGenerator()
-        guard let peer = manager.links.peers[node], let row = manager.store.node(node),
-            let keys = manager.keys.sealClusterKeys(to: row, from: &generator)
+        guard let peer = manager.links.peers[node], peer.role == .manager, let link = peer.linkKeys,
+            let keys = manager.keys.sealClusterKeys(of: manager.store.cluster, to: node, over: link, from: &generator)
         else { return }
         // Only a leader that still leads hands the keys out.
-        manager.member.readIndex { if $0.failure == nil { peer.sendFrame(.clusterKeys, keys.encoded()) } }
+        manager.member.readIndex {
+            if $0.failure == nil, peer.role == .manager { peer.sendFrame(.clusterKeys, keys.encoded()) }
+        }
     }
 
     private func concludeCorrection(_ correction: Reconciler.Correction, _ failure: Failure?) {

@@ -8,13 +8,18 @@ import Seams
 import Store
 import Wire
 
-/// The cores that only a leader runs, for one term: dispatcher, planner and reconciler.
+/// The cores that only a leader runs, for one term: dispatcher, planner, reconciler, renewals and the turner of keys.
 package final class Leading {
     package private(set) var dispatcher: Dispatcher
     unowned let manager: Manager
     let environment: any Environment
     var reconciler = Reconciler()
     let reconcilerEffects = EffectQueue<Reconciler.Effect>()
+    var renewals: Renewals
+    let renewalEffects = EffectQueue<Renewals.Effect>()
+    var turner: KeyTurner
+    /// How far each other manager has purged its disk, by its last report.
+    var purged: [NodeID: Index] = [:]
     private var planner: Planner
     private var pacer = PlanPacer()
     /// The channels on which agents have sent messages in this term.
@@ -24,6 +29,7 @@ package final class Leading {
     var hasLoggedBootstrap = false
 
     private(set) lazy var dispatcherAlarm = Alarm(environment.time, wake: { [unowned self] in stepDispatcher(.wake) })
+    private lazy var keysAlarm = Alarm(environment.time, wake: {}, endTurn: { [unowned self] in clusterChanged() })
     private lazy var plannerAlarm = Alarm(
         environment.time, wake: { [unowned self] in stepPacer(.wake) },
         endTurn: { [unowned self] in stepPacer(.turnEnded) })
@@ -35,6 +41,8 @@ package final class Leading {
             lease: (manager.store.cluster?.spec ?? ClusterSpec()).effectiveLease, store: manager.store, at: manager.now,
             generator: SplitMix(seed: environment.time.random()), caution: environment.caution)
         planner = Self.makePlanner(environment)
+        renewals = Renewals(generator: environment.makeGenerator())
+        turner = KeyTurner(generator: environment.makeGenerator())
     }
 
     func startLeading() {
@@ -54,6 +62,8 @@ package final class Leading {
     func tickDuties() {
         dispatcher.excusePause(at: manager.now)
         stepReconciler(.tick)
+        stepTurner(.tick)
+        stepRenewals(.tick)
     }
 
     /// Tells dispatcher and planner of one entry's changes.
@@ -71,9 +81,10 @@ package final class Leading {
             case .node(let node):
                 // A node that is back is sent its tasks now.
                 nodes.append(node)
+                stepRenewals(.changed)
                 concernsPlanner = true
             case .service: concernsPlanner = true
-            case .cluster: break
+            case .cluster: keysAlarm.awaitEndOfTurn()
             }
         }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
@@ -90,8 +101,8 @@ package final class Leading {
     /// Proposes a command of the cluster itself.
     ///
     /// - Parameter done: gets the refusal of the log or of the store, or `nil`; not called after this term.
-    func proposeCommand(_ command: Command, done: @escaping (Leading, Failure?) -> Void) {
-        manager.member.proposeEntry(Proposal(command, at: manager.wallClock)) { [weak self] result in
+    func proposeCommand(_ command: Command, sealed: Bytes = Bytes(), done: @escaping (Leading, Failure?) -> Void) {
+        manager.member.proposeEntry(Proposal(command, at: manager.wallClock), sealed: sealed) { [weak self] result in
             guard let self, !isStopped else { return }
             done(self, result.failure ?? (try? result.get())?.outcome.failure)
         }

@@ -2,6 +2,7 @@ import Channels
 import ClientAPI
 import Custody
 import Dispatching
+import Link
 import Logging
 import Model
 import Primitives
@@ -80,29 +81,22 @@ extension Manager {
     }
 }
 
-// MARK: - The cluster's keys
+// MARK: - Renewal
 
 extension Manager {
-    /// The keys are on disk before they are confirmed. The leader sends them again until then.
-    package func receiveClusterKeys(_ frame: FramedMessage, from port: Port) {
-        guard let sent = try? ClusterKeys.decode(frame.body), let sender = port.remoteKey,
-            let cluster = keys.openClusterKeys(sent, from: sender)
-        else { return logger.warning("the received cluster keys can't be opened") }
-        if keys.cluster?.commitment != cluster.commitment || !isKeyringStored {
-            isKeyringStored = false
-            guard let host else { return }
-            do throws(SystemError) { try host.saveKeyring(keys.adoptClusterKeys(cluster)) } catch {
-                return logger.error("the keyring can't be written: \(error)")
-            }
-            isKeyringStored = true
-            logger.info("the cluster's keys were received")
+    /// Opens an agent's session, unless its node must renew its certificate first.
+    package func receiveRegister(_ frame: FramedMessage, from port: Port) {
+        if port is LocalPort { ownAgentPort = port }
+        if let leading, port.access != .full || store.node(port.node).map({ Renewals.isBarred($0, self) }) == true {
+            return leading.stepRenewals(.turnedAway(port.node))
         }
-        let stored = ClusterKeysStored { ($0.nodeID, $0.commitment) = (identity.nodeID, cluster.commitment.bytes) }
-        port.sendFrame(.clusterKeysStored, stored.encoded())
+        receiveSession(frame, from: port) { .registered($0, $1, from: port.host, $2) }
     }
 
-    package func receiveKeysStored(_ frame: FramedMessage, from port: Port) {
-        guard let stored = try? ClusterKeysStored.decode(frame.body), stored.nodeID == port.node else { return }
-        leading?.stepReconciler(.keysStored(stored.nodeID, commitment: stored.commitment))
+    package func receiveRenew(_ frame: FramedMessage, from port: Port) {
+        guard let leading else { return port.sendFrame(.redirect, redirect.encoded()) }
+        guard let renew = try? Renew.decode(frame.body) else { return port.closeChannel() }
+        if port is Peer { links.noteClock(of: port.node, renew.time) }
+        leading.stepRenewals(.asked(renew, by: port.node, proven: (port as? Peer)?.provenCredential))
     }
 }

@@ -6,6 +6,7 @@ import Identity
 import Model
 import Primitives
 import Raft
+import Sealing
 import Seams
 import Store
 import Wire
@@ -59,7 +60,7 @@ extension Manager {
             requestAlarm.awaitEndOfTurn()
         case .makeToken(let number, let role):
             var generator = environment.makeGenerator()
-            let made = Result { () throws(Failure) in try keys.makeToken(role, from: &generator) }
+            let made = Result { () throws(Failure) in try keys.makeToken(role, in: store.cluster, from: &generator) }
             stepRequests(.tokenMade(number, made))
         case .propose(let number, let proposal, let sealed):
             member.proposeEntry(proposal, sealed: sealed) { [weak self] in self?.stepRequests(.applied(number, $0)) }
@@ -69,13 +70,12 @@ extension Manager {
                 self?.stepRequests(.memberRemoved(number, $0.failure))
             }
         case .transferLeadership: member.transferLeadership(to: nil)
-        case .showToken(let role, let stream):
-            do throws(Failure) {
-                let token = try shownToken(role)
-                sendReply(Reply { ($0.index, $0.result) = (store.index, .token(token)) }, to: stream)
-            } catch {
-                sendReply(Reply(failure: error), to: stream)
-            }
+        case .showToken(let handle, let stream):
+            sendShown(Result { () throws(Failure) in try shownToken(handle) }, to: stream)
+        case .showUnlockKey(let stream):
+            let epoch = store.cluster?.epochInUse(.unlock) ?? 0
+            sendShown(
+                shownUnlockKey.map(Result.success) ?? .failure(.keysAreMissing), version: UInt64(epoch), to: stream)
         case .watchEvents(let watch, let stream): stepWatchers(.watching(watch, on: stream))
         case .sendBackup(let create, let stream):
             if let port = ports[stream.channel] { sendBackup(create, on: stream.stream, to: port) }
@@ -89,13 +89,23 @@ extension Manager {
         ports[stream.channel]?.sendReply(reply, stream: stream.stream, isLast: isLast)
     }
 
-    /// The join token for a role, with this manager's address.
-    package func shownToken(_ role: Role) throws(Failure) -> ShownToken {
-        guard let row = store.cluster?.tokens.first(where: { $0.role == role }) else {
-            throw Failure(.invalid, "there is no join token for that role")
+    private func sendShown(_ shown: Result<ShownToken, Failure>, version: UInt64 = 0, to stream: StreamAddress) {
+        switch shown {
+        case .success(let token):
+            sendReply(Reply { ($0.index, $0.version, $0.result) = (store.index, version, .token(token)) }, to: stream)
+        case .failure(let failure): sendReply(Reply(failure: failure), to: stream)
         }
-        guard let token = keys.joinToken(row.handle, in: store.cluster) else { throw .keysAreMissing }
-        return ShownToken { ($0.token, $0.address, $0.role) = (SecretBox(token.text()), identity.address, role) }
+    }
+
+    /// A join token, with this manager's address.
+    package func shownToken(_ handle: Handle) throws(Failure) -> ShownToken {
+        guard let token = keys.joinToken(handle, in: store.cluster) else { throw .keysAreMissing }
+        return ShownToken { ($0.token, $0.address, $0.role) = (SecretBox(token.text()), identity.address, token.role) }
+    }
+
+    /// The unlock key in force; `nil`: there is none.
+    package var shownUnlockKey: ShownToken? {
+        keys.unlockKey(store.cluster?.epochInUse(.unlock) ?? 0).map { key in ShownToken { $0.token = key.text } }
     }
 }
 
@@ -110,7 +120,7 @@ extension Manager {
     func sealValues() {
         var rest = unsealed[...]
         unsealed = []
-        let sealer = keys.sealer
+        let sealer = keys.sealer(for: store.cluster)
         while !rest.isEmpty {
             var bytes = 0
             let part = rest.prefix { order in

@@ -1,11 +1,16 @@
 import Bytes
+import Channels
+import Custody
 import Dispatching
+import Identity
 import Model
 import Raft
+import Sealing
 import Seams
 import Segments
 import Storage
 import Store
+import Wire
 
 extension Manager {
     /// The cluster's status, as its leader sees it.
@@ -25,6 +30,13 @@ extension Manager {
             shown.match = one.match
             shown.full = one.isFull
             shown.recovering = one.isRecovering
+            if one.id == consensus.id {
+                (shown.purged, shown.hasKeys) = (
+                    keys.holder.keyring.purged, keys.holder.keyring.lock == store.cluster?.lock
+                )
+            } else if let leading {
+                (shown.purged, shown.hasKeys) = (leading.purged[shown.nodeID] ?? .zero, leading.hasKeys(shown.nodeID))
+            }
             status.members.append(shown)
         }
         status.nodes = UInt64(store.nodes.count)
@@ -32,7 +44,47 @@ extension Manager {
         status.services = UInt64(store.services.count)
         status.secrets = UInt64(store.secrets.count)
         status.tasksRunning = UInt64(leading?.dispatcher.observed.values.count { $0.state == .running } ?? 0)
+        status.keys = KeyStatus(store)
+        status.warnings = clusterWarnings
         return status
+    }
+
+    private static let mostWarnings = 10
+
+    private var clusterWarnings: [String] {
+        let problems = (leading?.renewals.problems ?? [:]).sorted { $0.key < $1.key }
+        var warnings = problems.prefix(Self.mostWarnings).map { node, problem in
+            "node \(store.node(node).map(store.shownName) ?? node.short): \(problem)"
+        }
+        if problems.count > Self.mostWarnings {
+            warnings.append("\(problems.count - Self.mostWarnings) more nodes have problems: conclave node ls")
+        }
+        if store.cluster?.lock?.previousKey.isEmpty == false {
+            warnings.append(
+                "there is a new unlock key that nobody has seen, so the old one still works: conclave swarm unlock-key")
+        }
+        return warnings
+    }
+
+    /// The managers as this one knows them while there is no leader, and what each one needs.
+    private var leaderlessMembers: [MemberStatus] {
+        (identity.managers.isEmpty ? store.managerAddresses : identity.managers).map { known in
+            var shown = MemberStatus {
+                ($0.nodeID, $0.name, $0.address) = (known.nodeID, known.shownName, known.address)
+            }
+            shown.reachable = isReachable(known.nodeID)
+            shown.member = store.node(known.nodeID)?.member ?? .none
+            shown.voter = shown.member == .none || members.isVoter(shown.member)
+            if known.nodeID == identity.nodeID { (shown.address, shown.member) = (identity.address, identity.member) }
+            shown.address = claimedAddress(of: known.nodeID) ?? shown.address
+            guard !shown.reachable else { return shown }
+            shown.need =
+                unlocking.isLocked(known.nodeID, at: now)
+                ? "it is locked: conclave swarm unlock on it"
+                : (links.dialFailures[known.nodeID].map { "\($0); " } ?? "")
+                    + "start it, or if it has moved: conclaved --peer \(known.shownName)=ADDRESS here"
+            return shown
+        }
     }
 
     /// Adds this manager's own fields to a cluster's status.
@@ -49,7 +101,8 @@ extension Manager {
         status.last = consensus.last
         status.snapshot = member.persistence.named?.index ?? .zero
         status.leader = consensus.leader
-        status.certificateEnd = store.node(identity.nodeID)?.certificateEnd ?? .zero
+        status.certificateEnd = Timestamp(seconds: identity.certificateBody.notAfter)
+        if status.members.isEmpty, consensus.leader == .none { status.members = leaderlessMembers }
         status.address = identity.address
         status.version = version
         status.logBytes = member.logBytes

@@ -5,10 +5,12 @@ import Custody
 import Dispatching
 import Model
 import Raft
+import Sealing
 import Seams
 import Store
 
 extension Manager: RequestView {
+    package var identity: NodeIdentity { keys.holder.identity }
     package var store: ReplicatedStore { member.store }
     package var now: Moment { environment.time.now }
     package var wallClock: Timestamp { environment.time.wallClock }
@@ -24,6 +26,13 @@ extension Manager: RequestView {
     package var linkedManagers: [NodeID] { links.managerPeers.filter(\.isOpen).map(\.node) }
 
     package func link(to node: NodeID) -> ChannelID? { links.peers[node].flatMap { $0.isOpen ? $0.number : nil } }
+
+    package func claimedAddress(of node: NodeID) -> String? {
+        guard let peer = links.peers[node], peer.isOpen else { return nil }
+        return peer.claimedAddress
+    }
+
+    package func clockSkew(of node: NodeID) -> Int64? { links.clockSkew(of: node) }
 
     package func backlog(of channel: ChannelID) -> Backlog? {
         guard let port = ports[channel], port.isOpen else { return nil }
@@ -44,6 +53,7 @@ extension Manager: RequestView {
         observed.tasks = leading?.dispatcher.observed ?? [:]
         observed.held = leading?.dispatcher.held ?? [:]
         observed.reachable = Set(links.peers.filter(\.value.isOpen).keys).union([identity.nodeID])
+        observed.problems = leading?.renewals.problems ?? [:]
         return observed
     }
 }

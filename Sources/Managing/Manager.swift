@@ -1,3 +1,4 @@
+import Bytes
 import Channels
 import ClientAPI
 import Custody
@@ -14,11 +15,11 @@ import Wire
 
 /// The node that a manager is part of.
 package protocol ManagerHost: AnyObject {
-    /// The managers that this node last heard of, also through its agent while its own table was behind.
-    var knownManagers: [ManagerAddress] { get }
+    /// The addresses at which other managers may be.
+    var addressBook: AddressBook { get }
     func rememberManagers(_ managers: [ManagerAddress])
-    /// Writes the keyring to the state directory, durably.
-    func saveKeyring(_ keyring: Keyring) throws(SystemError)
+    /// Changes the keyring, on disk first and then in the holder. `done` is not called once the manager has lost its role.
+    func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void)
     /// Ends the process, which can't continue.
     func haltProcess(_ failure: Failure)
 }
@@ -27,12 +28,13 @@ package protocol ManagerHost: AnyObject {
 ///
 /// Each core has an extension with one function that steps it and one `switch` over its effects.
 package final class Manager {
-    package let identity: NodeIdentity
     package let keys: ManagerKeys
     package let member: Member
     package weak var host: (any ManagerHost)?
-    /// The availability that a founder's first row gets.
+    /// The availability that a founder's first row gets, and the cluster's first settings.
     package var foundingAvailability = Availability.active
+    package var foundingSpec = ClusterSpec()
+    package var unlocking = PeerUnlocking()
     /// Exists while this manager leads and has applied everything that was committed before.
     package private(set) var leading: Leading?
     let environment: any Environment
@@ -47,6 +49,7 @@ package final class Manager {
     var relays = Relays()
     var watchers = EventWatchers()
     var enrolment: Enrolment
+    var purge: Purge
     private var dialler = ManagerDialler()
 
     let requestEffects = EffectQueue<RequestBook.Effect>()
@@ -57,6 +60,7 @@ package final class Manager {
         environment.time, wake: { [unowned self] in stepRelays(.wake) },
         endTurn: { [unowned self] in stepRelays(.turnEnded) })
     private(set) lazy var watcherAlarm = Alarm(environment.time, wake: { [unowned self] in stepWatchers(.wake) })
+    private lazy var purgeAlarm = Alarm(environment.time, wake: {}, endTurn: { [unowned self] in stepPurge(.tick) })
     private lazy var tickAlarm = Alarm(environment.time, wake: { [unowned self] in tickCores() })
 
     /// The open channels that cores may name.
@@ -66,9 +70,17 @@ package final class Manager {
     /// The number of backups being sent to clients.
     var backupsUnderWay = 0
     private var schedule: BackupSchedule?
-    /// Whether the keys in memory are also on disk.
-    var isKeyringStored = true
-    private var isStopped = false
+    /// The channel on which this node's own agent last spoke.
+    var ownAgentPort: Port?
+    /// The commitment that came with the last keys from a leader, once they are on disk.
+    var storedCommitment = Bytes()
+    /// Whether keys from another manager, or the leader's own lock policy, are being written.
+    var isStoringKeys = false
+    /// The leader that was last sent `ClusterKeysStored`, and when.
+    var lastKeyReport: (channel: ChannelID, at: Moment)?
+    /// Since when this manager has been elected without all of the cluster's keys.
+    private var lacksKeysSince: Moment?
+    private(set) var isStopped = false
     /// The store's time and last member when this manager began to lead; `nil`: it has had other members since.
     private var knownAlone: (time: Timestamp, lastMember: MemberID)?
 
@@ -80,19 +92,20 @@ package final class Manager {
     /// - Parameter backups: `nil`: this manager stores no automatic backups.
     /// - Throws: `Failure` of code `integrity` for a keyring or a log that can't be used.
     package init(
-        environment: any Environment, logger: Logger, identity: NodeIdentity, keyring: Keyring, stateDirectory: String,
+        environment: any Environment, logger: Logger, holder: KeyHolder, stateDirectory: String,
         links: Links, version: String = "", sizes: LogSizes = LogSizes(), backups: BackupPlan? = nil
     ) throws(Failure) {
         self.environment = environment
         self.logger = logger
-        self.identity = identity
         self.stateDirectory = stateDirectory
         self.links = links
         self.version = version
         self.sizes = sizes
         requests = RequestBook(generator: environment.makeGenerator())
         enrolment = Enrolment(generator: environment.makeGenerator())
-        keys = try ManagerKeys(identity: identity, keyring: keyring)
+        purge = Purge(generator: environment.makeGenerator())
+        keys = ManagerKeys(holder)
+        let (identity, keyring) = (holder.identity, holder.keyring)
         guard keyring.logKeys.contains(where: { $0.key != nil }) else {
             throw Failure(.integrity, "the keyring has no log key")
         }
@@ -122,15 +135,23 @@ package final class Manager {
         stepRequests(.stopping)
     }
 
+    /// Ends the streams of this socket's clients, because the node goes on without its manager.
+    package func dismissClients() {
+        for number in ports.keys.sorted() where ports[number]?.sender == .client {
+            ports[number]?.closeChannel(Failure(.unavailable, "this node is no longer a manager"))
+        }
+    }
+
     private func tickCores() {
         guard !isStopped else { return }
         tickAlarm.wakeAt(now + Self.tickInterval)
         let linked = links.managerPeers.map(\.address)
-        for manager in dialler.dueManagers(remembered: host?.knownManagers ?? [], linkedAddresses: linked, self) {
+        let book = host?.addressBook ?? AddressBook()
+        for manager in dialler.dueManagers(remembered: identity.managers, linkedAddresses: linked, book: book, self) {
             links.dialNode(manager.nodeID, manager.address)
         }
-        // A snapshot changes rows without an entry for each.
-        if isLed { links.recheckAll() }
+        links.recheckProvisional()
+        tickKeys()
         if members.members.count > 1 { knownAlone = nil }
         leadIfReady()
         leading?.tickDuties()
@@ -138,11 +159,19 @@ package final class Manager {
     }
 
     /// The leader's duties begin once an entry of its term is committed and applied: then the store is up to date.
-    private func leadIfReady() {
+    func leadIfReady() {
         guard leading == nil, !isStopped, member.consensus.hasCommittedOwnTerm, store.term == member.consensus.term
-        else { return }
+        else { return lacksKeysSince = nil }
         // A manager that was started from an old copy of its state gets the keys from another leader.
         guard keys.cluster != nil else { return member.transferLeadership(to: nil) }
+        // A majority has stored each key, but this manager need not be among it.
+        guard keys.holds(store.cluster?.neededKeys ?? []) else {
+            let since = lacksKeysSince ?? now
+            if lacksKeysSince == nil { askForKeys() }
+            lacksKeysSince = now - since < .seconds(1) ? since : nil
+            if lacksKeysSince == nil { member.transferLeadership(to: nil) }
+            return
+        }
         knownAlone = store.cluster.map { (store.time, $0.lastMember) }
         leading = Leading(self)
         leading?.startLeading()
@@ -171,6 +200,7 @@ extension Manager {
 
     package func portClosed(_ port: Port) {
         ports[port.number] = nil
+        if port === ownAgentPort { ownAgentPort = nil }
         stepRelays(.channelClosed(port.number))
         member.transfers.streamsClosed(port)
         if port.isBulk { return }
@@ -212,17 +242,21 @@ extension Manager: MemberEvents {
     }
 
     package func entryApplied(_ applied: Applied) {
+        var hasNodeChanged = false
         for change in applied.changes {
             guard case .node(let node) = change.object else { continue }
             links.recheck(node)
-            rememberManagers()
+            hasNodeChanged = true
         }
+        if hasNodeChanged { rememberManagers() }
         leading?.storeChanged(applied.changes)
+        purgeAlarm.awaitEndOfTurn()
         leadIfReady()
         stepWatchers(.storeChanged)
     }
 
     package func storeRestored() {
+        links.recheckAll()
         rememberManagers()
         stepWatchers(.storeChanged)
     }
@@ -230,7 +264,8 @@ extension Manager: MemberEvents {
     /// Skips entries that are replayed after a start or predate this node's join: they are older than its own list.
     private func rememberManagers() {
         guard member.leader != .none, store.node(identity.nodeID) != nil else { return }
-        host?.rememberManagers(store.managerAddresses)
+        let managers = store.managerAddresses
+        if managers.listedAt >= identity.managers.listedAt { host?.rememberManagers(managers) }
     }
 
     package func roleChanged(_ role: Consensus.Role, _ term: Term, leader: MemberID) {

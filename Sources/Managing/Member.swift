@@ -208,7 +208,7 @@ extension Member {
         let context = nextContext
         nextContext += 1
         proposed[context] = done
-        let offer = Offer(context: context, minLevel: 1, body: body, sealed: sealed)
+        let offer = Offer(context: context, minLevel: StoreLimits.level, body: body, sealed: sealed)
         step(.propose(offer))
     }
 

@@ -1,5 +1,6 @@
 import Bytes
 import Channels
+import Identity
 import Managing
 import Model
 import Seams
@@ -31,6 +32,7 @@ extension Daemon {
     }
 
     var notManager: Failure {
+        if case .locked = phase { return .locked }
         guard case .inside = phase else {
             return Failure(
                 .denied, "This node is not a swarm manager.",
@@ -50,17 +52,21 @@ extension Daemon {
             }
         }
         switch request.operation {
+        case .unlockNode(let wish): unlockNode(wish, answer)
+        case .getStatus(let get) where get.local || currentManager == nil:
+            answer(.success(Reply { $0.result = .status(localStatus()) }))
+        case _ where isLocked: answer(.failure(.locked))
         case .initCluster(let wish): foundCluster(wish, answer)
         case .joinCluster(let wish): joinCluster(wish, within: request.effectiveTimeout, answer)
         case .leaveCluster(let wish): leaveCluster(wish, answer)
         case .restoreCluster(let wish): restoreCluster(wish, from: port, stream: stream, answer)
-        case .getStatus(let get) where get.local || currentManager == nil:
-            answer(.success(Reply { $0.result = .status(localStatus()) }))
         default:
             guard let manager = currentManager else { return answer(.failure(notManager)) }
             manager.receiveRequest(request, on: stream, from: port)
         }
     }
+
+    private var isLocked: Bool { if case .locked = phase { true } else { false } }
 
     private func localStatus() -> ClusterStatus {
         var status = ClusterStatus()
@@ -70,14 +76,24 @@ extension Daemon {
             status.role = node.manager == nil ? .worker : .manager
             status.state = node.agentStatus
             status.address = node.identity.address
-            status.certificateEnd = node.certificateEnd
+            status.certificateEnd = Timestamp(seconds: node.identity.certificateBody.notAfter)
+            status.warnings = node.overdueCertificate.map { [$0] } ?? node.clockWarnings
+            status.warnings += node.promotionFailure.map { ["this node can't be a manager yet: \($0)"] } ?? []
             if let manager = node.manager {
                 status = manager.addingOwnStatus(to: status)
             } else {
                 status.careful = environment.caution.notices(of: node.identity.name, nil)
             }
+        } else if case .locked(let locked) = phase {
+            (status.nodeID, status.clusterID, status.role) = (
+                locked.identity.nodeID, locked.identity.clusterID, .manager
+            )
+            (status.address, status.state, status.locked) = (locked.identity.address, locked.state, true)
         } else if case .entering = phase {
             status.state = joining == nil ? "being restored from a backup" : "joining a swarm"
+            if let row = joining?.awaitedRow, row != .none {
+                status.state = "waiting for approval; on a manager: conclave node approve \(row)"
+            }
         } else if case .leaving = phase {
             status.state = "leaving its swarm; its tasks are being stopped"
         }

@@ -6,6 +6,7 @@ import Logging
 import Managing
 import Model
 import NodeAgent
+import Sealing
 import Seams
 import Store
 import Wire
@@ -59,30 +60,42 @@ extension Daemon {
         if !settings.advertise.isEmpty, (try? advertising.chooseAddress(settings.advertise))?.address != choice.address
         {
             choice.warning =
-                "conclaved runs with --advertise \(settings.advertise), and the only manager of a cluster moves to that "
+                "conclaved runs with --advertise \(settings.advertise), and the node moves to that "
                 + "address at its next start; remove that option to stay at \(choice.address)"
         }
         return choice
     }
 
-    /// The identity with the address of `--advertise`, if this node is the only manager: no other manager has to be told.
+    func isOwnAddress(_ address: String) -> Bool {
+        environment.network.addresses().contains { $0.address == SocketAddress(address)?.host }
+    }
+
+    /// The address that replaces the identity's: that of `--advertise`, or, if the host has lost the old one, its
+    /// address on the route to a manager. `nil`: the old one stays.
+    private func newAddress(for identity: NodeIdentity) -> Advertising.Choice? {
+        guard settings.advertise.isEmpty else { return try? advertised("") }
+        guard identity.ownsAddress, !isOwnAddress(identity.address) else { return nil }
+        let manager = settings.peers.first?.address ?? identity.managers.first { $0.nodeID != identity.nodeID }?.address
+        // Without a route the network may only be late, and the address that is left may be a container bridge's.
+        guard let host = manager.flatMap({ SocketAddress($0)?.host }),
+            let routed = environment.network.source(toward: host),
+            let choice = try? advertised("", toward: manager), SocketAddress(choice.address)?.host == routed
+        else { return nil }
+        return choice
+    }
+
+    /// The identity with the node's present address. The node names it on each link, and the leader commits it.
     func readdressed(_ identity: NodeIdentity) throws(Failure) -> NodeIdentity {
-        guard !settings.advertise.isEmpty, let flagged = try? advertised(""), flagged.address != identity.address else {
-            return identity
-        }
-        guard identity.member != .none, identity.managers.allSatisfy({ $0.nodeID == identity.nodeID }) else {
-            logger.warning(
-                "--advertise is not used: the cluster keeps the address that this node joined with",
-                ["address": identity.address])
-            return identity
-        }
+        guard let flagged = newAddress(for: identity), flagged.address != identity.address else { return identity }
         var moved = identity
-        moved.address = flagged.address
-        moved.managers = []
+        (moved.address, moved.ownsAddress) = (flagged.address, isOwnAddress(flagged.address))
+        if let own = moved.managers.firstIndex(where: { $0.nodeID == identity.nodeID }) {
+            moved.managers[own].address = moved.address
+        }
         do throws(SystemError) { try state.save(moved) } catch {
             throw StateDirectory.unwritable(error)
         }
-        logger.info("this manager has a new address", ["address": moved.address, "before": identity.address])
+        logger.info("this node has a new address", ["address": moved.address, "before": identity.address])
         if !flagged.warning.isEmpty { logger.warning(flagged.warning) }
         return moved
     }
@@ -92,13 +105,18 @@ extension Daemon {
         do throws(Failure) {
             let choice = try advertised(wish.advertise)
             var generator = environment.makeGenerator()
+            var (spec, lock) = (ClusterSpec(), LockPolicy())
+            try spec.applyChange(wish.settings ?? ChangeCluster())
+            try lock.applyChange(wish.settings ?? ChangeCluster())
             let (identity, keyring) = Founding.foundCluster(
-                name: try nodeName(wish.name), address: choice.address, at: environment.time.wallClock,
+                name: try nodeName(wish.name), address: choice.address, spec: spec,
+                lock: lock == LockPolicy() ? nil : lock, at: environment.time.wallClock,
                 from: &generator)
-            try state.createNode(identity, keyring)
-            try enterCluster(identity, keyring)
+            try createNode(identity, keyring)
             currentManager?.foundingAvailability = wish.availability.effective
-            awaitCluster(until: environment.time.now + .seconds(10), Self.addingWarning(choice.warning, to: done))
+            currentManager?.foundingSpec = spec
+            // With autolock the answer holds the only key, so a slow disk must not make it a timeout.
+            awaitCluster(until: environment.time.now + .seconds(25), Self.addingWarning(choice.warning, to: done))
         } catch {
             stayOutside(error, done)
         }
@@ -119,12 +137,13 @@ extension Daemon {
         guard let manager = currentManager else {
             return done(.failure(Failure(.unspecified, "the node stopped while the cluster was being created")))
         }
-        if manager.store.cluster != nil, manager.leading != nil {
+        if let token = manager.store.cluster?.standingToken(.worker), manager.leading != nil {
             do throws(Failure) {
                 var joined = Joined()
                 joined.nodeID = manager.identity.nodeID
                 joined.role = .manager
-                joined.workerToken = try manager.shownToken(.worker)
+                joined.workerToken = try manager.shownToken(token.handle)
+                joined.unlockKey = manager.shownUnlockKey
                 done(.success(Reply { $0.result = .joined(joined) }))
             } catch {
                 done(.failure(error))
@@ -172,8 +191,7 @@ extension Daemon {
         restoring = nil
         do throws(Failure) {
             let (identity, keyring) = try outcome.get()
-            try state.createNode(identity, keyring)
-            try enterCluster(identity, keyring)
+            try createNode(identity, keyring)
             logger.info("the cluster was restored from a backup", ["cluster": identity.clusterID.description])
             awaitCluster(until: environment.time.now + .seconds(30), done)
         } catch {
@@ -217,8 +235,20 @@ extension Daemon {
                 files: environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: version)
             var generator = environment.makeGenerator()
             let applicant = Applicant(enrol, token: token, from: &generator)
+            // The user of a node that waits for approval is answered early; then only the log tells the outcome.
+            var answer = done
             let joining = Joining(applicant, managers: wish.managers, environment: environment) { [weak self] outcome in
-                self?.joinEnded(outcome, until: deadline, done)
+                self?.joinEnded(outcome, until: deadline, answer)
+            }
+            joining.onPending = { [logger] node in
+                answer(
+                    .success(
+                        Reply {
+                            $0.result = .joined(Joined { ($0.nodeID, $0.role, $0.pending) = (node, token.role, true) })
+                        }))
+                answer = {
+                    if case .failure(let failure) = $0, failure.code != .timedOut { logger.warning(failure.message) }
+                }
             }
             self.joining = joining
             joining.startJoining(within: timeout)
@@ -233,8 +263,7 @@ extension Daemon {
         joining = nil
         do throws(Failure) {
             let (identity, keyring) = try outcome.get()
-            try state.createNode(identity, keyring)
-            try enterCluster(identity, keyring)
+            try createNode(identity, keyring)
             awaitSession(Arrival(since: environment.time.now, deadline: deadline), done)
         } catch {
             stayOutside(error, done)
@@ -257,6 +286,10 @@ extension Daemon {
 
     func leaveCluster(_ wish: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         if case .leaving = phase { return done(.failure(alreadyLeaving)) }
+        if let joining, joining.awaitedRow != .none {
+            joining.cancelJoining()
+            return done(.success(Reply()))
+        }
         guard let node else { return done(.failure(Failure(.denied, "This node is not part of a swarm"))) }
         let standing: Departure.Standing = node.manager.map { $0.isLastManager ? .lastManager : .manager } ?? .worker
         stepDeparture(.asked(standing, force: wish.force), done)

@@ -1,7 +1,9 @@
 import Channels
+import Custody
 import Logging
 import Managing
 import Model
+import Primitives
 import Sealing
 import Seams
 import Store
@@ -9,10 +11,12 @@ import Store
 /// The whole process: the control socket, the port, and the node, once there is one.
 ///
 ///     outside ──init, join──▶ entering ──▶ inside ──leave──▶ leaving ──▶ outside
+///                          locked ──unlock──▶┘
 package final class Daemon {
     enum Phase {
         case outside
         case entering
+        case locked(LockedNode)
         case inside(LocalNode)
         case leaving
     }
@@ -30,7 +34,7 @@ package final class Daemon {
     var joining: Joining?
     /// The restore that a client has begun.
     var restoring: Restoring?
-    private let fatal: (Failure) -> Void
+    let fatal: (Failure) -> Void
 
     /// - Parameters:
     ///   - parts: provides a node's parts; called each time a node starts.
@@ -53,8 +57,11 @@ package final class Daemon {
 
     /// Listens, and starts the node of the state directory, if there is one.
     package func startDaemon() throws(Failure) {
-        let (identity, keyring): (NodeIdentity?, Keyring?)
-        if let loaded = try state.loadNode() { (identity, keyring) = loaded } else { (identity, keyring) = (nil, nil) }
+        var (loaded, isLocked): ((NodeIdentity, Keyring)?, Bool) = (nil, false)
+        do throws(Failure) { loaded = try state.loadNode() } catch {
+            guard error.code == .locked else { throw error }
+            isLocked = true
+        }
         do throws(SystemError) {
             port = try environment.network.listen(settings.listen, ListenOptions()) { [weak self] connection in
                 guard let self, case .inside(let node) = phase else { return connection.abort() }
@@ -74,11 +81,10 @@ package final class Daemon {
             throw Failure(
                 .unspecified, "can't listen on \(settings.socket)", why: "\(error)", try: "--socket with another path")
         }
-        if let identity, let keyring {
-            for notice in environment.caution.notices(of: identity.name, nil) {
-                logger.error("starting careful; please report this: \(notice)")
-            }
-            try enterCluster(try readdressed(identity), keyring)
+        if let (identity, keyring) = loaded {
+            try resumeNode(identity, keyring)
+        } else if isLocked {
+            try awaitUnlock()
         } else if !settings.advertise.isEmpty {
             // A wrong option is refused now, not at the first command.
             _ = try advertised("")
@@ -93,6 +99,7 @@ package final class Daemon {
         control?.close()
         port?.close()
         for number in clients.keys.sorted() { clients[number]?.closeChannel() }
+        if case .locked(let locked) = phase { locked.stopAsking() }
         guard case .inside(let node) = phase else { return done() }
         phase = .leaving
         node.stopNode(done)
@@ -106,8 +113,33 @@ package final class Daemon {
 
     var currentManager: Manager? { node?.manager }
 
-    func enterCluster(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
-        let node = try LocalNode(makeParts(), identity: identity, keyring: keyring, state: state, fatal: fatal)
+    /// Starts the node that the state directory holds.
+    func resumeNode(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
+        for notice in environment.caution.notices(of: identity.name, nil) {
+            logger.error("starting careful; please report this: \(notice)")
+        }
+        for peer in settings.peers
+        where !identity.managers.contains(where: { !AddressBook(overrides: [peer]).overrides(for: $0).isEmpty }) {
+            let known = identity.managers.map(\.shownName).joined(separator: ", ")
+            logger.warning("--peer \(peer.manager) is not used: this node knows no such manager", ["managers": known])
+        }
+        try enterCluster(try readdressed(identity), keyring)
+        followUnlockFile()
+    }
+
+    /// Stores a new node, and starts it.
+    func createNode(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
+        var (identity, keyring) = (identity, keyring)
+        identity.ownsAddress = isOwnAddress(identity.address)
+        keyring.fileKey = readUnlockFile()?.publicKey.bytes ?? keyring.fileKey
+        try state.createNode(identity, keyring)
+        try enterCluster(identity, keyring)
+    }
+
+    private func enterCluster(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
+        let node = try LocalNode(
+            makeParts(), identity: identity, keyring: keyring, state: state, peerAddresses: settings.peers, fatal: fatal
+        )
         phase = .inside(node)
         node.startNode()
         logger.info(

@@ -9,6 +9,10 @@ package struct DaemonSettings: Sendable {
     package var socketGroup: UInt32?
     package var stateDirectory: String
     package var name: String
+    /// Addresses of managers that the cluster does not know yet: a name or the start of an ID, and `host:port`.
+    package var peers: [(manager: String, address: String)] = []
+    /// A file whose content unlocks this manager; empty: none.
+    package var unlockFile = ""
 
     package init(
         listen: SocketAddress, advertise: String, socket: String, socketGroup: UInt32?, stateDirectory: String,

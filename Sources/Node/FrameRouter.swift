@@ -17,13 +17,16 @@ struct FrameRouter {
     var manager: Manager?
     /// The node's agent, if the frame comes from the manager of its session.
     var agent: (FramedMessage, Port) -> AgentDriver? = { _, _ in nil }
+    /// The node whose certificate a frame may concern.
+    var node: LocalNode?
 
     func routeFrame(_ frame: FramedMessage, from port: Port) {
         guard frame.type.isAllowed(from: port.sender) else { return refuseFrame(frame, from: port) }
         func toAgent() -> AgentDriver? { agent(frame, port) }
         switch frame.type {
-        // `Peer` and `Multiplexer` have handled these; only a joiner's channel carries `enrolAnswer`.
-        case .welcome, .goodbye, .ping, .pong, .credit, .dialBulk, .enrolAnswer, .unknown: frame.wipeSecret()
+        // `Peer` and `Multiplexer` have handled these; only a guest's channel carries the two answers.
+        case .welcome, .goodbye, .ping, .pong, .credit, .dialBulk, .enrolAnswer, .unlockAnswer, .unknown:
+            frame.wipeSecret()
 
         case .raft: manager?.receiveRaft(frame, from: port)
         case .snapshotOffer: manager?.receiveSnapshotOffer(frame, from: port)
@@ -31,12 +34,17 @@ struct FrameRouter {
         case .snapshotAnswer: manager?.receiveSnapshotAnswer(frame, from: port)
         case .clusterKeys: manager?.receiveClusterKeys(frame, from: port)
         case .clusterKeysStored: manager?.receiveKeysStored(frame, from: port)
+        case .clusterKeysWanted: manager?.receiveKeysWanted(from: port)
 
         case .request: routeRequest(frame, from: port)
         case .reply: if let manager { manager.receiveReply(frame, from: port) } else { frame.wipeSecret() }
         case .backupChunk: daemon?.restoring?.receiveBackupChunk(frame, from: port)
 
-        case .register: manager?.receiveSession(frame, from: port) { .registered($0, $1, from: port.host, $2) }
+        case .renew: manager?.receiveRenew(frame, from: port)
+        case .renewalDue: node?.receiveRenewalDue(frame, from: port)
+        case .renewed: if let node { node.receiveRenewed(frame, from: port) } else { frame.wipeSecret() }
+
+        case .register: manager?.receiveRegister(frame, from: port)
         case .heartbeat: manager?.receiveSession(frame, from: port, as: Dispatcher.Event.heartbeat)
         case .assignmentApplied: manager?.receiveSession(frame, from: port, as: Dispatcher.Event.applied)
         case .reportTasks: manager?.receiveSession(frame, from: port, as: Dispatcher.Event.reported)

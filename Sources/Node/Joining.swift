@@ -16,14 +16,17 @@ final class Joining {
     typealias Outcome = Result<(NodeIdentity, Keyring), Failure>
 
     private let environment: any Environment
-    private let applicant: Applicant
+    private var applicant: Applicant
     private var attempt: JoinAttempt
     private let done: (Outcome) -> Void
     private var peer: Peer?
     /// A connection that was just made and has no handshake yet.
     private var fresh: (any Connection)?
-    /// The root key that the last manager presented, checked against the token.
-    private var rootKey = Bytes()
+    /// Called once, if the node must wait for an operator's approval.
+    var onPending: ((NodeID) -> Void)?
+
+    /// How long a node waits for approval.
+    private static let approvalLimit = Duration.seconds(86_400)
 
     init(_ applicant: Applicant, managers: [String], environment: any Environment, done: @escaping (Outcome) -> Void) {
         self.environment = environment
@@ -37,6 +40,11 @@ final class Joining {
         stepAttempt(.wake)
     }
 
+    /// The row that waits for approval; none: the node has no such row.
+    var awaitedRow: NodeID { applicant.enrol.awaited }
+
+    func cancelJoining() { stepAttempt(.cancelled(Failure(.unavailable, "the join was cancelled"))) }
+
     private func stepAttempt(_ event: JoinAttempt.Event, after delay: Duration) {
         environment.time.after(delay) { [weak self] in self?.stepAttempt(event) }
     }
@@ -49,8 +57,13 @@ final class Joining {
             case .greet: if let connection = fresh.take() { greetManager(over: connection) }
             case .hangUp: peer?.closeChannel()
             case .wakeAfter(let delay): stepAttempt(.wake, after: delay)
-            case .finish(let answer):
-                done(answer.map { applicant.makeNode(from: $0, rootKey: rootKey, at: environment.time.wallClock) })
+            case .announcePending(let node):
+                applicant.enrol.awaited = node
+                stepAttempt(
+                    .cancelled(Failure(.timedOut, "this node was not approved within a day")), after: Self.approvalLimit
+                )
+                onPending?(node)
+            case .finish(let answer): done(answer.map { applicant.makeNode(from: $0, at: environment.time.wallClock) })
             }
         }
     }
@@ -78,28 +91,24 @@ final class Joining {
     }
 }
 
-extension Joining: LinkAuthority {
+extension Joining: GuestAuthority {
     var localKey: AgreementKey { applicant.nodeKey }
-    var isWorker: Bool { false }
 
     func judgeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError) -> InitiatorPayload {
+        let time = environment.time.wallClock
         do throws(IdentityError) {
-            let own = try applicant.judgeManager(payload, key: key, at: environment.time.wallClock)
-            rootKey = payload.rootKey
+            let own = try applicant.judgeManager(payload, key: key, at: time)
             stepAttempt(.proven)
             return own
+        } catch .clock(let why) {
+            stepAttempt(
+                .distrusted(
+                    Failure(.denied, "this node can't join because a clock is wrong", why: why, try: ClockSkew.advice)))
+            return applicant.greeting(at: time)
         } catch {
+            stepAttempt(
+                .distrusted(Failure(.unavailable, "the manager at \(peer.address) is not trusted", why: "\(error)")))
             throw .unauthorised("\(error)")
         }
-    }
-
-    // A joiner only dials, and only once per manager.
-    func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)? { nil }
-    func isFreshOpening(_ ephemeral: Bytes) -> Bool { false }
-    func dialBulk(beside control: Peer) {}
-    func weighChannel(_ peer: Peer) {}
-
-    func judgeInitiator(_ payload: InitiatorPayload, key: PublicKey, hello: LinkHello, peer: Peer) throws(LinkError) {
-        throw .refused
     }
 }

@@ -2,6 +2,7 @@ import Bytes
 import Channels
 import Custody
 import Identity
+import Link
 import Logging
 import Managing
 import Model
@@ -43,11 +44,14 @@ package struct NodeParts {
 final class LocalNode {
     let parts: NodeParts
     let state: StateDirectory
-    private(set) var identity: NodeIdentity
+    let holder: KeyHolder
+    let writer: StateWriter
     let links: Links
-    private(set) var manager: Manager?
+    var manager: Manager?
     private var agent: AgentDriver?
     private let sealKey: AgreementKey
+    /// The daemon's `--peer` options.
+    private let peerAddresses: [(manager: String, address: String)]
     /// The agent's port to the leader's dispatcher.
     private var port: Port?
     /// The port for streams to tasks: the one on which the leader last opened such a stream.
@@ -56,38 +60,43 @@ final class LocalNode {
     private var awaited: NodeID?
     private var leaderWatch = LeaderWatch()
     private var onFatal: (Failure) -> Void
-    private var isStopped = false
+    private(set) var isStopped = false
+    private(set) var isLeaving = false
     var departure: Departure
-    /// The list of managers is being written; `stopNode` waits for that, since the state directory may be discarded next.
-    private var isSavingManagers = false
-    private var afterSaving: (() -> Void)?
+    var renewal: Renewal
+    /// The port on which a manager last spoke of this node's certificate.
+    weak var renewalPort: Port?
+    var roleChange = RoleChange.none
+    /// Why the log of a promoted node could not be created; it is tried again every second.
+    var promotionFailure: String?
+    /// When the log next says that the certificate is overdue; `nil`: it is not.
+    var overdueLogDue: Moment?
 
     /// How long an agent waits for the link to a manager that is being dialled anyway.
     static let linkTimeout = Duration.seconds(2)
 
     init(
         _ parts: NodeParts, identity: NodeIdentity, keyring: Keyring, state: StateDirectory,
-        fatal: @escaping (Failure) -> Void
+        peerAddresses: [(manager: String, address: String)] = [], fatal: @escaping (Failure) -> Void
     ) throws(Failure) {
         self.parts = parts
-        self.identity = identity
         self.state = state
+        self.peerAddresses = peerAddresses
         onFatal = fatal
         departure = Departure(recovery: state.recoveryAdvice)
+        renewal = Renewal(generator: parts.environment.makeGenerator())
         var generator = parts.environment.makeGenerator()
         // Generated at each start and never stored: deliveries sealed to it die with this process.
         sealKey = AgreementKey(random: &generator)
-        links = try Links(
-            environment: parts.environment, logger: parts.logger, identity: identity, keyring: keyring)
-        if identity.member != .none {
-            manager = try Manager(
-                environment: parts.environment, logger: parts.logger, identity: identity, keyring: keyring,
-                stateDirectory: state.path, links: links, version: parts.version, sizes: parts.logSizes,
-                backups: parts.backups)
+        holder = try KeyHolder(identity: identity, keyring: keyring)
+        writer = StateWriter(state, holder, parts.environment, parts.logger)
+        links = Links(environment: parts.environment, logger: parts.logger, holder: holder)
+        // A promotion that a crash interrupted goes on beside the agent, since the disk may lack the room for a log.
+        if identity.member != .none, identity.hasLog || keyring.identity(of: identity) == nil {
+            manager = try openManager()
             try recordLogExists()
         }
         links.events = self
-        manager?.host = self
         // A node's name is what people see and write in constraints; several nodes may share a host.
         var description = NodeFacts.describe(
             files: parts.environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: parts.version)
@@ -101,10 +110,20 @@ final class LocalNode {
         self.agent = agent
     }
 
+    var identity: NodeIdentity { holder.identity }
+
+    func openManager() throws(Failure) -> Manager {
+        let manager = try Manager(
+            environment: parts.environment, logger: parts.logger, holder: holder, stateDirectory: state.path,
+            links: links, version: parts.version, sizes: parts.logSizes, backups: parts.backups)
+        manager.host = self
+        return manager
+    }
+
     /// Records that the log exists before any promise relies on it, so that a lost log is never mistaken for a new one.
     private func recordLogExists() throws(Failure) {
         guard !identity.hasLog else { return }
-        identity.hasLog = true
+        holder.identity.hasLog = true
         do throws(SystemError) { try state.save(identity) } catch {
             throw StateDirectory.unwritable(error)
         }
@@ -121,10 +140,11 @@ final class LocalNode {
             managers.insert(own, at: 0)
         }
         agent?.startAgent(managers: managers)
-        watchLeader()
+        tickNode()
     }
 
-    private func watchLeader() {
+    /// Once a second: says what is missing, and goes on with a change of role that could not finish.
+    private func tickNode() {
         guard !isStopped else { return }
         switch leaderWatch.observeSession(hasSession: hasSession, at: parts.environment.time.now) {
         case .missing(let time)?:
@@ -134,7 +154,9 @@ final class LocalNode {
         case .back(let time)?: parts.logger.info("this node has a leader again, after \(time.components.seconds) s")
         case nil: break
         }
-        parts.environment.time.after(.seconds(1)) { [weak self] in self?.watchLeader() }
+        logOverdueCertificate()
+        followRole()
+        parts.environment.time.after(.seconds(1)) { [weak self] in self?.tickNode() }
     }
 
     /// Stops the node when the daemon ends; tasks keep running.
@@ -144,20 +166,22 @@ final class LocalNode {
         links.closeAllLinks()
         port = nil
         programs = nil
-        let finish = { [self] in if isSavingManagers { afterSaving = done } else { done() } }
-        if let manager { manager.stopManager(finish) } else { finish() }
+        let finish = { [self] in writer.stopWriting(done) }
+        if let manager { return manager.stopManager(finish) }
+        if case .stopping = roleChange { roleChange = .stopping(then: finish) } else { finish() }
     }
 
     /// The node leaves the cluster: its tasks are stopped and wiped, then it stops.
     func leaveCluster(_ done: @escaping () -> Void) {
+        isLeaving = true
         guard let agent else { return stopNode(done) }
         agent.leaveCluster { [self] in stopNode(done) }
     }
 
-    /// When this node's certificate expires; zero: it can't be read.
-    var certificateEnd: Timestamp {
-        let body = (try? Certificate.decode(identity.certificate)).flatMap { try? CertificateBody.decode($0.body) }
-        return Timestamp(seconds: body?.notAfter ?? 0)
+    /// Makes the agent look for the leader again.
+    func restartSession() {
+        hangUp()
+        agent?.linkLost()
     }
 
     /// Whether the leader has registered this node, and answers it.
@@ -185,8 +209,13 @@ final class LocalNode {
 extension LocalNode: LinksEvents {
     var isManager: Bool { manager != nil }
     func row(of node: NodeID) -> Node? { manager?.store.node(node) }
-    var managersKnownAt: Timestamp { manager?.store.time ?? identity.managersKnownAt }
-    var isLed: Bool { manager?.isLed == true }
+    var heardLeader: NodeID? { manager?.isLed == true ? manager?.leader : nil }
+    var tableIndex: Index { manager?.store.index ?? .zero }
+    var tableRoots: [RootTransition] { manager?.store.cluster?.roots ?? [] }
+    func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox? { manager?.keys.unlockKey(epoch)?.proof(of: node) }
+    func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {
+        manager?.unlockAsked(by: node, epoch: epoch, peer: peer)
+    }
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer) {
         self.manager?.managerTurnedAway(manager, member: peer.parameters.member)
     }
@@ -214,6 +243,8 @@ extension LocalNode: LinksEvents {
     }
 
     func frameReceived(_ message: FramedMessage, from peer: Peer) {
+        // A manager whose certificate has ended may not tell this node who the managers are.
+        if peer.role == .manager, peer.access != .full, message.type == .redirect { return peer.closeChannel() }
         guard peer.role == .worker else { return router.routeFrame(message, from: peer) }
         let (caution, duty) = (parts.environment.caution, Duty(.listening, peer.node))
         guard !caution.omits(duty) else {
@@ -226,7 +257,7 @@ extension LocalNode: LinksEvents {
         manager?.joinerArrived(enrol, token: token, peer: peer)
     }
 
-    private var router: FrameRouter { FrameRouter(manager: manager, agent: agentOfSession) }
+    private var router: FrameRouter { FrameRouter(manager: manager, agent: agentOfSession, node: self) }
 
     /// The agent, if a frame for it comes from the manager of its session. An opening chooses the bulk connection in use.
     private func agentOfSession(for frame: FramedMessage, from port: Port) -> AgentDriver? {
@@ -251,8 +282,18 @@ extension LocalNode: LinksEvents {
 extension LocalNode: ManagerHost {
     func haltProcess(_ failure: Failure) { onFatal(failure) }
 
-    func saveKeyring(_ keyring: Keyring) throws(SystemError) { try state.save(keyring) }
-    var knownManagers: [ManagerAddress] { identity.managers }
+    var addressBook: AddressBook {
+        AddressBook(overrides: peerAddresses) { [links] in links.failedAddresses[$0] }
+    }
+
+    func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void) {
+        // A manager's change that waits behind its demotion would bring keys back.
+        let member = identity.member
+        writer.changeKeyring(
+            change,
+            if: { [holder] in holder.identity.member == member && !holder.identity.isRoleOutdated(by: holder.keyring) },
+            done: done)
+    }
 }
 
 // MARK: - The agent's link
@@ -262,10 +303,11 @@ extension LocalNode: AgentLink {
         port = nil
         programs = nil
         if manager.nodeID == identity.nodeID, let own = self.manager {
-            let (near, far) = LocalPort.pair(parts.environment, node: identity.nodeID, address: identity.address)
+            let (near, far) = LocalPort.pair(
+                parts.environment, node: identity.nodeID, address: identity.address, key: holder.nodeKey)
             near.onMessage = { [weak self, weak near] message in
                 guard let self, let near else { return }
-                FrameRouter(agent: agentOfSession).routeFrame(message, from: near)
+                FrameRouter(agent: agentOfSession, node: self).routeFrame(message, from: near)
             }
             far.onMessage = { [weak own, weak far] message in
                 guard let own, let far else { return }
@@ -278,7 +320,14 @@ extension LocalNode: AgentLink {
         if let peer = links.peers[manager.nodeID], peer.isOpen { return attachSession(peer) }
         awaited = manager.nodeID
         if self.manager == nil {
-            links.dialNode(manager.nodeID, manager.address) { [weak self] in self?.dialTimedOut(manager.nodeID) }
+            // A demoted manager may still be in its own list.
+            guard manager.nodeID != identity.nodeID else {
+                return parts.environment.time.atEndOfTurn { [weak self] in self?.dialTimedOut(manager.nodeID) }
+            }
+            let address = addressBook.bestAddress(of: addressBook.overrides(for: manager) + [manager.address])
+            links.dialNode(manager.nodeID, address ?? manager.address) { [weak self] in
+                self?.dialTimedOut(manager.nodeID)
+            }
         }
         parts.environment.time.after(Self.linkTimeout) { [weak self] in self?.dialTimedOut(manager.nodeID) }
     }
@@ -311,6 +360,7 @@ extension LocalNode: AgentLink {
     }
 
     func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
+        if type == .register, let port, port.access != .full { return offerRenewal(over: port) }
         (type.lane == .bulk ? programs : port)?.sendFrame(type, stream: stream, flags: flags, body)
     }
 
@@ -320,28 +370,9 @@ extension LocalNode: AgentLink {
 
     func rememberManagers(_ managers: [ManagerAddress]) {
         guard !managers.isEmpty, managers != identity.managers else { return }
-        identity.managers = managers
-        identity.managersKnownAt = parts.environment.time.wallClock
-        if !isStopped { saveManagers() }
-    }
-
-    /// Retries until the write succeeds: a restart or a recovery would otherwise use an outdated list.
-    ///
-    /// Off the loop: a leader that waited for a slow disk here would lose its term to every manager that joins.
-    private func saveManagers(isTold: Bool = false) {
-        guard !isSavingManagers else { return }
-        isSavingManagers = true
-        let saved = identity.managers
-        state.save(identity) { [self] error in
-            isSavingManagers = false
-            if saved != identity.managers { return saveManagers(isTold: isTold) }
-            afterSaving.take()?()
-            guard let error else { return }
-            if !isTold { parts.logger.warning("the list of managers can't be written: \(error)") }
-            parts.environment.time.after(.seconds(10)) { [weak self] in
-                if let self, !isStopped { saveManagers(isTold: true) }
-            }
-        }
+        holder.identity.managers = managers
+        holder.identity.managersKnownAt = parts.environment.time.wallClock
+        writer.saveIdentity()
     }
 
     func openDelivery(_ value: AssignedValue, done: @escaping (SecretBox?) -> Void) {
@@ -351,7 +382,7 @@ extension LocalNode: AgentLink {
             nodeID: identity.nodeID)
         let key = sealKey
         // Only the manager at the other end of this very link may have sealed it.
-        let sender = port?.remoteKey ?? manager?.keys.nodeKey.publicKey
+        let sender = port?.remoteKey
         parts.environment.work.job(
             { () -> SecretBox? in
                 guard let opened = try? delivery.open(by: key, destination: destination), opened.sender == sender else {

@@ -1,3 +1,4 @@
+import Bytes
 import Custody
 import Managing
 import Model
@@ -37,8 +38,9 @@ package final class Recovery {
 
     /// Takes the lock of a manager's state directory `path`.
     ///
+    /// - Parameter unlock: the unlock key, the passphrase or the unlock file's content, if the manager is locked.
     /// - Throws: `Failure`: `conflict` while a daemon runs on it.
-    package init(_ environment: any Environment, state path: String) throws(Failure) {
+    package init(_ environment: any Environment, state path: String, unlock: SecretBox? = nil) throws(Failure) {
         self.environment = environment
         var isThere = false
         do throws(SystemError) {
@@ -56,7 +58,14 @@ package final class Recovery {
             guard error.code == .conflict else { throw error }
             throw Failure(.conflict, error.message, why: error.why, try: "stop it first")
         }
-        guard let (identity, keyring) = try state.loadNode() else {
+        let loaded: (NodeIdentity, Keyring)?
+        do throws(Failure) { loaded = try state.loadNode() } catch  where error.code == .locked {
+            guard let unlock else {
+                throw Failure(.locked, "the manager is locked", try: "--unlock-file with its unlock key or passphrase")
+            }
+            loaded = try state.loadNode(slotKey: try KeySlot.findKey(for: unlock, among: try state.readLock().slots))
+        }
+        guard let (identity, keyring) = loaded else {
             throw Failure(.notFound, "there is no node state in \(path)", try: "--state-dir")
         }
         guard identity.member != .none else {
@@ -102,20 +111,17 @@ package final class Recovery {
     /// new one.
     package func forceNewCluster(_ found: consuming Found) throws(Failure) {
         var store = found.store
-        guard store.canBeginAnew, keyring.cluster?.canFound == true else {
+        guard store.canBeginAnew, keyring.cluster?.canFound(store.cluster) == true else {
             throw Failure(
                 .conflict, "this manager can't recover the cluster",
-                why: "it never received the cluster's keys or state",
+                why: "it never received the cluster's state, or some of its keys",
                 try: "another manager, or conclave backup restore")
         }
         var generator = environment.makeGenerator()
         let now = environment.time.wallClock
         var next = identity
-        next.member = store.drawFounder(from: &generator)
-        next.founder = false
-        next.managers = []
-        next.certify(by: keyring, epoch: store.nextCertificateEpoch, at: now, from: &generator)
-        store.beginAnew(with: next.row(keyring, availability: .active), issuingKey: next.ownIssuer, at: now)
+        next.refound(from: store, by: keyring, at: now, from: &generator)
+        store.beginAnew(with: next.row(keyring, availability: .active), at: now)
         try next.writeLog(store, keyring, environment.files, state.path, generator)
         do throws(SystemError) {
             try state.save(next)

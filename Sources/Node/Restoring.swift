@@ -115,14 +115,15 @@ final class Restoring {
     private static func foundCluster(
         _ backup: consuming Backup, _ place: Place, _ files: any Files, _ now: Timestamp, _ generator: SecureGenerator
     ) throws(Failure) -> (NodeIdentity, Keyring) {
-        guard backup.keys.canFound else { throw Failure(.integrity, "the backup lacks some of the cluster's keys") }
+        guard backup.keys.canFound(backup.store.cluster) else {
+            throw Failure(.integrity, "the backup lacks some of the cluster's keys")
+        }
         var generator = generator
         let (identity, keyring) = Founding.foundAnew(
             backup.store, cluster: backup.keys, name: place.name, address: place.address, at: now, from: &generator)
         var store = backup.store
         _ = consume backup
-        store.beginAnew(
-            with: identity.row(keyring, availability: place.availability), issuingKey: identity.ownIssuer, at: now)
+        store.beginAnew(with: identity.row(keyring, availability: place.availability), at: now)
         try identity.writeLog(store, keyring, files, place.state, generator)
         return (identity, keyring)
     }

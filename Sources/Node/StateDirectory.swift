@@ -14,13 +14,16 @@ import Wire
 /// place once `identity` has that incarnation.
 ///
 /// A node can't start without its three small files, so each has a copy, such as `identity.copy`, which is used when
-/// the original is damaged or missing.
+/// the original is damaged or missing. A locked keyring has no file `unlock`.
+///
+/// A renewed certificate is stored in the keyring, in one write with its key; `identity` follows, at the latest at the
+/// next start. If the certificate is for another role, the log of the former role is removed in between.
 final class StateDirectory {
     let path: String
     private let environment: any Environment
     private var lock: (any FileLock)?
-    /// The key that seals the keyring, once the keyring was opened or created.
-    private var unlock: SecretBox?
+    /// The key of the files `unlock`: the one that was read, or else a new one.
+    private lazy var unlock: SecretBox = drawUnlockKey()
 
     /// The largest file; a larger one was not written by this program.
     private static let fileBytes = 1 << 20
@@ -36,6 +39,12 @@ final class StateDirectory {
     var recoveryAdvice: String { "stop conclaved, then conclaved recover --force-new-cluster --state-dir \(path)" }
 
     private var files: any Files { environment.files }
+    var keyringFile: KeyringFile { KeyringFile(folder: path, files: files, unlock: unlock) }
+
+    private func drawUnlockKey() -> SecretBox {
+        var generator = environment.makeGenerator()
+        return SecretBox(Random.secret(32, from: &generator))
+    }
 
     private func pathOf(_ name: String) -> String { "\(path)/\(name)" }
     private func pathOfCopy(_ name: String) -> String { pathOf(name) + Self.secondSuffix }
@@ -77,9 +86,10 @@ final class StateDirectory {
 
     /// Loads this folder's node; `nil`: it has none.
     ///
+    /// - Parameter slotKey: opens a locked keyring.
     /// - Throws: `Failure` for files that can't be read, of code `integrity` when they are damaged, or were written by a
-    ///   newer version.
-    func loadNode() throws(Failure) -> (NodeIdentity, Keyring)? {
+    ///   newer version; `locked` for a locked keyring without `slotKey`.
+    func loadNode(slotKey: AgreementKey? = nil) throws(Failure) -> (NodeIdentity, Keyring)? {
         do throws(SystemError) {
             var isThere = try files.status(pathOf("identity")) != nil
             if !isThere, try files.status(pathOf("left")) == nil {
@@ -93,8 +103,16 @@ final class StateDirectory {
                 try discardNode()
                 return nil
             }
-            let identity = try readIdentity()
-            let keyring = try readKeyring()
+            var identity = try readIdentity()
+            let keyring = try readKeyring(slotKey)
+            identity.adoptCertificate(of: keyring)
+            if identity.isRoleOutdated(by: keyring) {
+                // The keyring may exist only in the page cache, and the one before it needs the log.
+                try Self.synchronise(in: path, files)
+                try Self.discardLog(files, path)
+                identity.adoptRole(of: keyring)
+                try save(identity)
+            }
             // Files that were copied into place may exist only in the page cache. A worker makes no promise that relies
             // on these files, and on a slow disk the wait would cost it its lease and its tasks.
             if identity.member == .none {
@@ -106,6 +124,7 @@ final class StateDirectory {
             try makeFolders()
             return (identity, keyring)
         } catch {
+            guard error.code != ENOKEY else { throw .locked }
             guard error.code != ENOTSUP else {
                 throw Failure(
                     .integrity, "the node's state was written by a newer version of conclaved",
@@ -118,6 +137,18 @@ final class StateDirectory {
                 try: isDamaged
                     ? "put back what is missing; or move \(path) away, and join this node again or restore a backup"
                     : "")
+        }
+    }
+
+    /// The identity and the slots of a folder whose keyring is locked.
+    func readLock() throws(Failure) -> (identity: NodeIdentity, slots: [KeySlot]) {
+        do throws(SystemError) {
+            let sealed = try readBothCopies("keyring").compactMap(\.content).compactMap {
+                try? SealedKeyring.decode($0)
+            }
+            return (try readIdentity(), sealed.flatMap(\.slots))
+        } catch {
+            throw Failure(.unspecified, "the node's state can't be read", why: "\(error)")
         }
     }
 
@@ -160,31 +191,48 @@ final class StateDirectory {
         throw SystemError("read", pathOf("identity"), detail: "it is damaged")
     }
 
-    private func readKeyring() throws(SystemError) -> Keyring {
-        let keys = try readBothCopies("unlock")
-        defer { for key in keys { key.content?.wipe() } }
+    private func readKeyring(_ slotKey: AgreementKey?) throws(SystemError) -> Keyring {
         let found = try readBothCopies("keyring")
-        var isReadable = false
-        for content in found.compactMap(\.content) {
-            guard let sealed = try? SealedKeyring.decode(content) else { continue }
-            isReadable = true
-            for key in keys.compactMap(\.content) where key.count == 32 {
-                let unlock = SecretBox(SecretBytes(copying: key))
-                guard let keyring = try? unlock.lend({ key throws(SealingError) in try sealed.open(unlockKey: key) })
-                else { continue }
-                self.unlock = unlock
-                for half in found where half.content != content {
-                    try? files.replace(half.path, with: content, mode: 0o600)
-                }
-                for half in keys where half.content != key {
-                    try? wipeFile(half.path)
-                    try? files.createSecret(half.path, unlock, mode: 0o600, uid: 0, gid: 0)
-                }
-                return keyring
-            }
+        let sealed = found.compactMap(\.content).compactMap { content in
+            (try? SealedKeyring.decode(content)).map { (content: content, file: $0) }
         }
-        guard isReadable else { throw SystemError("read", pathOf("keyring"), detail: "it is damaged") }
+        guard !sealed.isEmpty else { throw SystemError("read", pathOf("keyring"), detail: "it is damaged") }
+        let isLocked = sealed.contains { !$0.file.slots.isEmpty }
+        for (content, file) in sealed {
+            guard
+                let keyring = try file.slots.isEmpty
+                    ? openByUnlockFile(file, isLocked) : slotKey.flatMap({ try? file.open(slotKey: $0) })
+            else { continue }
+            for half in found where half.content != content {
+                try? files.replace(half.path, with: content, mode: 0o600)
+            }
+            // A crash may have left the key in the clear, or a whole keyring whose keys have been destroyed since.
+            if !file.slots.isEmpty { try keyringFile.removeUnlockFiles() }
+            for name in try files.list(path) where name.hasPrefix("keyring") && name.contains(".new-") {
+                try? KeyringFile.destroy(pathOf(name), files)
+            }
+            return keyring
+        }
+        guard !isLocked || slotKey != nil else { throw SystemError("open", code: ENOKEY, detail: "it is locked") }
         throw SystemError("open", pathOf("keyring"), detail: "the unlock key does not match it")
+    }
+
+    /// - Parameter mayLackKey: the other copy is locked, so the files `unlock` may be gone already.
+    private func openByUnlockFile(_ sealed: SealedKeyring, _ mayLackKey: Bool) throws(SystemError) -> Keyring? {
+        let keys = mayLackKey ? (try? readBothCopies("unlock")) ?? [] : try readBothCopies("unlock")
+        defer { for key in keys { key.content?.wipe() } }
+        for key in keys.compactMap(\.content) where key.count == 32 {
+            let unlock = SecretBox(SecretBytes(copying: key))
+            guard let keyring = try? unlock.lend({ key throws(SealingError) in try sealed.open(unlockKey: key) })
+            else { continue }
+            self.unlock = unlock
+            for half in keys where half.content != key {
+                try? wipeFile(half.path)
+                try? files.createSecret(half.path, unlock, mode: 0o600, uid: 0, gid: 0)
+            }
+            return keyring
+        }
+        return nil
     }
 
     /// Whether the folder holds a manager's log although no node was leaving.
@@ -212,14 +260,8 @@ final class StateDirectory {
         do throws(SystemError) {
             try discardNode(but: Self.preparedFolder(identity.incarnation))
             try makeFolders()
-            var generator = environment.makeGenerator()
-            let unlock = SecretBox(Random.secret(32, from: &generator))
-            for path in [pathOf("unlock"), pathOfCopy("unlock")] {
-                try files.createSecret(path, unlock, mode: 0o600, uid: 0, gid: 0)
-            }
-            try Self.synchronise(["unlock"], in: path, files)
-            self.unlock = unlock
-            try save(keyring)
+            unlock = drawUnlockKey()
+            try keyringFile.write(keyring, replacing: nil, environment.makeGenerator())
             try save(identity)
             try adoptPreparedLog(identity.incarnation)
         } catch {
@@ -238,10 +280,8 @@ final class StateDirectory {
     }
 
     /// Synchronises small files, their copies and the folder itself.
-    private static func synchronise(
-        _ names: [String] = small, in folder: String, _ files: any Files
-    ) throws(SystemError) {
-        let paths = names.flatMap { ["\(folder)/\($0)", "\(folder)/\($0)\(secondSuffix)"] }
+    private static func synchronise(in folder: String, _ files: any Files) throws(SystemError) {
+        let paths = small.flatMap { ["\(folder)/\($0)", "\(folder)/\($0)\(secondSuffix)"] }
         for path in paths where try files.status(path) != nil {
             let file = try files.open(path, create: false)
             defer { file.close() }
@@ -250,40 +290,34 @@ final class StateDirectory {
         try files.syncDirectory(folder)
     }
 
-    func save(_ identity: NodeIdentity) throws(SystemError) {
-        try Self.replaceBothCopies(pathOf("identity"), with: identity.summed, files)
-    }
+    func save(_ identity: NodeIdentity) throws(SystemError) { try identityWrite(identity)() }
 
-    /// Saves off the loop. The caller neither saves the identity again nor discards the folder before `done`.
-    func save(_ identity: NodeIdentity, done: @escaping (SystemError?) -> Void) {
-        let (path, content, files) = (pathOf("identity"), identity.summed, files)
-        environment.work.job(
-            {
-                do throws(SystemError) { try Self.replaceBothCopies(path, with: content, files) } catch { return error }
-                return nil
-            }, done: done)
-    }
-
-    /// Rewrites the whole keyring.
-    ///
-    /// Bug: a state directory whose keyring was neither opened nor created.
-    func save(_ keyring: Keyring) throws(SystemError) {
-        guard let unlock else { preconditionFailure("a keyring without its unlock key") }
-        var generator = environment.makeGenerator()
-        let sealed = unlock.lend { key in
-            SealedKeyring(sealing: keyring, unlockKey: key, random: &generator)
+    /// The work of saving an identity, for any thread.
+    func identityWrite(_ identity: NodeIdentity) -> @Sendable () throws(SystemError) -> Void {
+        { [path = pathOf("identity"), content = identity.summed, files] () throws(SystemError) in
+            try Self.replaceBothCopies(path, with: content, files)
         }
-        try Self.replaceBothCopies(pathOf("keyring"), with: sealed.encoded(), files)
+    }
+
+    /// Leaves the folders of the log and the snapshots empty.
+    static func discardLog(_ files: any Files, _ path: String) throws(SystemError) {
+        for folder in ["\(path)/log", "\(path)/snapshots"] {
+            if try files.status(folder) != nil { try files.removeTree(folder) }
+            try files.makeDirectory(folder, mode: 0o700)
+        }
+        try files.syncDirectory(path)
     }
 
     /// Succeeds once the original is written; if the copy can't be written, the outdated copy is removed.
-    private static func replaceBothCopies(_ path: String, with content: Bytes, _ files: any Files) throws(SystemError) {
+    static func replaceBothCopies(_ path: String, with content: Bytes, _ files: any Files) throws(SystemError) {
         guard content.count <= fileBytes else {
             throw SystemError("write", path, code: EFBIG, detail: "it would be too large for the next start to read")
         }
         try files.replace(path, with: content, mode: 0o600)
         do throws(SystemError) { try files.replace(path + secondSuffix, with: content, mode: 0o600) } catch {
-            _ = try? files.remove(path + secondSuffix)
+            // An outdated keyring that came back after a crash could be mistaken for the current one.
+            guard (try? files.remove(path + secondSuffix)) == true else { return }
+            try files.syncDirectory(String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)]))
         }
     }
 

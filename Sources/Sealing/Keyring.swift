@@ -43,14 +43,20 @@ extension [EpochKey] {
 package struct ClusterKeyring: Message {
     /// The keys that wrap secret keys, by ascending epoch.
     package var payloadKeys: [EpochKey] = []
-    /// The epoch for new values.
+    /// The epoch at the cluster's founding; the store says which one is in use.
     package var payloadEpoch: UInt32 = 0
     /// The keys from which link tickets derive, by ascending epoch.
     package var linkKeys: [EpochKey] = []
-    /// The epoch for new tickets.
+    /// The epoch at the cluster's founding; the store says which one is in use.
     package var linkEpoch: UInt32 = 0
-    /// Ed25519 seed of the root; absent when it is kept elsewhere.
+    /// Ed25519 seed of the cluster's first root, until it is retired.
     package var rootSeed: SecretBox?
+    /// Ed25519 seeds of the roots after the first, by ascending epoch.
+    package var rootSeeds: [EpochKey] = []
+    /// By ascending epoch.
+    package var unlockKeys: [EpochKey] = []
+    /// Keys the digests of requests once the first payload key, from which it derives, is gone.
+    package var digestKey: SecretBox?
     package var unknown = UnknownFields()
 
     package init() {}
@@ -70,13 +76,10 @@ package struct ClusterKeyring: Message {
         try coder.messages(3, "link_keys", &linkKeys)
         try coder.uint32(4, "link_epoch", &linkEpoch)
         try coder.secret(5, "root_seed", &rootSeed)
+        try coder.messages(32, "root_seeds", &rootSeeds)
+        try coder.messages(33, "unlock_keys", &unlockKeys)
+        try coder.secret(34, "digest_key", &digestKey)
         try coder.unknown(&unknown)
-    }
-
-    /// 32 public bytes that only this set of keys yields; a new manager acknowledges them before it votes.
-    package var commitment: Digest {
-        let encoded = encodedSecret()
-        return unsafe encoded.borrow { unsafe BLAKE2b.digest($0, personal: "cncl-keyring") }
     }
 }
 
@@ -89,7 +92,7 @@ package struct Keyring: Message {
     package var nodeID = NodeID.none
     /// X25519, for links; 32 bytes.
     package var nodeKey: SecretBox?
-    /// Ed25519 seed of a manager's issuing key; 32 bytes.
+    /// Set only by earlier versions, whose managers each kept an issuing key.
     package var issuingSeed: SecretBox?
     package var ticket = Handle.none
     /// 32 bytes.
@@ -100,6 +103,16 @@ package struct Keyring: Message {
     package var logEpoch: UInt32 = 0
     /// The cluster's keys; managers only.
     package var cluster: ClusterKeyring?
+    /// The key of a renewal that is under way.
+    package var nextNodeKey: SecretBox?
+    /// The identity as of the last renewal. It is stored with its key, and overrides the file `identity`.
+    package var identity: NodeIdentity?
+    /// Managers only.
+    package var lock: LockPolicy?
+    /// The index that the manager had applied when its last finished turn of the log key began.
+    package var purged = Index.zero
+    /// The public key that the daemon's unlock file stands for; empty: it has none.
+    package var fileKey = Bytes()
     package var unknown = UnknownFields()
 
     package init() {}
@@ -115,6 +128,11 @@ package struct Keyring: Message {
         try coder.messages(8, "log_keys", &logKeys)
         try coder.uint32(9, "log_epoch", &logEpoch)
         try coder.message(10, "cluster", &cluster)
+        try coder.secret(32, "next_node_key", &nextNodeKey)
+        try coder.message(33, "identity", &identity)
+        try coder.message(34, "lock", &lock)
+        try coder.uint64(35, "purged", &purged)
+        try coder.bytes(36, "file_key", &fileKey)
         try coder.unknown(&unknown)
     }
 }
@@ -130,6 +148,8 @@ package struct SealedKeyring: Message {
     /// 32 bytes.
     package var commitment = Bytes()
     package var sealed = Bytes()
+    /// Empty: the keyring is not locked, and the file `unlock` holds its key.
+    package var slots: [KeySlot] = []
     package var unknown = UnknownFields()
 
     package static let suite1: UInt32 = 1
@@ -144,10 +164,11 @@ package struct SealedKeyring: Message {
         try coder.bytes(5, "salt", &salt)
         try coder.bytes(6, "commitment", &commitment)
         try coder.bytes(7, "sealed", &sealed)
+        try coder.messages(32, "slots", &slots)
         try coder.unknown(&unknown)
     }
 
-    private var context: Bytes {
+    var context: Bytes {
         var context = Context("conclave/keyring/v1\0")
         context.appendField(clusterID)
         context.appendField(nodeID)

@@ -38,6 +38,8 @@ struct Indexes: Sendable {
     @usableFromInline var nodesByMember: [MemberID: NodeID] = [:]
     /// The number of services and live tasks that use each user ordinal.
     var ordinals: [UInt32: Int] = [:]
+    /// The number of versions whose envelopes each payload key wraps.
+    var payloadEpochs: [UInt32: Int] = [:]
     var footprint = Footprint()
 
     mutating func replace(_ old: Node?, _ new: Node?) {
@@ -52,6 +54,11 @@ struct Indexes: Sendable {
         footprint.replace(spec: old?.spec, new?.spec)
         if let old { secretNames[old.name.folded] = nil }
         if let new { secretNames[new.name.folded] = new.id }
+        for version in new?.versions ?? [] { payloadEpochs[ValueEnvelope.epoch(of: version.sealed), default: 0] += 1 }
+        for version in old?.versions ?? [] {
+            let epoch = ValueEnvelope.epoch(of: version.sealed)
+            payloadEpochs[epoch] = payloadEpochs[epoch].flatMap { $0 > 1 ? $0 - 1 : nil }
+        }
     }
 
     mutating func replace(_ old: Config?, _ new: Config?) {

@@ -31,6 +31,10 @@ package protocol ManagerView {
     var linkedManagers: [NodeID] { get }
     /// The open link to a node.
     func link(to node: NodeID) -> ChannelID?
+    /// The address that a node named when its open link began; `nil`: none that could be dialled.
+    func claimedAddress(of node: NodeID) -> String?
+    /// The seconds by which a node's clock is ahead of this manager's; `nil`: it is not known to be wrong.
+    func clockSkew(of node: NodeID) -> Int64?
     /// The unsent data of a channel; `nil`: it is closed.
     func backlog(of channel: ChannelID) -> Backlog?
     /// Bytes of a stream that wait for its receiver's credit.
@@ -50,6 +54,16 @@ extension ManagerView {
     package var leaderLink: (node: NodeID, channel: ChannelID)? {
         guard let leader, leader != identity.nodeID, let channel = link(to: leader) else { return nil }
         return (leader, channel)
+    }
+
+    /// Whether a node is this one, or has an open link to it.
+    package func isReachable(_ node: NodeID) -> Bool { node == identity.nodeID || link(to: node) != nil }
+
+    /// The managers that this one has no link to, as a list for a sentence; empty: there are none.
+    package var missingManagers: String {
+        let known = identity.managers.isEmpty || isLed ? store.managerAddresses : identity.managers
+        return known.filter { !isReachable($0.nodeID) }.map { "\($0.shownName) (\($0.address))" }.joined(
+            separator: ", ")
     }
 
     /// Whether the cluster would end with this manager.

@@ -30,12 +30,16 @@ extension ReplicatedStore {
     /// The epoch of the certificates that are issued after recreation.
     package var nextCertificateEpoch: UInt32 { (cluster?.certificateEpoch ?? 0) + 1 }
 
+    /// The index at which a cluster that is recreated from this store begins.
+    package var nextFoundingIndex: Index { Index((index.rawValue / Self.indexes + 1) * Self.indexes) }
+
     /// Whether the store has a cluster and its counters have room to grow: a store from outside may hold any numbers.
     package var canBeginAnew: Bool {
         guard let cluster else { return false }
         let spec = cluster.spec ?? ClusterSpec()
         return max(index.rawValue, term.rawValue, cluster.lastMember.rawValue) < 1 << 60
             && cluster.certificateEpoch < 1 << 30 && requests.forgotten <= index
+            && cluster.keyState?.lastEpoch ?? 0 < 1 << 31
             && max(spec.certificateSeconds, spec.leaseMilliseconds) < 1 << 32
     }
 
@@ -45,14 +49,16 @@ extension ReplicatedStore {
     /// manager that already has a row keeps its spec.
     ///
     /// Bug: `canBeginAnew` does not hold.
-    package mutating func beginAnew(with manager: Node, issuingKey: Bytes, at time: Timestamp) {
+    package mutating func beginAnew(with manager: Node, at time: Timestamp) {
         let founder = manager.member
         let epoch = nextCertificateEpoch
         let last = cluster?.lastMember ?? .none
         let isNew = founder > last && !Self.areOfSameFounding(founder, last)
         precondition(canBeginAnew && isNew, "S4: member \(founder) begins a cluster")
         term = Term(term.rawValue + 1)
-        index = Index((index.rawValue / Self.indexes + 1) * Self.indexes)
+        index = nextFoundingIndex
+        // The removals below are not departures: tokens and keys stay, so that the workers find their way back.
+        guard var cluster else { return }
         // No row counts as a member while the old managers are removed, whatever member ID it claims.
         configuration = Configuration()
         let at = Circumstances(index: index, time: time, actor: nil, sealed: Bytes())
@@ -66,19 +72,20 @@ extension ReplicatedStore {
             }
         }
         configuration = Configuration(voters: [founder])
-        guard var cluster else { return }
-        cluster.lastMember = founder
-        cluster.certificateEpoch = epoch
-        cluster.issuingKeys.removeAll { $0.nodeID == manager.id }
-        let issuing = IssuingKey {
-            $0.nodeID = manager.id
-            $0.certificate = issuingKey
+        for var node in allNodes where node.id != manager.id {
+            node.restored = true
+            nodes[node.id] = node
         }
-        cluster.issuingKeys.append(issuing)
+        (cluster.lastMember, cluster.managersRevision) = (founder, index)
+        cluster.certificateEpoch = epoch
+        cluster.issuingKeys = []
+        // The old cluster may have gone on to stage keys, which this manager may hold.
+        cluster.keyState?.lastEpoch += 1 << 16
         put(cluster, at, spec: false)
         var row = manager
         if let old = nodes[manager.id] {
             row.spec = old.spec
+            row.spec?.role = .manager
             row.description = old.description
             row.accepted = old.accepted
             row.meta = old.meta

@@ -156,6 +156,9 @@ extension ReplicatedStore {
         case .stagePiece(let command): return try stagePiece(command, at)
         case .publishStack(let command): return try publishStack(command, at)
         case .noteBackup(let command): return try recordBackup(command, at)
+        case .renewNode(let command): return try renewNode(command, at)
+        case .turnKeys(let command): return try turnKeys(command, at)
+        case .changeCluster(let command): return try changeCluster(command, at)
         }
     }
 

@@ -30,6 +30,12 @@ extension ReplicatedStore {
         guard !nodes.contains(where: { $0.value.key == node.key }) else {
             throw Failure(.conflict, "another node has this key")
         }
+        if command.token != .none {
+            try checkToken(command.token, at: at.time)
+            guard node.ticketEpoch == cluster?.linkEpoch else {
+                throw Failure(.notLeader, "the cluster's link key has just been turned", try: "again")
+            }
+        }
         // A lost manager can always be replaced.
         if node.role == .worker {
             try checkFootprint(
@@ -38,6 +44,10 @@ extension ReplicatedStore {
         node.member = .none
         node.memberState = .unspecified
         node.keyringCommitment = Bytes()
+        if command.token != .none {
+            spendToken(command.token)
+            node.certifiedAt = at.index
+        }
         var outcome = Self.successOutcome(node.id, at)
         if node.role == .manager {
             node.member = allocateMember(command.issuingKey, at)
@@ -62,7 +72,9 @@ extension ReplicatedStore {
             }
         }
         if let accepted = command.accepted { node.accepted = accepted }
-        if let address = command.address { node.address = address }
+        if let address = command.address, address != node.address { (node.address, node.moved) = (address, true) }
+        if command.approve { node.pending = false }
+        if command.spec?.role == .manager { node.refusedPromotion = "" }
         var outcome = Self.successOutcome(node.id, at)
         switch command.role {
         case .manager where node.role != .manager:
@@ -79,6 +91,8 @@ extension ReplicatedStore {
             node.member = .none
             node.memberState = .unspecified
             node.keyringCommitment = Bytes()
+            node.roleSince = at.index
+            noteManagersChanged(hasOneLeft: true, at)
         default:
             break
         }
@@ -94,7 +108,7 @@ extension ReplicatedStore {
                 .conflict,
                 "node \(node.id) is a cluster manager and is a member of the raft cluster.",
                 why: "removing it would cost the quorum a vote",
-                try: "conclave swarm leave on that node; only if it is lost for good: "
+                try: "conclave node demote \(node.id) first; only if it is lost for good: "
                     + "conclave node rm --force \(node.id)")
         }
         // `isReady` is a separate function: written inline in this condition, it stops the optimiser of Swift 6.3.1.
@@ -114,6 +128,7 @@ extension ReplicatedStore {
             cluster.issuingKeys.removeAll { $0.nodeID == node.id }
             put(cluster, at, spec: false)
         }
+        if node.role == .manager { noteManagersChanged(hasOneLeft: true, at) }
         removeObject(.node(node.id), at)
         return Self.successOutcome(node.id, at)
     }
@@ -151,24 +166,6 @@ extension ReplicatedStore {
         outcome.member = node.member
         return outcome
     }
-
-    mutating func rotateToken(_ command: RotateToken, _ at: Circumstances) throws(Failure) -> Outcome {
-        guard var cluster, var token = command.token, token.role == .worker || token.role == .manager,
-            token.handle != .none, token.publicKey.count == 32
-        else {
-            throw Failure(
-                .invalid, "the new join token is malformed: it lacks its role, its identifier or its 32-byte key")
-        }
-        guard !at.sealed.isEmpty || !token.sealed.isEmpty else {
-            throw Failure(.invalid, "the new join token is malformed: it lacks its encrypted secret")
-        }
-        if !at.sealed.isEmpty { token.sealed = at.sealed.copied() }
-        cluster.tokens.removeAll { $0.role == token.role }
-        cluster.tokens.append(token)
-        cluster.tokens.sort { $0.role.rawValue < $1.role.rawValue }
-        put(cluster, at, spec: false)
-        return Self.successOutcome(cluster.id, at)
-    }
 }
 
 // MARK: - Members
@@ -185,12 +182,13 @@ extension ReplicatedStore {
         nodes.contains { $0.value.id != id && $0.value.spec?.role == .manager }
     }
 
-    /// Allocates the next member ID (S4) and stores the manager's issuing key.
-    private mutating func allocateMember(_ key: IssuingKey?, _ at: Circumstances) -> MemberID {
+    /// Allocates the next member ID (S4). Only entries of earlier versions carry an issuing key.
+    mutating func allocateMember(_ key: IssuingKey?, _ at: Circumstances) -> MemberID {
         guard var cluster else { preconditionFailure("a member without a cluster") }
         cluster.lastMember = MemberID(cluster.lastMember.rawValue + 1)
         if let key { cluster.issuingKeys.append(key) }
         put(cluster, at, spec: false)
+        noteManagersChanged(hasOneLeft: false, at)
         return cluster.lastMember
     }
 

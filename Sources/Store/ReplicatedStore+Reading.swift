@@ -31,7 +31,9 @@ extension ReplicatedStore {
             ManagerAddress {
                 $0.nodeID = node.id
                 $0.address = node.address
-                $0.serial = node.serial
+                ($0.serial, $0.name, $0.key) = (node.serial, node.name, node.key)
+                $0.rootEpoch = node.confirmedCredential.rootEpoch
+                $0.listed = cluster?.managersRevision ?? .zero
             }
         }
     }

@@ -62,6 +62,7 @@ extension ReplicatedStore {
         guard let secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
         try checkUnused("secret", secret.name, by: users(of: secret.id), tasks(using: secret.id), at)
         removeObject(.secret(secret.id), at)
+        cluster?.keyState?.purge = at.index
         markPreviousUnusable(at) { $0.task.secretIDs.contains(secret.id) }
         return Self.successOutcome(secret.id, at)
     }

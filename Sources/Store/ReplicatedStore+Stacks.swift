@@ -90,12 +90,12 @@ extension ReplicatedStore {
     }
 
     /// A deployment from the future also expires: it began while a clock was ahead, and would otherwise never end.
-    private static func isExpired(_ deployment: Deployment, _ time: Timestamp) -> Bool {
+    static func isExpired(_ deployment: Deployment, _ time: Timestamp) -> Bool {
         let (begun, now) = (deployment.begun.rawValue, time.rawValue)
         return max(begun, now) - min(begun, now) > StoreLimits.stagedNanoseconds
     }
 
-    private mutating func dropDeployments(expiredAt time: Timestamp) {
+    mutating func dropDeployments(expiredAt time: Timestamp) {
         for (id, deployment) in deployments where Self.isExpired(deployment, time) { forgetDeployment(id) }
     }
 

@@ -40,6 +40,9 @@ package struct ReplicatedStore: Sendable {
     /// The approximate bytes that values and configs take; bounded by `StoreLimits.stateBytes`.
     package internal(set) var weight = 0
 
+    /// The cluster's key state, without a copy of the rest of the cluster.
+    package var keyState: KeyState? { cluster?.keyState }
+
     package init() { self.init(remembering: StoreLimits.requests) }
 
     init(remembering capacity: Int) { requests = RequestMemory(capacity: capacity) }

@@ -6,6 +6,7 @@ import Text
 
 import struct Model.BackupRecipient
 import struct Model.Failure
+import enum Model.SocketAddress
 
 /// The options on the command line of `conclaved`.
 struct DaemonOptions: Equatable, Sendable {
@@ -27,6 +28,20 @@ struct DaemonOptions: Equatable, Sendable {
     var logLevel = "info"
     /// The schedule for a manager's backups; `nil`: no scheduled backups.
     var backups: BackupPlan?
+    /// Managers' addresses that the cluster does not know yet.
+    var peers: [Peer] = []
+    /// A file whose content unlocks this manager; empty: none.
+    var unlockFile = ""
+
+    /// One `--peer NAME=ADDRESS`.
+    struct Peer: Equatable, Sendable {
+        var manager: String
+        /// `host:port`.
+        var address: String
+    }
+
+    /// The name of the systemd credential that stands in for `--unlock-file`.
+    static let unlockCredential = "conclave.unlock"
 
     /// The action that a command line asks for.
     enum Outcome {
@@ -75,6 +90,10 @@ extension DaemonOptions {
         flags: [
             .text("listen", nil, "string", "Address and port for cluster traffic", standard: standard.listen),
             .text("advertise", nil, "string", "Address (and optional port) at which other nodes reach this node"),
+            .list("peer", nil, "name=address", "New address of a manager, for when all managers have moved"),
+            .text(
+                "unlock-file", nil, "path",
+                "File that unlocks this manager under autolock (default the systemd credential conclave.unlock)"),
             .text(
                 "socket", nil, "path", "Control socket", standard: standard.socket, variable: "CONCLAVE_SOCKET"),
             .text("socket-group", nil, "group", "Group that may use the socket, as a cluster administrator"),
@@ -117,6 +136,15 @@ extension DaemonOptions {
         engine = try Self.engine(parsed)
         logLevel = parsed.text("log-level") ?? logLevel
         backups = try Self.backups(parsed)
+        for text in parsed.list("peer") {
+            let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
+            guard parts.count == 2, let address = SocketAddress(parts[1], defaultPort: 7377), address.host != nil else {
+                throw parsed.failure(
+                    text, of: "peer", "must be a manager's name and address, such as m2=10.0.1.12:7377")
+            }
+            peers.append(Peer(manager: parts[0], address: "\(address)"))
+        }
+        if parsed.isGiven("unlock-file") { unlockFile = try Self.path(parsed, "unlock-file") }
     }
 
     private static func backups(_ parsed: Parsed<Work>) throws(UsageError) -> BackupPlan? {

@@ -89,9 +89,11 @@ private final class Running {
         }
         try options.taskUsers.checkRange(in: environment.files)
         try makeFolders()
-        let settings = DaemonSettings(
+        var settings = DaemonSettings(
             listen: listen, advertise: options.advertise, socket: options.socket, socketGroup: try socketGroupID(),
             stateDirectory: options.stateDirectory, name: options.name.isEmpty ? hostName() : options.name)
+        settings.peers = options.peers.map { ($0.manager, $0.address) }
+        settings.unlockFile = options.unlockFile.isEmpty ? unlockCredential : options.unlockFile
         let daemon = Daemon(
             settings: settings, environment: environment, logger: logger, version: Main.version,
             parts: { [self] in makeNodeParts() }, fatal: { [logger] failure in Main.exitWithFailure(failure, logger) })
@@ -188,6 +190,13 @@ private final class Running {
             environment: environment,
             runners: [runner, ContainerRunner(host: environment, options: containers)], taskFiles: files,
             logger: logger, agentOptions: agent, version: Main.version, backups: options.backups)
+    }
+
+    /// The path of systemd's credential for unlocking; empty: the unit has none.
+    private var unlockCredential: String {
+        guard let folder = unsafe getenv("CREDENTIALS_DIRECTORY") else { return "" }
+        let path = "\(unsafe String(cString: folder))/\(DaemonOptions.unlockCredential)"
+        return (try? environment.files.status(path)) == nil ? "" : path
     }
 
     private func socketGroupID() throws(Failure) -> UInt32? {

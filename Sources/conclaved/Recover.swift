@@ -1,7 +1,9 @@
+import Bytes
 import CommandLine
 import Glibc
 import Linux
 import Node
+import Seams
 
 import struct Model.Failure
 
@@ -30,10 +32,20 @@ enum Recover {
             .truth("force-new-cluster", nil, "Continue without the other managers, permanently"),
             .truth("accept-data-loss", nil, "Discard data that can no longer be read"),
             .text("state-dir", nil, "path", "Directory for the node's state", standard: DaemonOptions().stateDirectory),
+            .text("unlock-file", nil, "path", "File with the unlock key or passphrase of a locked manager"),
             .truth("yes", "y", "Do not ask for confirmation"),
         ],
         action: .tool { parsed throws(Failure) in
-            let recovery = try Recovery(LinuxEnvironment(), state: parsed.text("state-dir") ?? "")
+            let environment = LinuxEnvironment()
+            var unlock: SecretBox?
+            do throws(SystemError) {
+                if let path = parsed.text("unlock-file") {
+                    unlock = try SecretBox(readingFile: path, environment.files)
+                }
+            } catch {
+                throw Failure(.invalid, "the unlock file can't be read", why: "\(error)")
+            }
+            let recovery = try Recovery(environment, state: parsed.text("state-dir") ?? "", unlock: unlock)
             switch (parsed.has("force-new-cluster"), parsed.has("accept-data-loss")) {
             case (true, false): return try forceNewCluster(recovery, parsed)
             case (false, true): return try acceptLoss(recovery, parsed)

@@ -1,3 +1,4 @@
+import Bytes
 import DockerJSON
 import Model
 import Testing
@@ -31,4 +32,24 @@ import Wire
     status.members[1].match = Index(rawValue: 7)
     #expect(status.dockerJSON["Role"] == "manager")
     #expect(status.dockerJSON["Members"]?.array?.compactMap { $0["Lag"]?.integer } == [0, 3])
+}
+
+@Test func `a status shows the keys, the warnings and the lock`() {
+    var status = ClusterStatus()
+    #expect(status.dockerJSON["Keys"]?["Root"] == "")
+    status.keys = KeyStatus { $0.rootKey = Bytes([0x0a, 0xff] as [UInt8]) }
+    (status.warnings, status.locked) = (["late"], true)
+    #expect(status.dockerJSON["Keys"]?["Root"] == "ed25519:0aff")
+    #expect(status.dockerJSON["Warnings"] == ["late"])
+    #expect(status.dockerJSON["Locked"] == true)
+}
+
+@Test func `a node shows that it waits for approval, or has a problem`() {
+    var shown = ShownNode { $0.node = Node() }
+    #expect(shown.dockerJSON["TLSStatus"] == "Ready")
+    shown.node?.pending = true
+    shown.problem = "its clock is wrong"
+    #expect(shown.dockerJSON["Membership"] == "pending")
+    #expect(shown.dockerJSON["Status"]?["State"] == "pending")
+    #expect(shown.dockerJSON["TLSStatus"] == "Needs Rotation")
 }

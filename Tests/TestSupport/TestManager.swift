@@ -16,6 +16,8 @@ package final class TestManager: ManagerView {
     package var hasRoom = true
     package var caughtUp: Set<MemberID> = []
     package var links: [NodeID: ChannelID] = [:]
+    package var claimedAddresses: [NodeID: String] = [:]
+    package var skews: [NodeID: Int64] = [:]
     /// Channels that are open and empty need no entry.
     package var backlogs: [ChannelID: Backlog] = [:]
     package var closedChannels: Set<ChannelID> = []
@@ -39,6 +41,8 @@ package final class TestManager: ManagerView {
 
     package func isCaughtUp(_ member: MemberID) -> Bool { caughtUp.contains(member) }
     package func link(to node: NodeID) -> ChannelID? { links[node] }
+    package func claimedAddress(of node: NodeID) -> String? { claimedAddresses[node] }
+    package func clockSkew(of node: NodeID) -> Int64? { skews[node] }
     package func heldBytes(of stream: StreamAddress) -> Int { held[stream] ?? 0 }
     package func presence(of node: NodeID) -> Presence { presences[node] ?? .awaited }
     package func sessionChannel(of node: NodeID) -> ChannelID? { sessions[node] }

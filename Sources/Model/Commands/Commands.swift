@@ -176,8 +176,10 @@ public struct RemoveService: Message {
 public struct AddNode: Message {
     /// `member` is filled in by apply, for a manager.
     public var node: Node?
-    /// The issuing key of a new manager.
+    /// Set only by earlier versions, whose managers each kept an issuing key.
     public var issuingKey: IssuingKey?
+    /// The token that the node joins with; apply checks its limits and counts the use.
+    public var token = Handle.none
     public var unknown = UnknownFields()
 
     @inlinable
@@ -187,6 +189,7 @@ public struct AddNode: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "node", &node)
         try coder.message(2, "issuing_key", &issuingKey)
+        try coder.bytes(3, "token", &token)
         try coder.unknown(&unknown)
     }
 }
@@ -203,6 +206,8 @@ public struct UpdateNode: Message {
     public var role = Role.unspecified
     /// Becomes `Node.accepted`; absent: unchanged.
     public var accepted: NodeDescription?
+    /// Admits a pending node.
+    public var approve = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -216,6 +221,7 @@ public struct UpdateNode: Message {
         try coder.string(4, "address", &address)
         try coder.enumeration(5, "role", &role)
         try coder.message(6, "accepted", &accepted)
+        try coder.bool(7, "approve", &approve)
         try coder.unknown(&unknown)
     }
 }

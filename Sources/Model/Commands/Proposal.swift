@@ -60,6 +60,9 @@ public indirect enum Command: OneOf {
     case stagePiece(StagePiece)
     case publishStack(PublishStack)
     case noteBackup(NoteBackup)
+    case renewNode(RenewNode)
+    case turnKeys(TurnKeys)
+    case changeCluster(ChangeCluster)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -119,6 +122,15 @@ public indirect enum Command: OneOf {
         }
         try coder.message(66, "note_backup", &value, Self.noteBackup) {
             if case .noteBackup(let message) = $0 { message } else { nil }
+        }
+        try coder.message(67, "renew_node", &value, Self.renewNode) {
+            if case .renewNode(let message) = $0 { message } else { nil }
+        }
+        try coder.message(68, "turn_keys", &value, Self.turnKeys) {
+            if case .turnKeys(let message) = $0 { message } else { nil }
+        }
+        try coder.message(69, "change_cluster", &value, Self.changeCluster) {
+            if case .changeCluster(let message) = $0 { message } else { nil }
         }
     }
 }

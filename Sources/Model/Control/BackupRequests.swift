@@ -2,7 +2,7 @@ import Bytes
 import Wire
 
 /// The recipient of a backup: a public key, and how to derive the private key from a passphrase. `BackupRecipient` in
-/// `proto/control.proto`.
+/// `proto/model.proto`.
 @frozen
 public struct BackupRecipient: Message {
     /// X25519; 32 bytes.

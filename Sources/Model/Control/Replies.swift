@@ -87,6 +87,10 @@ public struct Joined: Message {
     public var nodeID = NodeID.none
     public var role = Role.unspecified
     public var workerToken: ShownToken?
+    /// The node waits for approval; its daemon keeps asking.
+    public var pending = false
+    /// With autolock.
+    public var unlockKey: ShownToken?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -97,6 +101,8 @@ public struct Joined: Message {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.enumeration(2, "role", &role)
         try coder.message(3, "worker_token", &workerToken)
+        try coder.bool(4, "pending", &pending)
+        try coder.message(5, "unlock_key", &unlockKey)
         try coder.unknown(&unknown)
     }
 }
@@ -138,6 +144,12 @@ public struct MemberStatus: Message {
     public var full = false
     /// Whether the member has lost part of its log and is being sent it again.
     public var recovering = false
+    /// Nothing that was removed through this entry can be opened on the member's disk; 0 also if not known.
+    public var purged = Index.zero
+    /// Whether the member has stored the cluster's current keys and lock policy.
+    public var hasKeys = false
+    /// Without a leader: why the member can't be reached, and what would help.
+    public var need = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -155,6 +167,9 @@ public struct MemberStatus: Message {
         try coder.uint64(8, "match", &match)
         try coder.bool(9, "full", &full)
         try coder.bool(10, "recovering", &recovering)
+        try coder.uint64(11, "purged", &purged)
+        try coder.bool(12, "has_keys", &hasKeys)
+        try coder.string(13, "need", &need)
         try coder.unknown(&unknown)
     }
 }
@@ -195,6 +210,12 @@ public struct ClusterStatus: Message {
     public var backups: BackupRecord?
     /// The duties that the leader and this daemon skip after repeated crashes; one sentence each.
     public var careful: [String] = []
+    /// From the leader.
+    public var keys: KeyStatus?
+    /// Overdue certificates, wrong clocks and keys that wait for an operator; one sentence each.
+    public var warnings: [String] = []
+    /// This manager waits to be unlocked.
+    public var locked = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -228,6 +249,9 @@ public struct ClusterStatus: Message {
         try coder.uint64(24, "recovering_through", &recoveringThrough)
         try coder.bool(25, "full", &full)
         try coder.strings(26, "careful", &careful)
+        try coder.message(27, "keys", &keys)
+        try coder.strings(28, "warnings", &warnings)
+        try coder.bool(29, "locked", &locked)
         try coder.unknown(&unknown)
     }
 }
@@ -239,6 +263,8 @@ public struct ShownNode: Message {
     public var leader = false
     /// Applies to managers only.
     public var reachable = false
+    /// Why the node's certificate is overdue, or that its clock is wrong; empty: all is well.
+    public var problem = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -249,6 +275,7 @@ public struct ShownNode: Message {
         try coder.message(1, "node", &node)
         try coder.bool(2, "leader", &leader)
         try coder.bool(3, "reachable", &reachable)
+        try coder.string(4, "problem", &problem)
         try coder.unknown(&unknown)
     }
 }

@@ -67,6 +67,9 @@ public indirect enum Operation: OneOf {
     case createBackup(CreateBackup)
     case restoreCluster(RestoreCluster)
     case noteBackup(NoteBackup)
+    case changeCluster(ChangeCluster)
+    case getUnlockKey(GetUnlockKey)
+    case unlockNode(UnlockNode)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -148,6 +151,15 @@ public indirect enum Operation: OneOf {
         try coder.message(66, "note_backup", &value, Self.noteBackup) {
             if case .noteBackup(let message) = $0 { message } else { nil }
         }
+        try coder.message(67, "change_cluster", &value, Self.changeCluster) {
+            if case .changeCluster(let message) = $0 { message } else { nil }
+        }
+        try coder.message(68, "get_unlock_key", &value, Self.getUnlockKey) {
+            if case .getUnlockKey(let message) = $0 { message } else { nil }
+        }
+        try coder.message(69, "unlock_node", &value, Self.unlockNode) {
+            if case .unlockNode(let message) = $0 { message } else { nil }
+        }
     }
 }
 
@@ -176,6 +188,8 @@ public struct InitCluster: Message {
     public var availability = Availability.unspecified
     /// The node's name; empty: the daemon's default.
     public var name = ""
+    /// The certificates' life and the lock; absent: the defaults.
+    public var settings: ChangeCluster?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -186,6 +200,7 @@ public struct InitCluster: Message {
         try coder.string(1, "advertise", &advertise)
         try coder.enumeration(2, "availability", &availability)
         try coder.string(3, "name", &name)
+        try coder.message(4, "settings", &settings)
         try coder.unknown(&unknown)
     }
 }
@@ -237,6 +252,10 @@ public struct GetJoinToken: Message {
     public var role = Role.unspecified
     /// Creates a new token first, which invalidates the old one.
     public var rotate = false
+    /// This field and the next two ask for a new limited token, beside the standing one.
+    public var expiresMilliseconds: UInt64 = 0
+    public var uses: UInt32 = 0
+    public var approve = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -246,6 +265,9 @@ public struct GetJoinToken: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "role", &role)
         try coder.bool(2, "rotate", &rotate)
+        try coder.uint64(3, "expires_ms", &expiresMilliseconds)
+        try coder.uint32(4, "uses", &uses)
+        try coder.bool(5, "approve", &approve)
         try coder.unknown(&unknown)
     }
 }
@@ -298,6 +320,8 @@ public struct ChangeNode: Message {
     public var labelsRemoved: [String] = []
     /// Accepts the platform and attributes that the node currently claims.
     public var acceptClaims = false
+    /// Admits a node that waits for approval.
+    public var approve = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -312,6 +336,7 @@ public struct ChangeNode: Message {
         try coder.map(5, "labels_added", &labelsAdded)
         try coder.strings(6, "labels_removed", &labelsRemoved)
         try coder.bool(7, "accept_claims", &acceptClaims)
+        try coder.bool(8, "approve", &approve)
         try coder.unknown(&unknown)
     }
 }

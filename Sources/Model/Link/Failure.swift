@@ -102,6 +102,9 @@ extension Failure {
     package static let managerStops = Failure(.unavailable, "the manager is stopping")
     package static let keysAreMissing = Failure(
         .unavailable, "this manager has not received the cluster's keys yet", try: "again in a second")
+    package static let locked = Failure(
+        .locked, "Swarm is encrypted and needs to be unlocked before it can be used.",
+        try: "\"conclave swarm unlock\" to unlock it")
     /// The daemon's reply does not match the request.
     package static let unexpected = Failure(
         .integrity, "the daemon sent an unexpected answer", try: "compare the versions with: conclave version")

@@ -18,6 +18,8 @@ public enum FrameType: UInt16, CaseIterable, Sendable {
     case clusterKeys = 8
     case clusterKeysStored = 9
     case dialBulk = 10
+    case clusterKeysWanted = 11
+    case unlockAnswer = 12
 
     // MARK: Consensus
 
@@ -38,6 +40,9 @@ public enum FrameType: UInt16, CaseIterable, Sendable {
     case assignmentApplied = 39
     case reportTasks = 40
     case reportTasksAnswer = 41
+    case renewalDue = 42
+    case renew = 43
+    case renewed = 44
 
     // MARK: Programs inside tasks
 
@@ -136,6 +141,8 @@ extension FrameType {
         case .clusterKeys: Row("ClusterKeys", .control, .urgent, from: .managers)
         case .clusterKeysStored: Row("ClusterKeysStored", .control, .urgent, from: .managers)
         case .dialBulk: Row("DialBulk", nil, .urgent, from: .nodes)
+        case .clusterKeysWanted: Row("ClusterKeysWanted", .control, .urgent, from: .managers)
+        case .unlockAnswer: Row("UnlockAnswer", .control, .urgent, from: .managers, .secret)
         case .raft: Row("RaftMessage", .control, .urgent, from: .managers)
         case .snapshotOffer: Row("SnapshotOffer", .bulk, .last, from: .managers, .opening)
         case .snapshotChunk: Row("SnapshotChunk", .bulk, .last, from: .managers, .streamed)
@@ -150,6 +157,9 @@ extension FrameType {
         case .assignmentApplied: Row("AssignmentApplied", .control, .normal, from: .nodes)
         case .reportTasks: Row("ReportTasks", .control, .normal, from: .nodes)
         case .reportTasksAnswer: Row("ReportTasksAnswer", .control, .normal, from: .nodes)
+        case .renewalDue: Row("RenewalDue", .control, .normal, from: .managers)
+        case .renew: Row("Renew", .control, .normal, from: .nodes)
+        case .renewed: Row("Renewed", .control, .normal, from: .managers, .secret)
         case .execStart: Row("ExecStart", .bulk, .normal, from: .anyone, .opening)
         case .execInput: Row("ExecInput", .bulk, .normal, from: .anyone, .secretStream)
         case .execOutput: Row("ExecOutput", .bulk, .normal, from: .nodes, .secretStream)
@@ -183,6 +193,9 @@ extension FrameType {
 
     /// Whether this kind of peer may send the frame.
     package func isAllowed(from sender: Senders) -> Bool { row.senders.contains(sender) }
+
+    /// Whether a channel that is open for renewal alone carries the type. A worker's request can only be to leave.
+    package var isForRenewal: Bool { [.renewalDue, .renew, .renewed, .register, .redirect, .request].contains(self) }
 
     /// Whether a frame opens the stream that it came on.
     public var isOpening: Bool { row.traits.contains(.opening) }

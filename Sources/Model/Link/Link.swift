@@ -22,6 +22,8 @@ public struct LinkParameters: Message {
     public var level: UInt32 = 0
     /// Name and version, for people.
     public var software = ""
+    /// The address at which the sender can be dialled now.
+    public var address = ""
 
     @inlinable
     public init() {}
@@ -38,6 +40,7 @@ public struct LinkParameters: Message {
         try coder.uint64(9, "time", &time)
         try coder.uint32(10, "level", &level)
         try coder.string(11, "software", &software)
+        try coder.string(32, "address", &address)
         coder.dropUnknown()
     }
 }
@@ -55,6 +58,8 @@ public struct ResponderPayload: Message {
     public var rootEpoch: UInt32 = 0
     /// Ed25519 public key of the root, for a joiner, whose token has only its digest; 32 bytes.
     public var rootKey = Bytes()
+    /// The roots that lead to the one above `issuer`, for a peer that has missed a rotation.
+    public var roots: [RootTransition] = []
 
     @inlinable
     public init() {}
@@ -67,6 +72,7 @@ public struct ResponderPayload: Message {
         try coder.uint32(4, "certificate_epoch", &certificateEpoch)
         try coder.uint32(5, "root_epoch", &rootEpoch)
         try coder.bytes(6, "root_key", &rootKey)
+        try coder.messages(32, "roots", &roots)
         coder.dropUnknown()
     }
 }
@@ -82,6 +88,8 @@ public struct InitiatorPayload: Message {
     public var expected = NodeID.none
     /// Present when the initiator joins with a token.
     public var enrol: Enrol?
+    /// The roots that lead to the one above `issuer`, for a peer that has missed a rotation.
+    public var roots: [RootTransition] = []
 
     @inlinable
     public init() {}
@@ -93,6 +101,7 @@ public struct InitiatorPayload: Message {
         try coder.bytes(3, "issuer", &issuer)
         try coder.bytes(4, "expected", &expected)
         try coder.message(5, "enrol", &enrol)
+        try coder.messages(32, "roots", &roots)
         coder.dropUnknown()
     }
 }
@@ -197,12 +206,14 @@ public struct Enrol: Message {
     public var address = ""
     public var availability = Availability.unspecified
     public var incarnation = Incarnation.none
-    /// A manager's own Ed25519 public key for signing certificates; 32 bytes.
+    /// Set only by earlier versions, whose managers each kept an issuing key.
     public var issuingKey = Bytes()
     /// An Ed25519 signature over the key, made with the token's signing key; 64 bytes.
     public var tokenSignature = Bytes()
     public var description: NodeDescription?
     public var level: UInt32 = 0
+    /// The row that waits for approval, when the joiner asks again.
+    public var awaited = NodeID.none
 
     @inlinable
     public init() {}
@@ -218,6 +229,7 @@ public struct Enrol: Message {
         try coder.bytes(7, "token_signature", &tokenSignature)
         try coder.message(8, "description", &description)
         try coder.uint32(9, "level", &level)
+        try coder.bytes(32, "awaited", &awaited)
         coder.dropUnknown()
     }
 }
@@ -234,7 +246,7 @@ public struct EnrolAnswer: Message {
     public var rootKey = Bytes()
     public var certificate = Bytes()
     public var issuer = Bytes()
-    /// For a manager: the certificate of its own issuing key.
+    /// Set only by earlier versions, whose managers each kept an issuing key.
     public var ownIssuer = Bytes()
     public var ticket = Handle.none
     /// The pre-shared key of the ticket; 32 bytes.
@@ -245,6 +257,9 @@ public struct EnrolAnswer: Message {
     public var leader = ""
     /// Epoch of the key that the ticket derives from, for the hello.
     public var ticketEpoch: UInt32 = 0
+    public var roots: [RootTransition] = []
+    /// The row waits for approval: only `nodeID` is set, and the joiner asks again.
+    public var pending = false
 
     @inlinable
     public init() {}
@@ -265,6 +280,8 @@ public struct EnrolAnswer: Message {
         try coder.enumeration(12, "role", &role)
         try coder.string(13, "leader", &leader)
         try coder.uint32(14, "ticket_epoch", &ticketEpoch)
+        try coder.messages(15, "roots", &roots)
+        try coder.bool(16, "pending", &pending)
         coder.dropUnknown()
     }
 }
@@ -277,6 +294,8 @@ public struct ClusterKeys: Message {
     public var sealed = Bytes()
     /// The value that the member returns once the keys are on its disk; 32 bytes.
     public var commitment = Bytes()
+    /// Stored together with the keys, so that they never rest under a weaker lock.
+    public var lock: LockPolicy?
 
     @inlinable
     public init() {}
@@ -286,6 +305,7 @@ public struct ClusterKeys: Message {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.bytes(2, "sealed", &sealed)
         try coder.bytes(3, "commitment", &commitment)
+        try coder.message(4, "lock", &lock)
         coder.dropUnknown()
     }
 }
@@ -295,6 +315,10 @@ public struct ClusterKeys: Message {
 public struct ClusterKeysStored: Message {
     public var nodeID = NodeID.none
     public var commitment = Bytes()
+    /// Nothing that was removed through this entry can be opened on the sender's disk.
+    public var purged = Index.zero
+    /// The sender's wall clock.
+    public var time = Timestamp.zero
 
     @inlinable
     public init() {}
@@ -303,6 +327,42 @@ public struct ClusterKeysStored: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.bytes(2, "commitment", &commitment)
+        try coder.uint64(3, "purged", &purged)
+        try coder.uint64(4, "time", &time)
+        coder.dropUnknown()
+    }
+}
+
+/// Asks a manager for its `ClusterKeys`. Type 11, from a leader that was elected without some of them.
+/// `ClusterKeysWanted` in `proto/link.proto`.
+@frozen
+public struct ClusterKeysWanted: Message {
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        coder.dropUnknown()
+    }
+}
+
+/// The answer to a locked manager. Type 12, the only frame after an unlock handshake. `UnlockAnswer` in
+/// `proto/link.proto`.
+@frozen
+public struct UnlockAnswer: Message {
+    /// Present when the manager stays locked.
+    public var failure: Failure?
+    /// The private key of the manager's peer slot; 32 bytes.
+    public var part: SecretBox?
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.message(1, "failure", &failure)
+        try coder.secret(2, "part", &part)
         coder.dropUnknown()
     }
 }

@@ -47,6 +47,16 @@ public struct JoinToken: Message {
     public var publicKey = Bytes()
     /// The token's secret in a `ValueEnvelope`, so that managers can show it and derive its key.
     public var sealed = Bytes()
+    /// Whether the token was made for one occasion; it is shown only once.
+    public var limited = false
+    /// Zero: never.
+    public var expires = Timestamp.zero
+    /// How many more nodes may join; absent: any number.
+    public var uses: UInt32?
+    /// Whether each joiner waits for an operator.
+    public var approve = false
+    /// The token was replaced, and is kept only so that its holder can be told.
+    public var rotated = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -58,6 +68,11 @@ public struct JoinToken: Message {
         try coder.bytes(2, "handle", &handle)
         try coder.bytes(3, "public_key", &publicKey)
         try coder.bytes(4, "sealed", &sealed)
+        try coder.bool(5, "limited", &limited)
+        try coder.uint64(6, "expires", &expires)
+        try coder.uint32(7, "uses", &uses)
+        try coder.bool(8, "approve", &approve)
+        try coder.bool(9, "rotated", &rotated)
         try coder.unknown(&unknown)
     }
 }
@@ -87,6 +102,7 @@ public struct KeyEpoch: Message {
     public var epoch: UInt32 = 0
     /// 32 bytes that only this key yields.
     public var commitment = Bytes()
+    public var kind = KeyKind.unspecified
     public var unknown = UnknownFields()
 
     @inlinable
@@ -96,6 +112,7 @@ public struct KeyEpoch: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint32(1, "epoch", &epoch)
         try coder.bytes(2, "commitment", &commitment)
+        try coder.enumeration(3, "kind", &kind)
         try coder.unknown(&unknown)
     }
 }
@@ -111,8 +128,10 @@ public struct Cluster: Message {
     public var rootEpoch: UInt32 = 0
     /// The epoch of issued certificates; incremented whenever the cluster is recreated from its earlier state.
     public var certificateEpoch: UInt32 = 0
+    /// Set only by earlier versions, whose managers each kept an issuing key.
     public var issuingKeys: [IssuingKey] = []
     public var tokens: [JoinToken] = []
+    /// Set only by earlier versions; `keyState` lists the keys now.
     public var payloadKeys: [KeyEpoch] = []
     /// The epoch of the payload key used for new values.
     public var payloadEpoch: UInt32 = 0
@@ -122,9 +141,16 @@ public struct Cluster: Message {
     public var lastMember = MemberID.none
     /// The lowest level of any member.
     public var level: UInt32 = 0
-    /// Commitment of the cluster keys that a new manager must acknowledge; 32 bytes.
+    /// Stands for the keys in `keyState` and for `lock`; a new manager must acknowledge it; 32 bytes.
     public var keyringCommitment = Bytes()
     public var backups: BackupRecord?
+    /// Absent until a leader has listed the keys of a cluster that an earlier version founded.
+    public var keyState: KeyState?
+    /// The latest roots, oldest first; empty until the root is first rotated.
+    public var roots: [RootTransition] = []
+    public var lock: LockPolicy?
+    /// The entry that last added or removed a manager.
+    public var managersRevision = Index.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -147,6 +173,10 @@ public struct Cluster: Message {
         try coder.uint32(13, "level", &level)
         try coder.bytes(14, "keyring_commitment", &keyringCommitment)
         try coder.message(15, "backups", &backups)
+        try coder.message(16, "key_state", &keyState)
+        try coder.messages(17, "roots", &roots)
+        try coder.message(18, "lock", &lock)
+        try coder.uint64(19, "managers_revision", &managersRevision)
         try coder.unknown(&unknown)
     }
 }

@@ -105,9 +105,6 @@ public struct Node: Message {
     public var key = Bytes()
     /// The serial of the node's certificate.
     public var serial = Serial.none
-    /// Still accepted until `previous_until`.
-    public var previousSerial = Serial.none
-    public var previousUntil = Timestamp.zero
     public var certificateEnd = Timestamp.zero
     /// The handle of the node's link ticket; no other ticket opens its links.
     public var ticket = Handle.none
@@ -119,6 +116,26 @@ public struct Node: Message {
     /// The node's description when it joined, or as an operator accepted it since; the source of its platform and
     /// attributes. Absent: `description` is used.
     public var accepted: NodeDescription?
+    /// Accepted too, until the node has confirmed that it stored its new certificate.
+    public var previous: Credential?
+    /// When the certificate was issued; zero: by an earlier version.
+    public var certificateStart = Timestamp.zero
+    /// The entry that issued the certificate.
+    public var certifiedAt = Index.zero
+    /// The epoch of the root above the certificate; 0 means 1.
+    public var rootEpoch: UInt32 = 0
+    /// The entry that last changed `role`; older certificates open a link for renewal alone.
+    public var roleSince = Index.zero
+    /// The node waits for an operator's approval, and has no certificate.
+    public var pending = false
+    /// The row is from a backup or a recovered log, so the node may hold a newer certificate.
+    public var restored = false
+    /// Whether `address` has changed since the node joined.
+    public var moved = false
+    /// Why the last promotion was given up.
+    public var refusedPromotion = ""
+    /// When the other managers last unlocked this one.
+    public var unlockedAt = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -138,8 +155,6 @@ public struct Node: Message {
         try coder.string(10, "address", &address)
         try coder.bytes(11, "key", &key)
         try coder.bytes(12, "serial", &serial)
-        try coder.bytes(13, "previous_serial", &previousSerial)
-        try coder.uint64(14, "previous_until", &previousUntil)
         try coder.uint64(15, "certificate_end", &certificateEnd)
         try coder.bytes(16, "ticket", &ticket)
         try coder.uint32(17, "ticket_epoch", &ticketEpoch)
@@ -147,6 +162,16 @@ public struct Node: Message {
         try coder.bytes(19, "keyring_commitment", &keyringCommitment)
         try coder.string(20, "engine_version", &engineVersion)
         try coder.message(21, "accepted", &accepted)
+        try coder.message(22, "previous", &previous)
+        try coder.uint64(23, "certificate_start", &certificateStart)
+        try coder.uint64(24, "certified_at", &certifiedAt)
+        try coder.uint32(25, "root_epoch", &rootEpoch)
+        try coder.uint64(26, "role_since", &roleSince)
+        try coder.bool(27, "pending", &pending)
+        try coder.bool(28, "restored", &restored)
+        try coder.bool(29, "moved", &moved)
+        try coder.string(30, "refused_promotion", &refusedPromotion)
+        try coder.uint64(31, "unlocked_at", &unlockedAt)
         try coder.unknown(&unknown)
     }
 }
@@ -158,6 +183,13 @@ public struct ManagerAddress: Message {
     public var address = ""
     /// The serial of the manager's certificate.
     public var serial = Serial.none
+    public var name = ""
+    /// The key in the manager's row; a node that knows it accepts the manager past its certificate's end, for renewal.
+    public var key = Bytes()
+    /// The epoch of the oldest root that the manager may still present.
+    public var rootEpoch: UInt32 = 0
+    /// `Cluster.managers_revision` when the list was made.
+    public var listed = Index.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -168,6 +200,36 @@ public struct ManagerAddress: Message {
         try coder.bytes(1, "node_id", &nodeID)
         try coder.string(2, "address", &address)
         try coder.bytes(3, "serial", &serial)
+        try coder.string(4, "name", &name)
+        try coder.bytes(5, "key", &key)
+        try coder.uint32(6, "root_epoch", &rootEpoch)
+        try coder.uint64(7, "listed", &listed)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// The values by which the node table recognises a node in a handshake. `Credential` in `proto/model.proto`.
+@frozen
+public struct Credential: Message {
+    /// X25519; 32 bytes.
+    public var key = Bytes()
+    public var serial = Serial.none
+    public var ticket = Handle.none
+    public var ticketEpoch: UInt32 = 0
+    /// The epoch of the root above the certificate.
+    public var rootEpoch: UInt32 = 0
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "key", &key)
+        try coder.bytes(2, "serial", &serial)
+        try coder.bytes(3, "ticket", &ticket)
+        try coder.uint32(4, "ticket_epoch", &ticketEpoch)
+        try coder.uint32(5, "root_epoch", &rootEpoch)
         try coder.unknown(&unknown)
     }
 }

@@ -1,7 +1,9 @@
 /// The bounds of the store, each with its reason. The name and value bounds are Docker Swarm's.
 package enum StoreLimits {
     /// The level that this member understands: entries with a higher `min_level` are not applied.
-    package static let level: UInt32 = 1
+    ///
+    /// Level 2 renews certificates and turns keys; a member of level 1 would apply such entries differently.
+    package static let level: UInt32 = 2
     /// Bytes of a secret's or config's name.
     package static let nameBytes = 64
     /// Bytes of a service's name: a DNS label.
@@ -13,6 +15,15 @@ package enum StoreLimits {
     package static let workers = 16_384
     /// Manager rows: `status` and the answer to each heartbeat list them all.
     package static let managers = 64
+    /// Roots that the cluster remembers: they all fit in a handshake message.
+    package static let roots = 16
+    /// Cluster keys that are named at once: they all fit in one sealed message.
+    package static let keys = 512
+    /// Limited tokens that are still valid; and tokens that have ended, kept so that their holders are told why.
+    package static let limitedTokens = 256
+    package static let endedTokens = 64
+    /// The life of a node's certificate.
+    package static let certificateSeconds: ClosedRange<UInt64> = 3600...366 * 86_400
     /// A node's new claims in one event: thousands of events are remembered.
     package static let claimsBytes = 512
     /// A node's address: a node name and a port.

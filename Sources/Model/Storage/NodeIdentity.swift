@@ -17,6 +17,7 @@ public struct NodeIdentity: Message {
     public var rootKey = Bytes()
     public var certificate = Bytes()
     public var issuer = Bytes()
+    /// Set only by earlier versions, whose managers each kept an issuing key.
     public var ownIssuer = Bytes()
     public var managers: [ManagerAddress] = []
     public var address = ""
@@ -28,6 +29,10 @@ public struct NodeIdentity: Message {
     public var hasLog = false
     /// CRC32C of the encoding without this field, or 1 for 0; version 1 had none.
     public var sum: UInt32 = 0
+    /// The roots that this node trusts, oldest first; empty: `rootKey` is the first root.
+    public var roots: [RootTransition] = []
+    /// Whether `address` was one of this host's own when it was chosen, so that its loss means a move.
+    public var ownsAddress = false
     public var unknown = UnknownFields()
 
     /// The format that this version writes; a greater one is refused.
@@ -55,6 +60,8 @@ public struct NodeIdentity: Message {
         try coder.uint64(15, "managers_known_at", &managersKnownAt)
         try coder.bool(16, "has_log", &hasLog)
         try coder.fixed32(17, "sum", &sum)
+        try coder.messages(18, "roots", &roots)
+        try coder.bool(19, "owns_address", &ownsAddress)
         try coder.unknown(&unknown)
     }
 }

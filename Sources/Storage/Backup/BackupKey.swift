@@ -1,21 +1,21 @@
 import Bytes
 import Model
 import Primitives
+import Sealing
 
 /// The text form of backup keys: `CNCLB-1-p-…` is public, `CNCLB-1-s-…` opens backups. `proto/README.md`, "Backup".
 package enum BackupKey {
-    private static let headBytes = 10
-    package static let textBytes = 68
+    package static let textBytes = KeyText.textBytes
 
     package static func text(of key: PublicKey) -> String {
         unsafe key.withUnsafeBytes { key in
-            unsafe encodeKeyText(key, "CNCLB-1-p-").borrow { unsafe String(decoding: $0, as: UTF8.self) }
+            unsafe KeyText.encode(key, "CNCLB-1-p-").borrow { unsafe String(decoding: $0, as: UTF8.self) }
         }
     }
 
     /// The private half's text, which is as secret as the key.
     package static func text(of key: AgreementKey) -> SecretBytes {
-        unsafe key.secret.borrow { unsafe encodeKeyText($0, "CNCLB-1-s-") }
+        unsafe key.secret.borrow { unsafe KeyText.encode($0, "CNCLB-1-s-") }
     }
 
     /// The public key that `text` spells.
@@ -45,56 +45,12 @@ package enum BackupKey {
         return AgreementKey(secret: key)
     }
 
-    private static func encodeKeyText(_ key: UnsafeRawBufferPointer, _ head: String) -> SecretBytes {
-        let content = unsafe SecretBytes(count: 36) { content in
-            unsafe content.copyMemory(from: key)
-            unsafe checksum(key).withUnsafeBytes { check in
-                unsafe UnsafeMutableRawBufferPointer(rebasing: content[32...]).copyMemory(from: check)
-            }
-        }
-        return unsafe SecretBytes(count: textBytes) { text in
-            unsafe text.copyBytes(from: Array(head.utf8))
-            unsafe content.borrow {
-                unsafe Base32.encode($0, into: UnsafeMutableRawBufferPointer(rebasing: text[headBytes...]))
-            }
-        }
-    }
-
     private static func decodeKeyText(
         _ text: UnsafeRawBufferPointer, _ head: String, _ otherwise: String
     ) throws(BackupError) -> SecretBytes {
-        var range = 0..<text.count
-        while let first = range.first, unsafe text[first] <= 0x20 { range.removeFirst() }
-        while let last = range.last, unsafe text[last] <= 0x20 { range.removeLast() }
-        let text = unsafe UnsafeRawBufferPointer(rebasing: text[range])
-        guard unsafe String(decoding: text.prefix(headBytes), as: UTF8.self).uppercased() == head else {
-            throw .key(otherwise)
+        do throws(KeyText.Mistake) { return try unsafe KeyText.decode(text, head, otherwise) } catch {
+            throw .key(error.why)
         }
-        guard text.count == textBytes else {
-            throw .key("a key has \(textBytes) characters, this one \(text.count)")
-        }
-        let content: SecretBytes
-        do throws(PrimitivesError) {
-            content = try unsafe SecretBytes(count: 36) {
-                (output: UnsafeMutableRawBufferPointer) throws(PrimitivesError) in
-                try unsafe Base32.decode(UnsafeRawBufferPointer(rebasing: text[headBytes...]), into: output)
-            }
-        } catch {
-            throw .key("the key contains an invalid character")
-        }
-        let key: SecretBytes? = unsafe content.borrow { content in
-            let key = unsafe UnsafeRawBufferPointer(rebasing: content[..<32])
-            let isRight = unsafe checksum(key).withUnsafeBytes {
-                unsafe ConstantTime.equal($0, UnsafeRawBufferPointer(rebasing: content[32...]))
-            }
-            return isRight ? unsafe SecretBytes(copying: key) : nil
-        }
-        guard let key else { throw .key("the key is mistyped: its checksum does not match") }
-        return key
-    }
-
-    private static func checksum(_ key: UnsafeRawBufferPointer) -> Bytes {
-        unsafe BLAKE2b.digest(key, personal: "cnclb-check").bytes.slice(0..<4)
     }
 }
 

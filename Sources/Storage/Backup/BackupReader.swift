@@ -66,7 +66,7 @@ package final class BackupReader: @unchecked Sendable {
         do throws(StoreError) { store = try loader.finishLoading() } catch { throw .content(error) }
         loader = StoreLoader()
         guard let cluster = store.cluster, cluster.id == head.clusterID, store.index == head.index,
-            cluster.keyringCommitment == keys.commitment.bytes, store.canBeginAnew
+            keys.belong(to: cluster), store.canBeginAnew
         else { throw .damaged }
         return Backup(head: head, keys: keys, store: store)
     }

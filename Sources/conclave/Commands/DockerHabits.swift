@@ -85,17 +85,24 @@ enum DockerHabits {
         (["init", "join"], "use conclave swarm init or conclave swarm join"),
     ])
 
-    static let swarm = table([
-        (["update", "ca"], "the cluster's settings and certificates can't be changed yet; conclave status shows them"),
-        (["unlock", "unlock-key"], "managers are never locked, so there is nothing to unlock"),
-        (["status", "info"], "use conclave status"),
+    static let swarm = table([(["status", "info"], "use conclave status")])
+
+    static let node = table([(["drain"], "use conclave node update --availability drain NODE")])
+
+    /// The options of `swarm ca` that bring a root from outside.
+    static let rootFlags = table([
+        (["external-ca"], "the managers sign all certificates, which are not X.509"),
+        (["ca-cert", "ca-key"], "the cluster creates its own root key; use conclave swarm ca --rotate"),
     ])
 
-    static let node = table([
-        (["promote"], "a node keeps the role it joined with; to add a manager: conclave swarm join-token manager"),
-        (["demote"], "a node keeps the role it joined with; to add a worker: conclave swarm join-token worker"),
-        (["drain"], "use conclave node update --availability drain NODE"),
-    ])
+    /// The options of `swarm init` and `swarm update` that have no setting here.
+    static let settingFlags = rootFlags.merging(
+        table([
+            (["dispatcher-heartbeat"], "a worker's heartbeats follow from its lease, which the leader sets"),
+            (["snapshot-interval"], "each manager decides by itself when to take a snapshot"),
+            (["max-snapshots"], "old snapshots would hold removed secrets; use conclave backup create"),
+        ])
+    ) { first, _ in first }
 
     static let secret = table([
         (["get", "read", "show", "cat"], "values are never shown; a task reads its secrets in /run/secrets"),

@@ -7,13 +7,17 @@ import Wire
 /// `conclave node`.
 enum NodeCommands {
     static let group: Verb = Verb(
-        "node", "Manage the nodes of the cluster", commands: [inspect, list, tasks, remove, update],
+        "node", "Manage the nodes of the cluster",
+        commands: [
+            RoleCommands.approve, RoleCommands.demote, inspect, list, RoleCommands.promote, tasks, remove, update,
+        ],
         refusedCommands: DockerHabits.node)
 
     private static let list: Verb = Verb(
         "ls", aliases: ["list"], "List nodes",
         discussion: """
-            List nodes. A * marks the node that you are talking to.
+            List nodes. A * marks the node that you are talking to. A node that is Pending waits for "conclave node \
+            approve". A problem with a node's certificate or clock is printed as a warning.
 
             MEMORY shows how well a node protects secrets from being swapped to disk: secure (they are never swapped \
             out), weak (they could be, but the node has no swap) or insecure.
@@ -49,10 +53,12 @@ enum NodeCommands {
                     "Claims": .string(node.unacceptedClaims.joined(separator: ",")),
                     "Labels": .string(Showing.line(node.spec?.labels.pairs ?? [])),
                     "Protection": .string(node.description?.protection.dockerWord ?? ""),
-                    "CertificateEnd": node.certificateEnd.dockerJSON,
+                    "CertificateEnd": node.certificateEnd.dockerJSON, "TLSStatus": .string(shown.certificateWord),
+                    "Problem": .string(shown.problem),
                 ], meta: node.meta, cells: ["ID": id + (isAsked ? " *" : "  ")])
         }
         try listing.showListing(session)
+        for warning in problemWarnings(answer.nodes) { session.printWarning(warning) }
         return 0
     }
 
@@ -97,18 +103,21 @@ enum NodeCommands {
     }
 
     private static let update: Verb = Verb(
-        "update", "Change a node's availability or labels",
+        "update", "Change a node's availability, role or labels",
+        discussion: """
+            Change a node's availability, role or labels. --role does what "conclave node promote" and "conclave node \
+            demote" do.
+            """,
         examples: [Example("conclave node update --availability drain host1", "Move the node's tasks to other nodes")],
         flags: [
             .text(
                 "availability", nil, "string", "Whether the node takes tasks: \"active\", \"pause\" or \"drain\""
             ).offering([.availabilities]),
-            .text("role", nil, "string", "The node's role, \"worker\" or \"manager\"; it can't be changed yet")
-                .offering([.roles]),
+            .text("role", nil, "string", "The node's role, \"worker\" or \"manager\"").offering([.roles]),
             .list("label-add", nil, "list", "Add or change a label, as key=value"),
             .list("label-rm", nil, "list", "Remove a label by its key"),
             .truth("accept-claims", nil, "Accept the platform and engine labels that the node now reports"),
-            Flags.revision,
+            Flags.revision, RoleCommands.detach,
         ],
         arguments: [Argument("NODE", offering: [.nodes])]
     ) { session throws(Failure) in
@@ -131,7 +140,9 @@ enum NodeCommands {
         {
             throw Failure(.invalid, "there is nothing to change", try: "conclave node update --help")
         }
+        let promoted = change.role == .manager ? try findNode(reference, session).node : nil
         _ = try session.askDaemon(.changeNode(change))
+        if let promoted, promoted.role != .manager { _ = try RoleCommands.awaitPromotion(of: promoted, session) }
         session.print(reference)
         return 0
     }
@@ -167,6 +178,14 @@ enum NodeCommands {
 
     // MARK: - Showing
 
+    /// One warning for each of the first ten nodes with a problem, and one that counts the others.
+    static func problemWarnings(_ nodes: [ShownNode]) -> [String] {
+        let all = nodes.filter { !$0.problem.isEmpty }.map { "\($0.node?.name ?? ""): \($0.problem)" }
+        let more = all.count - 10
+        guard more > 0 else { return all }
+        return all.prefix(10) + [more == 1 ? "1 more node has a problem" : "\(more) more nodes have problems"]
+    }
+
     private static func pretty(_ object: JSON) -> String {
         let description = object["Description"] ?? .null
         var lines = [
@@ -192,6 +211,12 @@ enum NodeCommands {
             ("Engine version", description["Engine"]?["EngineVersion"]?.string ?? ""),
             ("Certificate expires", object["CertificateEnd"]?.string ?? ""),
         ]
+        for (heading, field) in [
+            ("Membership", "Membership"), ("Problem", "Problem"), ("Unlocked by peers", "UnlockedAt"),
+            ("Promotion refused", "RefusedPromotion"),
+        ] {
+            if let text = object[field]?.string { lines.append((heading, text)) }
+        }
         lines += (object["Claims"]?.array ?? []).map { ("Claims", $0.string ?? "") }
         return Showing.block(lines) + Showing.pretty(labels: object["Spec"]?["Labels"])
     }

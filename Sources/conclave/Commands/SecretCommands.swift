@@ -154,12 +154,19 @@ enum SecretCommands {
 
             A secret can't be removed while a service uses it. If only the tasks of removed services still use the \
             secret, the command waits for those tasks to end, for at most --timeout.
+
+            Each manager then replaces its log key, so that nothing on its disk opens the value. The command waits up to \
+            5 seconds for that, and names the managers that have not done it yet.
             """,
+        examples: [Example("conclave secret rm db-password", "Remove a secret with all its versions")],
+        flags: [.truth("detach", "d", "Do not wait until the managers have erased the values from their disks")],
         arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
         let limit = try session.removalLimit()
+        var removed = Index.zero
+        defer { session.awaitPurge(through: removed) }
         return session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
-            try session.removeWhenUnused(.deleteSecret(.named(reference)), until: limit)
+            removed = max(removed, try session.removeWhenUnused(.deleteSecret(.named(reference)), until: limit))
             session.print(reference)
         }
     }

@@ -1,3 +1,4 @@
+import CommandLine
 import Glibc
 import Model
 
@@ -9,10 +10,12 @@ extension Session {
 
     /// Requests a removal. If only tasks of removed services still use the secret or config, waits for them to end.
     ///
+    /// - Returns: the entry that removed the object.
     /// - Throws: the daemon's refusal: at once when a service that exists uses the object, else at `limit`.
-    func removeWhenUnused(_ operation: Operation, until limit: ContinuousClock.Instant) throws(Failure) {
+    @discardableResult
+    func removeWhenUnused(_ operation: Operation, until limit: ContinuousClock.Instant) throws(Failure) -> Index {
         do throws(Failure) {
-            _ = try askDaemon(operation)
+            return try askDaemon(operation).index
         } catch {
             guard error.code == .conflict else { throw error }
             var isTold = false
@@ -23,8 +26,25 @@ extension Session {
                 isTold = true
                 usleep(100_000)
             }
-            _ = try askDaemon(operation)
+            return try askDaemon(operation).index
         }
+    }
+
+    /// Waits briefly until no manager's disk opens the secrets that were removed, and names the managers whose disks do.
+    ///
+    /// - Parameter index: the entry of the last removal; zero: no secret was removed.
+    func awaitPurge(through index: Index) {
+        guard index != .zero, !parsed.has("detach") else { return }
+        printWarning(Self.purgeWarning(behind: awaitMembers { $0.purged < index }))
+    }
+
+    /// - Parameter members: those that have not purged their disks; `nil`: not known.
+    /// - Returns: empty if there is nothing to warn about.
+    static func purgeWarning(behind members: [MemberStatus]?) -> String {
+        guard members?.isEmpty != true else { return "" }
+        let disks = members.map { "can still be opened from the disks of \($0.names)" }
+        return "what was removed \(disks ?? "may still be on the managers' disks"); "
+            + "each erases it by itself as soon as it can; conclave status shows it"
     }
 
     /// The names of the services that use the object that `operation` removes.

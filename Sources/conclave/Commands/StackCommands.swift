@@ -126,9 +126,11 @@ enum StackCommands {
         arguments: [Argument("STACK", .several, offering: [.stacks])]
     ) { session throws(Failure) in
         var code: Int32 = 0
+        var secretRemoved = Index.zero
+        defer { session.awaitPurge(through: secretRemoved) }
         for stack in session.parsed.arguments { try checkStackName(stack) }
         for stack in session.parsed.arguments {
-            let ended = try removeStack(stack, session)
+            let ended = try removeStack(stack, &secretRemoved, session)
             if code == 0 { code = ended }
         }
         return code
@@ -136,8 +138,11 @@ enum StackCommands {
 
     /// Removes a stack's objects. An object that can't be removed does not stop the removal of the others.
     ///
+    /// - Parameter secretRemoved: raised to the last entry that removed a secret.
     /// - Returns: the exit code; failures have already been reported.
-    private static func removeStack(_ stack: String, _ session: Session) throws(Failure) -> Int32 {
+    private static func removeStack(
+        _ stack: String, _ secretRemoved: inout Index, _ session: Session
+    ) throws(Failure) -> Int32 {
         var list = ListObjects()
         list.filters = [namespaceFilter(stack)]
         guard case .secrets(let secrets)? = try session.askDaemon(.listSecrets(list)).result,
@@ -158,7 +163,10 @@ enum StackCommands {
         }
         if objects.isEmpty { session.printNote("Nothing found in stack: \(stack.printable)") }
         let limit = session.parsed.has("detach") ? .now : try session.removalLimit()
-        return session.tryEach(objects) { (object) throws(Failure) in try object.remove(until: limit, session) }
+        return session.tryEach(objects) { (object) throws(Failure) in
+            let index = try object.remove(until: limit, session)
+            if case .deleteSecret = object.operation { secretRemoved = max(secretRemoved, index) }
+        }
     }
 
     /// An object of a stack that is being removed.
@@ -168,13 +176,16 @@ enum StackCommands {
         let operation: Operation
 
         /// Removes the object, waiting until its last task has ended, or until `limit`.
-        func remove(until limit: ContinuousClock.Instant, _ session: Session) throws(Failure) {
+        ///
+        /// - Returns: the entry that removed the object; zero: it stays.
+        func remove(until limit: ContinuousClock.Instant, _ session: Session) throws(Failure) -> Index {
             session.printNote("Removing \(kind) \(name)")
             do throws(Failure) {
-                try session.removeWhenUnused(operation, until: limit)
+                return try session.removeWhenUnused(operation, until: limit)
             } catch {
                 guard error.code == .conflict, session.parsed.has("detach") else { throw error }
                 session.printNote("\(kind) \(name) is in use and stays: \(error.message)")
+                return .zero
             }
         }
     }

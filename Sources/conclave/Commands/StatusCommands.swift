@@ -13,8 +13,12 @@ enum StatusCommands {
         "status", aliases: ["info"], "Show the state of this node and its cluster",
         discussion: """
             Show the state of this node and its cluster: the managers, how many managers may still fail, how far each \
-            manager lags behind the leader, and when this node's certificate expires.
+            manager lags behind the leader, and when this node's certificate expires. Without a leader it shows where each \
+            manager was last seen, and what that manager needs.
+
+            The exit code is 6 if this manager has no leader, except with --local, and 7 if it is locked.
             """,
+        examples: [Example("conclave status --format '{{.Keys.Turning}}'", "Tell whether keys are being rotated")],
         flags: [
             Flags.inspectFormat, .truth("local", nil, "Show what this daemon knows, without asking the leader"),
         ]
@@ -31,7 +35,7 @@ enum StatusCommands {
             session.printText(text(answer, session))
         }
         if let note { session.reportFailure(note) }
-        return 0
+        return note?.code.exitCode ?? 0
     }
 
     static let version: Verb = Verb(
@@ -70,6 +74,13 @@ enum StatusCommands {
     /// The cluster's status from the leader; failing that, this daemon's own status and the reason.
     private static func fetchStatus(_ session: Session) throws(Failure) -> (ClusterStatus, Failure?) {
         let own = try fetchLocalStatus(session)
+        if own.locked {
+            let message = """
+                Swarm is encrypted and needs to be unlocked before it can be used. Please use "conclave swarm unlock" to \
+                unlock it.
+                """
+            return (own, Failure(.locked, message))
+        }
         guard own.role == .manager, !session.parsed.has("local") else { return (own, nil) }
         // Without a leader the request would only time out.
         if own.leader == .none {
@@ -91,7 +102,7 @@ enum StatusCommands {
         }
     }
 
-    private static func fetchLocalStatus(_ session: Session) throws(Failure) -> ClusterStatus {
+    static func fetchLocalStatus(_ session: Session) throws(Failure) -> ClusterStatus {
         let request = GetStatus { $0.local = true }
         guard case .status(let status)? = try session.askDaemon(.getStatus(request)).result else { throw .unexpected }
         return status
@@ -108,15 +119,21 @@ enum StatusCommands {
         return parts.joined(separator: ", ")
     }
 
-    private static func text(_ status: ClusterStatus, _ session: Session) -> String {
+    static func text(_ status: ClusterStatus, _ session: Session) -> String {
         var head = [("Node", status.name + (status.nodeID == .none ? "" : " (\(status.nodeID.short))"))]
+        let warnings = status.warnings.map { ("Warning", $0) }
+        guard !status.locked else {
+            if !status.state.isEmpty { head.append(("State", status.state)) }
+            return Showing.block(head + [("Lock", "locked")] + warnings + [("Version", status.version)])
+        }
         guard status.role != .unspecified else {
             let state = status.state.isEmpty ? "not part of a swarm" : status.state
-            return Showing.block(head + [("Cluster", "this node is \(state)"), ("Version", status.version)])
+            return Showing.block(
+                head + [("Cluster", "this node is \(state)")] + warnings + [("Version", status.version)])
         }
         head += [("Role", status.roleWord), ("Address", status.address)]
         if !status.state.isEmpty { head.append(("State", status.state)) }
-        head += status.careful.map { ("Careful", $0) }
+        head += status.careful.map { ("Careful", $0) } + warnings
         head.append(("Version", status.version))
         if status.certificateEnd != .zero {
             head.append(("Certificate expires", certificateExpiryText(status, session)))
@@ -140,27 +157,62 @@ enum StatusCommands {
         ]
         head += diskProblems(status)
         // Only the leader has these counts: without a leader, a manager may not even have applied its own log.
-        guard !status.members.isEmpty else { return Showing.block(head) }
+        guard let keys = status.keys else { return Showing.block(head) + leaderlessTable(status) }
         head += [
             ("Nodes", "\(status.nodesReady) of \(status.nodes) ready"),
             ("Services", "\(status.services), \(status.tasksRunning) tasks running"),
             ("Secrets", "\(status.secrets)"), ("Last backup", backups(status.backups, session.ago)),
+            ("Lock", lockText(keys)), ("Keys", keysText(keys)),
         ]
         var table = Table(["MEMBER", "NAME", "ADDRESS", "STATUS", "LAG"])
         for member in status.members {
             table.append([
-                "\(member.member)", member.name, member.address, state(member),
+                "\(member.member)", member.name, member.address, state(member, purge: keys.purge),
                 member.reachable || member.leader ? "\(status.lag(of: member))" : "",
             ])
         }
         return Showing.block(head) + "\n" + table.text
     }
 
-    private static func state(_ member: MemberStatus) -> String {
+    /// The members as this manager last saw them; empty if it has a leader.
+    private static func leaderlessTable(_ status: ClusterStatus) -> String {
+        guard status.leader == .none, !status.members.isEmpty else { return "" }
+        var table = Table(["NAME", "LAST SEEN AT", "STATUS", "NEEDS"])
+        for member in status.members {
+            let state = member.nodeID == status.nodeID ? "This node" : member.reachable ? "Reachable" : "Unreachable"
+            table.append([member.name, member.address, state, member.need])
+        }
+        return "\n" + table.text
+    }
+
+    /// `off`, or `autolock, peers unlock, passphrase`.
+    static func lockText(_ keys: KeyStatus) -> String {
+        guard keys.autolock else { return "off" }
+        return "autolock" + (keys.peerUnlock ? ", peers unlock" : "") + (keys.passphrase ? ", passphrase" : "")
+    }
+
+    /// The epochs in use, and what each old key waits for.
+    static func keysText(_ keys: KeyStatus) -> String {
+        var parts = ["root \(keys.rootEpoch), payload \(keys.payloadEpoch), link \(keys.linkEpoch)"]
+        if keys.turning { parts.append("turning") }
+        for key in keys.oldKeys {
+            let name = "old \(key.kind.word) key \(key.epoch)"
+            switch key.kind {
+            case .link where !keys.behind.isEmpty: parts.append("\(name) waits for \(keys.namesBehind)")
+            case .payload: parts.append("\(name) waits until no value needs it")
+            default: parts.append("\(name) is being retired")
+            }
+        }
+        if keys.nodesOnRoot < keys.nodes { parts.append("the new root waits for \(keys.namesBehind)") }
+        return parts.joined(separator: "; ")
+    }
+
+    private static func state(_ member: MemberStatus, purge: Index) -> String {
         var words = [member.leader ? "Leader" : member.reachable ? "Reachable" : "Unreachable"]
         if !member.voter { words.append("learner") }
         if member.recovering { words.append("recovering") }
         if member.full { words.append("disk full") }
+        if member.purged < purge { words.append("not purged") }
         return words.joined(separator: ", ")
     }
 
@@ -180,7 +232,7 @@ enum StatusCommands {
 
     private static func survival(_ status: ClusterStatus) -> String {
         let voters = status.members.filter(\.voter)
-        if voters.isEmpty {
+        if status.keys == nil {
             return status.leader == .none ? "unknown while there is no leader" : "known only to the leader"
         }
         let count = status.survivableFailures

@@ -2,13 +2,17 @@ import Bytes
 import CommandLine
 import Glibc
 import Model
+import Text
 import Wire
 
 /// `conclave swarm`.
 enum SwarmCommands {
     static let group: Verb = Verb(
-        "swarm", "Create, join or leave a cluster", commands: [initialise, join, token, leave],
-        refusedCommands: DockerHabits.swarm)
+        "swarm", "Create, join, change or leave a cluster",
+        commands: [
+            KeyCommands.root, initialise, join, token, leave, KeyCommands.rotate, LockCommands.unlock,
+            LockCommands.unlockKey, update,
+        ], refusedCommands: DockerHabits.swarm)
 
     private static let advertise = Flag.text(
         "advertise-addr", nil, "string",
@@ -30,14 +34,21 @@ enum SwarmCommands {
 
             Without --advertise-addr the node advertises this host's IP address; of several, the one on the default route. \
             The command prints the line that joins a worker. The token in that line is a secret.
+
+            With --autolock a manager that restarts must be unlocked: by the other managers, or with the unlock key \
+            that this command prints.
             """,
-        flags: placeFlags,
-        refused: ["force-new-cluster": "stop conclaved, then run conclaved recover --force-new-cluster"]
+        examples: [Example("conclave swarm init --autolock", "Keep no key on a manager's disk in the clear")],
+        flags: placeFlags + ClusterSettings.flags,
+        refused: DockerHabits.settingFlags.merging([
+            "force-new-cluster": "stop conclaved, then run conclaved recover --force-new-cluster"
+        ]) { first, _ in first }
     ) { session throws(Failure) in
         var request = InitCluster()
         request.advertise = session.parsed.text("advertise-addr") ?? ""
         request.availability = try NodeCommands.availability(session.parsed.text("availability"))
         request.name = session.parsed.text("name") ?? ""
+        request.settings = try ClusterSettings.change(session, isNewCluster: true)
         let joined = try joinedNode(try session.askDaemon(.initCluster(request)), session)
         session.print("Swarm initialized: current node (\(joined.nodeID)) is now a manager.\n")
         if let token = joined.workerToken {
@@ -50,6 +61,42 @@ enum SwarmCommands {
             To add a manager to this swarm, run 'conclave swarm join-token manager' and
             follow the instructions.
             """)
+        if let key = joined.unlockKey {
+            session.print("")
+            LockCommands.printUnlockBlock(key, session)
+        }
+        return 0
+    }
+
+    private static let update: Verb = Verb(
+        "update", "Change the cluster's settings",
+        discussion: """
+            Change the cluster's settings; those that no option names stay as they are.
+
+            When autolock is turned on, the command prints the unlock key. A passphrase unlocks managers too, and is \
+            never stored. A new life of certificates applies to those that are issued from now on.
+            """,
+        examples: [
+            Example("conclave swarm update --autolock=true", "Lock the managers' keys on disk"),
+            Example("conclave swarm update --cert-expiry 24h", "Issue certificates for one day"),
+        ],
+        flags: ClusterSettings.flags + [.truth("remove-passphrase", nil, "Let no passphrase unlock managers")],
+        refused: DockerHabits.settingFlags
+    ) { session throws(Failure) in
+        guard let change = try ClusterSettings.change(session, isNewCluster: false) else {
+            throw Failure(.invalid, "there is nothing to change", try: "conclave swarm update --help")
+        }
+        // A script that repeats its settings must not print the key into its log each time.
+        let isLocking = change.autolock == true ? try session.leaderStatus().keys?.autolock != true : false
+        _ = try session.askDaemon(.changeCluster(change))
+        session.print("Swarm updated.")
+        if isLocking {
+            try LockCommands.showUnlockKey(session, isNew: true)
+        } else if change.autolock != nil || change.peerUnlock != nil || change.passphrase != nil
+            || change.removePassphrase
+        {
+            LockCommands.awaitLock(session)
+        }
         return 0
     }
 
@@ -58,7 +105,8 @@ enum SwarmCommands {
         discussion: """
             Join a cluster as a worker or a manager.
 
-            The token decides the role. The command returns once the node has heard from the leader.
+            The token decides the role. The command returns once the node has heard from the leader, or at once if the \
+            node must wait for approval.
 
             Every process of this host can read a token on the command line; "--token -" reads the token from standard \
             input instead.
@@ -82,28 +130,46 @@ enum SwarmCommands {
         Output.leaveOnInterrupt(
             saying: "\nThe daemon keeps trying to join until --timeout is over; see \"conclave status\".\n")
         let joined = try joinedNode(try session.askDaemon(.joinCluster(request)), session)
+        guard !joined.pending else {
+            session.print(
+                """
+                This node waits for approval. To admit it, run the following command on a manager:
+
+                    conclave node approve \(joined.nodeID)
+
+                The daemon keeps asking for up to a day; 'conclave swarm leave' cancels that.
+                """)
+            return 0
+        }
         session.print("This node joined a swarm as a \(joined.role == .manager ? "manager" : "worker").")
         return 0
     }
 
     private static let token: Verb = Verb(
         "join-token", "Show or change a join token",
-        discussion: "Show the command and token with which a host joins as a worker or as a manager.",
+        discussion: """
+            Show the command and token with which a host joins as a worker or as a manager.
+
+            Each role has one standing token. With --expires, --uses or --approve the command creates a limited token \
+            beside it, which is shown only this once. --rotate replaces the standing token, and ends the role's limited \
+            tokens too.
+            """,
+        examples: [
+            Example("conclave swarm join-token --expires 1h --uses 1 worker", "Let one host join within an hour")
+        ],
         flags: [
             .truth("quiet", "q", "Show the token only"),
-            .truth("rotate", nil, "Create a new token first; the old token stops working"),
+            .truth("rotate", nil, "Create a new token first; the role's other tokens stop working"),
+            .text("expires", nil, "duration", "Create a token that stops working after this time"),
+            .number("uses", nil, "Create a token that admits this many nodes"),
+            .truth("approve", nil, "Create a token whose nodes wait for \"conclave node approve\""),
         ],
         arguments: [Argument("worker|manager", offering: [.roles])]
     ) { session throws(Failure) in
-        var request = GetJoinToken()
-        request.rotate = session.parsed.has("rotate")
+        let request = try tokenRequest(session)
         let role = session.parsed.arguments[0]
-        switch role {
-        case "worker": request.role = .worker
-        case "manager": request.role = .manager
-        default: throw Failure(.invalid, "unknown role \(role)", try: "worker or manager")
-        }
         guard case .token(let shown)? = try session.askDaemon(.getJoinToken(request)).result else { throw .unexpected }
+        if request.isLimited { session.printNote(limits(of: request)) }
         if session.parsed.has("quiet") {
             session.printToken(shown)
             session.print("")
@@ -125,6 +191,47 @@ enum SwarmCommands {
         return 0
     }
 
+    /// The request that the options of `join-token` describe.
+    static func tokenRequest(_ session: Session) throws(Failure) -> GetJoinToken {
+        var request = GetJoinToken()
+        switch session.parsed.arguments[0] {
+        case "worker": request.role = .worker
+        case "manager": request.role = .manager
+        case let role: throw Failure(.invalid, "unknown role \(role)", try: "worker or manager")
+        }
+        if let life = try session.milliseconds("expires") {
+            guard life > 0 else {
+                throw session.invalid(session.parsed.text("expires") ?? "", "expires", "the token would never work")
+            }
+            request.expiresMilliseconds = life
+        }
+        if let uses = session.parsed.number("uses") {
+            guard uses > 0, uses <= UInt32.max else {
+                throw session.invalid("\(uses)", "uses", "give a number from 1 to \(UInt32.max)")
+            }
+            request.uses = UInt32(uses)
+        }
+        (request.approve, request.rotate) = (session.parsed.has("approve"), session.parsed.has("rotate"))
+        guard !request.rotate || !request.isLimited else {
+            throw Failure(
+                .invalid, "--rotate can't be used with --expires, --uses or --approve",
+                try: "--rotate first, then create the limited token")
+        }
+        return request
+    }
+
+    /// The sentence that states a limited token's limits.
+    static func limits(of request: GetJoinToken) -> String {
+        var parts: [String] = []
+        if request.expiresMilliseconds > 0 {
+            let nanoseconds = Int64(min(request.expiresMilliseconds, UInt64(Int64.max / 1_000_000))) * 1_000_000
+            parts.append("it expires in \(Moments.duration(nanoseconds))")
+        }
+        if request.uses > 0 { parts.append("it admits \(request.uses) node\(request.uses == 1 ? "" : "s")") }
+        if request.approve { parts.append("each node waits for \"conclave node approve\"") }
+        return "This token is shown only once; \(parts.joined(separator: "; "))."
+    }
+
     /// The joined node in a reply; prints the daemon's warning about its address, if any.
     static func joinedNode(_ reply: Reply, _ session: Session) throws(Failure) -> Joined {
         guard case .joined(let joined)? = reply.result else { throw .unexpected }
@@ -137,15 +244,7 @@ enum SwarmCommands {
             let bytes = Array(text.utf8)
             return SecretBox(unsafe SecretBytes(count: bytes.count) { unsafe $0.copyBytes(from: bytes) })
         }
-        let read = try ValueInput.secret("-", asking: "Token: ")
-        // The newline that `echo` adds is not part of the token.
-        let count = unsafe read.borrow { bytes in
-            unsafe bytes.count
-                - (bytes.reversed().prefix { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }.count)
-        }
-        guard count > 0 else { throw Failure(.invalid, "error reading from STDIN: data is empty") }
-        return SecretBox(
-            unsafe read.borrow { unsafe SecretBytes(copying: UnsafeRawBufferPointer(rebasing: $0[..<count])) })
+        return try ValueInput.line(asking: "Token: ")
     }
 }
 

@@ -60,7 +60,12 @@ final class BackupInput {
     }
 
     /// A passphrase from its file, without the newline, or from a prompt; a new passphrase is prompted for twice.
-    static func passphrase(_ path: String?, isNew: Bool) throws(Failure) -> SecretBox {
+    ///
+    /// - Parameter advice: what to try if there is no terminal for the prompt.
+    static func passphrase(
+        _ path: String?, isNew: Bool,
+        withoutTerminal advice: String = "--passphrase-file, or a key: conclave backup create --to, and --key to open"
+    ) throws(Failure) -> SecretBox {
         if let path {
             let read = try readSecretFile(path)
             let count = unsafe read.borrow { bytes in
@@ -76,14 +81,14 @@ final class BackupInput {
             return SecretBox(
                 unsafe read.borrow { unsafe SecretBytes(copying: UnsafeRawBufferPointer(rebasing: $0[..<count])) })
         }
-        let first = try promptForPassphrase("Passphrase: ")
-        if isNew, try promptForPassphrase("Once more: ") != first {
+        let first = try promptForPassphrase("Passphrase: ", advice)
+        if isNew, try promptForPassphrase("Once more: ", advice) != first {
             throw Failure(.invalid, "the two passphrases differ", try: "again")
         }
         return first
     }
 
-    private static func promptForPassphrase(_ question: String) throws(Failure) -> SecretBox {
+    private static func promptForPassphrase(_ question: String, _ advice: String) throws(Failure) -> SecretBox {
         do throws(SystemError) {
             if let typed = try SecretInput.ask(question) { return SecretBox(typed) }
         } catch {
@@ -91,8 +96,7 @@ final class BackupInput {
                 throw Failure(.invalid, "a passphrase must be a single line", why: error.detail)
             }
             throw Failure(
-                .invalid, "there is no terminal to prompt for a passphrase", why: error.detail,
-                try: "--passphrase-file, or a key: conclave backup create --to, and --key to open")
+                .invalid, "there is no terminal to prompt for a passphrase", why: error.detail, try: advice)
         }
         throw Failure(.invalid, "a passphrase is needed")
     }

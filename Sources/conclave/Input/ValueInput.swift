@@ -49,6 +49,18 @@ enum ValueInput {
         throw empty(path)
     }
 
+    /// A token, key or passphrase from standard input or a prompt, without the newline that `echo` adds.
+    static func line(asking question: String) throws(Failure) -> SecretBox {
+        let read = try secret("-", asking: question)
+        let count = unsafe read.borrow { bytes in
+            unsafe bytes.count
+                - (bytes.reversed().prefix { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }.count)
+        }
+        guard count > 0 else { throw empty("-") }
+        return SecretBox(
+            unsafe read.borrow { unsafe SecretBytes(copying: UnsafeRawBufferPointer(rebasing: $0[..<count])) })
+    }
+
     /// Whether standard input is a pipe with unread data.
     static var isPiped: Bool {
         var status = stat()

@@ -12,7 +12,7 @@ package enum AllMessages {
         MessageRegistry.messages + [
             Certificate.self, CertificateBody.self,
             EpochKey.self, ClusterKeyring.self, Keyring.self, SealedKeyring.self, SealedDelivery.self,
-            ValueEnvelope.self,
+            ValueEnvelope.self, KeySlot.self,
             MemberPosition.self, RaftMessage.self,
             LogEntry.self, LogMark.self, LogRecord.self,
             StoreHead.self, RequestBatch.self, RequestRecord.self, SavedStaged.self, StoreEnd.self,

@@ -1,0 +1,104 @@
+import CommandLine
+import DockerJSON
+import Model
+import Wire
+
+/// `conclave swarm ca` and `conclave swarm rotate-keys`.
+enum KeyCommands {
+    private static let detach = Flag.truth("detach", "d", "Do not wait until the rotation is complete")
+    private static let quiet = Flag.truth("quiet", "q", "Show no progress")
+
+    static let root: Verb = Verb(
+        "ca", "Show or rotate the cluster's root key",
+        discussion: """
+            Show the public half of the cluster's root key, or rotate that key.
+
+            After --rotate every node gets a certificate under the new root, while its tasks keep running. The command \
+            waits for that, for at most --timeout; a node that is away gets its certificate when it returns. All join \
+            tokens change with the root.
+            """,
+        examples: [Example("conclave swarm ca --rotate", "Replace the root and every node's certificate")],
+        flags: [.truth("rotate", nil, "Create a new root key"), ClusterSettings.certificateExpiry, detach, quiet],
+        refused: DockerHabits.rootFlags
+    ) { session throws(Failure) in
+        var change = ChangeCluster()
+        change.certificateSeconds = try ClusterSettings.certificateSeconds(session)
+        guard session.parsed.has("rotate") || change.certificateSeconds == 0 else {
+            throw Failure(
+                .invalid, "`--cert-expiry` flag requires the `--rotate` flag to update the CA",
+                try: "conclave swarm update --cert-expiry, to keep the root")
+        }
+        var keys = try session.leaderStatus().keys ?? KeyStatus()
+        if session.parsed.has("rotate") {
+            change.rotate = [.root]
+            _ = try session.askDaemon(.changeCluster(change))
+            guard !session.parsed.has("detach") else {
+                session.printNote("The root is being rotated, and the join tokens change with it.")
+                return 0
+            }
+            keys = try awaitRotation(KeyProgress([.root], before: keys), session)
+            session.printNote("The join tokens have changed; \"conclave swarm join-token\" shows the new ones.")
+        }
+        session.print(keys.rootKeyText)
+        if !session.parsed.has("quiet") { session.printNote("root epoch \(keys.rootEpoch)") }
+        return 0
+    }
+
+    private static let rotatedKinds: [KeyKind] = [.payload, .link, .log, .unlock]
+
+    static let rotate: Verb = Verb(
+        "rotate-keys", "Replace the keys that protect secrets, links and disks",
+        discussion: """
+            Replace the keys that protect secrets, links and the managers' disks, while the cluster keeps running.
+
+            Without an option that names a key, all four are replaced; the unlock key only if autolock is on. The \
+            command waits, for at most --timeout, until every node that is in touch uses the new keys. A new unlock key \
+            is always printed. "conclave swarm ca --rotate" replaces the root key.
+            """,
+        examples: [
+            Example("conclave swarm rotate-keys", "Replace all keys"),
+            Example("conclave swarm rotate-keys --payload --log", "Replace the keys that protect stored secrets"),
+        ],
+        flags: [
+            .truth("payload", nil, "Replace the key that wraps the secrets' keys"),
+            .truth("link", nil, "Replace the key from which the nodes' link tickets derive"),
+            .truth("log", nil, "Replace the key of each manager's log"),
+            .truth("unlock", nil, "Replace the unlock key, and print the new one"), detach,
+            .truth("quiet", "q", "Show no progress, and a new unlock key without explanation"),
+        ]
+    ) { session throws(Failure) in
+        let before = try session.leaderStatus().keys ?? KeyStatus()
+        var kinds = rotatedKinds.filter { session.parsed.has($0.word) }
+        if kinds.isEmpty {
+            kinds = rotatedKinds.filter { !session.parsed.isGiven($0.word) && ($0 != .unlock || before.autolock) }
+        }
+        guard !kinds.isEmpty else { throw Failure(.invalid, "there is no key to rotate") }
+        _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.rotate = kinds }))
+        // The key comes first, so that a wait that times out can't withhold it.
+        if kinds.contains(.unlock) { try LockCommands.showUnlockKey(session, isNew: true) }
+        guard !session.parsed.has("detach") else { return 0 }
+        _ = try awaitRotation(KeyProgress(kinds, before: before), session)
+        if !session.parsed.has("quiet") {
+            session.printNote("Rotated keys: \(kinds.map(\.word).joined(separator: ", ")).")
+        }
+        return 0
+    }
+
+    /// Shows a rotation's progress until it is complete, and names those that are away.
+    ///
+    /// - Returns: the keys afterwards.
+    private static func awaitRotation(_ progress: KeyProgress, _ session: Session) throws(Failure) -> KeyStatus {
+        var (progress, display, status) = (progress, ProgressLine.standard(session), ClusterStatus())
+        Output.leaveOnInterrupt(saying: "\nThe rotation continues in the background; see \"conclave status\".\n")
+        try session.awaitCompletion(of: "the rotation") { (ask) throws(Failure) in
+            status = try ClusterStatus(leaders: try ask(.getStatus(GetStatus())))
+            let (line, isDone) = progress.step(status)
+            display.showLine(line)
+            guard !isDone else { return nil }
+            guard let keys = status.keys, !keys.behind.isEmpty else { return line }
+            return "\(line); not rotated yet: \(keys.namesBehind)"
+        }
+        for sentence in progress.absences(status) { session.printWarning(sentence) }
+        return status.keys ?? KeyStatus()
+    }
+}

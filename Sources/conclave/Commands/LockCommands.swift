@@ -1,0 +1,101 @@
+import CommandLine
+import Model
+import Wire
+
+/// `conclave swarm unlock` and `conclave swarm unlock-key`.
+enum LockCommands {
+    static let unlock: Verb = Verb(
+        "unlock", "Unlock this manager",
+        discussion: """
+            Unlock this manager after it has restarted with autolock on.
+
+            The unlock key or the cluster's passphrase is read from standard input, or from a prompt that does not show \
+            it. Unless --peer-unlock was turned off, the other managers are then unlocked by this one.
+            """,
+        examples: [Example("conclave swarm unlock < unlock.key", "Read the key from a file")]
+    ) { session throws(Failure) in
+        let status = try StatusCommands.fetchLocalStatus(session)
+        guard status.locked else {
+            throw Failure(
+                .conflict, status.role == .unspecified ? "this node is not part of a swarm" : "swarm is not locked")
+        }
+        var request = UnlockNode()
+        request.key = try ValueInput.line(asking: "Enter unlock key: ")
+        _ = try session.askDaemon(.unlockNode(request))
+        return 0
+    }
+
+    static let unlockKey: Verb = Verb(
+        "unlock-key", "Show or change the unlock key",
+        discussion: """
+            Show the key that unlocks a manager after it restarts.
+
+            After a rotation the previous key keeps working until this command has printed the new one. The cluster \
+            rotates the key by itself when a manager leaves.
+            """,
+        examples: [Example("conclave swarm unlock-key --rotate -q > unlock.key", "Store a new key in a file")],
+        flags: [.truth("quiet", "q", "Show the key only"), .truth("rotate", nil, "Create a new unlock key first")]
+    ) { session throws(Failure) in
+        let isNew = session.parsed.has("rotate")
+        if isNew { _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.rotate = [.unlock] })) }
+        try showUnlockKey(session, isNew: isNew, heading: isNew ? "Successfully rotated manager unlock key.\n" : nil)
+        return 0
+    }
+
+    /// Prints the unlock key, and only then tells the cluster that it was seen, which ends the previous key.
+    ///
+    /// - Parameter isNew: whether this command has asked for a new key.
+    static func showUnlockKey(_ session: Session, isNew: Bool, heading: String? = nil) throws(Failure) {
+        let reply: Reply
+        do throws(Failure) {
+            reply = try session.askDaemon(.getUnlockKey(GetUnlockKey()))
+        } catch  where isNew {
+            throw Failure(
+                error.code, "a new unlock key was asked for, but can't be shown yet", why: error.message,
+                try: "conclave swarm unlock-key, before a manager restarts")
+        }
+        guard case .token(let key)? = reply.result, key.token != nil else {
+            throw Failure(.notFound, "no unlock key is set", try: "conclave swarm update --autolock=true")
+        }
+        if session.parsed.has("quiet") {
+            session.printToken(key)
+            session.print("")
+        } else {
+            if let heading { session.print(heading) }
+            printUnlockBlock(key, session)
+        }
+        do throws(Failure) {
+            let seen = ChangeCluster { $0.seenUnlockEpoch = UInt32(clamping: reply.version) }
+            _ = try session.askDaemon(.changeCluster(seen))
+        } catch {
+            throw Failure(
+                error.code, "the key above is valid, but an earlier unlock key may still work too", why: error.message,
+                try: "conclave swarm unlock-key, once more")
+        }
+        awaitLock(session)
+    }
+
+    /// Prints a key with Docker's explanation.
+    static func printUnlockBlock(_ key: ShownToken, _ session: Session) {
+        session.print("To unlock a swarm manager after it restarts, run the `conclave swarm unlock`")
+        session.print("command and provide the following key:\n")
+        session.printText("    ")
+        session.printToken(key)
+        session.print("\n\nRemember to store this key in a password manager, since without it you")
+        session.print("will not be able to restart the manager.")
+    }
+
+    /// Waits briefly until the managers have stored a change of the lock, and names those that have not.
+    static func awaitLock(_ session: Session) {
+        session.printWarning(lockWarning(behind: session.awaitMembers { !$0.hasKeys }))
+    }
+
+    /// - Parameter members: those that lack the current lock; `nil`: not known.
+    /// - Returns: empty if there is nothing to warn about.
+    static func lockWarning(behind members: [MemberStatus]?) -> String {
+        guard let members else { return "the leader did not say which managers have stored the current lock" }
+        guard !members.isEmpty else { return "" }
+        return "the current lock is not stored yet on \(members.names); until it is, a manager stays as it was: "
+            + "it opens with the earlier key, or is not locked"
+    }
+}
