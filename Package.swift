@@ -104,8 +104,8 @@ let package = Package(
         module("Adversaries", "Model", "Wire", "Bytes"),
         module(
             "Simulator", "Managing", "NodeAgent", "Client", "Disks", "Histories", "Adversaries", "Node", "Storage",
-            "Raft", "Segments", "Store", "Dispatching", "Worker", "Logging", "Seams", "Primitives", "Model", "Wire",
-            "Bytes"),
+            "Raft", "Segments", "Store", "Dispatching", "Worker", "Identity", "Sealing", "Logging", "Seams",
+            "Primitives", "Model", "Wire", "Bytes"),
         .target(
             name: "Runners", dependencies: ["Seams", "DockerJSON", "HTTP", "Text", "Model", "Wire", "Bytes"],
             exclude: ["Helper"], swiftSettings: strict, plugins: ["EmbedHelper"]),

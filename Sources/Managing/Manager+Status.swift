@@ -59,7 +59,9 @@ extension Manager {
         if problems.count > Self.mostWarnings {
             warnings.append("\(problems.count - Self.mostWarnings) more nodes have problems: conclave node ls")
         }
-        if store.cluster?.lock?.previousKey.isEmpty == false {
+        if store.cluster?.lock?.unseen == true {
+            warnings.append("the managers are not locked until somebody has seen the key: conclave swarm unlock-key")
+        } else if store.cluster?.lock?.previousKey.isEmpty == false {
             warnings.append(
                 "there is a new unlock key that nobody has seen, so the old one still works: conclave swarm unlock-key")
         }

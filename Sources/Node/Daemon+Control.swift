@@ -66,7 +66,7 @@ extension Daemon {
         }
     }
 
-    private var isLocked: Bool { if case .locked = phase { true } else { false } }
+    package var isLocked: Bool { if case .locked = phase { true } else { false } }
 
     private func localStatus() -> ClusterStatus {
         var status = ClusterStatus()

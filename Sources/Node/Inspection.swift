@@ -3,6 +3,7 @@ import Managing
 import Model
 import NodeAgent
 import Raft
+import Sealing
 import Store
 
 /// The states of a daemon's cores, for simulations and tests to compare.
@@ -10,6 +11,7 @@ import Store
 /// Frequent readers should go through `member` and `agent`: each copy of a core costs dozens of references.
 extension Daemon {
     package var inspectedNode: NodeID? { node?.identity.nodeID }
+    package var inspectedKeys: KeyHolder? { node?.holder }
     /// `nil` while the daemon keeps no log.
     package var member: Member? { node?.manager?.member }
     package var consensus: Consensus? { member?.consensus }

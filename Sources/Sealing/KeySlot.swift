@@ -142,7 +142,7 @@ extension KeySlot {
 extension Keyring {
     /// The slots that the lock policy asks for, without their sealed keys; empty: the keyring is not locked.
     package var wantedSlots: [KeySlot] {
-        guard let lock, let secret = cluster?.unlockKeys.key(of: lock.epoch) else { return [] }
+        guard let lock, !lock.unseen, let secret = cluster?.unlockKeys.key(of: lock.epoch) else { return [] }
         let unlock = UnlockKey(secret)
         func slot(_ kind: SlotKind, _ key: Bytes) -> KeySlot {
             KeySlot { ($0.kind, $0.recipient) = (kind, BackupRecipient { $0.key = key }) }

@@ -74,7 +74,8 @@ extension ReplicatedStore {
             case .unlock:
                 guard var lock = cluster.lock, lock.autolock else { continue }
                 // The operator's key keeps working: a key that nobody has seen would lock everybody out.
-                if lock.epoch != 0, lock.previousKey.isEmpty { lock.previousKey = command.unlockKey }
+                if lock.epoch == 0 { lock.unseen = true }
+                if !lock.unseen, lock.previousKey.isEmpty { lock.previousKey = command.unlockKey }
                 (lock.epoch, lock.revision) = (epoch, at.index)
                 cluster.lock = lock
             default: break
@@ -237,8 +238,8 @@ extension LockPolicy {
             }
             passphrase = recipient
         }
-        if change.seenUnlockEpoch == epoch { previousKey = Bytes() }
-        if !autolock { (epoch, previousKey, passphrase) = (0, Bytes(), nil) }
+        if change.seenUnlockEpoch == epoch { (previousKey, unseen) = (Bytes(), false) }
+        if !autolock { (epoch, previousKey, unseen, passphrase) = (0, Bytes(), false, nil) }
     }
 }
 

@@ -69,3 +69,13 @@ func `daemons that crash on one object make a careful start, report it, and allo
     try simulation.survive(faultIn: kind)
     #expect(simulation.crashes > 0)
 }
+
+/// More by `Tools/simulate --years`.
+@Test(arguments: 1...6)
+func `a cluster outlives absences, wrong clocks, moves and turns of its keys, with nothing done but unlocking`(
+    seed: Int
+) throws {
+    let simulation = ClusterSimulation(seed: UInt64(seed))
+    try simulation.liveForYears(episodes: 4)
+    #expect(simulation.started > 0)
+}

@@ -92,6 +92,8 @@ public struct LockPolicy: Message {
     public var passphrase: BackupRecipient?
     /// Whether managers refuse to unlock each other.
     public var noPeerUnlock = false
+    /// No operator has seen any unlock key yet, so keyrings stay unlocked: nobody could open them.
+    public var unseen = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -105,6 +107,7 @@ public struct LockPolicy: Message {
         try coder.bytes(4, "previous_key", &previousKey)
         try coder.message(5, "passphrase", &passphrase)
         try coder.bool(6, "no_peer_unlock", &noPeerUnlock)
+        try coder.bool(7, "unseen", &unseen)
         try coder.unknown(&unknown)
     }
 }

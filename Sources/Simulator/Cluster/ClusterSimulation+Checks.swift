@@ -28,6 +28,7 @@ extension ClusterSimulation {
     /// Checks the invariants of a node that has just had its turn.
     func checkNode(_ node: SimulatedNode) {
         guard let daemon = node.daemon else { return }
+        if !daemon.isLocked { node.keys = daemon.inspectedKeys }
         // A member that has just left sent its last messages in the same turn.
         if let member = daemon.member ?? node.member {
             if node.member !== member || node.memberSteps != member.steps { checkMember(member, node) }
@@ -87,6 +88,7 @@ extension ClusterSimulation {
         if let known = states.updateValue(store.stateHash, forKey: store.index), known != store.stateHash {
             recordViolation("S1: \(node.host.name) has another state at \(store.index)")
         }
+        if store.index >= committed { checkKeys(store) }
         // This check reads the whole store, so it runs only occasionally.
         if store.index.rawValue.isMultiple(of: 16), let rule = store.brokenInvariant() {
             recordViolation("\(node.host.name): \(rule)")

@@ -5,7 +5,10 @@ import Node
 
 extension ClusterSimulation {
     func planFault() {
+        // The faults of an earlier phase end with it.
+        let phase = healings
         world.plan(after: 50_000 + world.below(1_500_000)) { [self] in
+            guard phase == healings else { return }
             guard !isHealed else { return }
             injectFault()
             planFault()
@@ -123,6 +126,7 @@ extension ClusterSimulation {
     func heal() {
         noteInStory("all is healed")
         isHealed = true
+        healings += 1
         world.cuts = []
         world.isRough = false
         world.delays = 100...400

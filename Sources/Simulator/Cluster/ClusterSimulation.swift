@@ -26,8 +26,8 @@ package final class ClusterSimulation {
     package let seed: UInt64
     package let world: SimulatedWorld
     private(set) var nodes: [SimulatedNode] = []
-    private(set) var managers: [SimulatedNode] = []
-    private(set) var workers: [SimulatedNode] = []
+    var managers: [SimulatedNode] = []
+    var workers: [SimulatedNode] = []
     private(set) var users: [SimulatedUser] = []
     private var readers: [SimulatedReader] = []
     private(set) var operators: [SimulatedOperator] = []
@@ -38,6 +38,7 @@ package final class ClusterSimulation {
     /// The kinds of request that users send.
     var load = SimulatedUser.Load.all
     var isHealed = true
+    var healings = 0
     /// Whether there are no current or recent faults, so every request must be answered at the first attempt.
     private(set) var isCalm = false
     private var repetition = ""
@@ -52,6 +53,8 @@ package final class ClusterSimulation {
     var states: [Index: UInt64] = [:]
     var sent: [TaskID: [SentValue]] = [:]
     var committed = Index.zero
+    /// The cluster keys that have come into use, for K3.
+    var usedKeys: [KeyEpoch] = []
     var disks: [MemberID: StoredLog] = [:]
     /// Where and when a task of each name last started.
     var lastStarts: [String: (place: Int, at: UInt64)] = [:]
@@ -61,6 +64,7 @@ package final class ClusterSimulation {
     package internal(set) var delivered = 0
     package internal(set) var started = 0
     package internal(set) var damages = 0
+    package internal(set) var passedDays = 0
     package var replaced: Int { operators.reduce(0) { $0 + $1.replaced } }
 
     /// - Parameter managers: the number of managers; by default the seed decides.
@@ -221,19 +225,22 @@ package final class ClusterSimulation {
 
     @discardableResult
     func awaitReply(_ node: SimulatedNode, _ operation: Operation) throws(Failure) -> Reply {
-        let request = Request {
-            $0.id = RequestID(random: &world.random)
-            $0.operation = operation
-        }
+        guard node.host.isUp else { throw failure("\(node.host.name) has no power") }
         var answer: SimulatedClient.Answer?
-        guard let process = node.clientProcess() else { throw failure("\(node.host.name) has no power") }
-        _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { answer = $0 }
+        sendRequest(operation, to: node) { answer = $0 }
         try advance(for: 30, until: { answer != nil }, else: { "no answer from \(node.host.name)" })
         switch answer {
         case .success(let reply)?: return reply
         case .failure(let error)?: throw failure("\(error.message) \(error.why)")
         case nil: throw failure("no answer")
         }
+    }
+
+    /// Sends one request with an ID of its own; nothing happens on a host without power.
+    func sendRequest(_ operation: Operation, to node: SimulatedNode, done: @escaping (SimulatedClient.Answer) -> Void) {
+        guard let process = node.clientProcess() else { return }
+        let request = Request { ($0.id, $0.operation) = (RequestID(random: &world.random), operation) }
+        _ = SimulatedClient(process, socket: SimulatedNode.socket, request, done: done)
     }
 
     /// Creates the cluster at the first manager; the other nodes join with its tokens.

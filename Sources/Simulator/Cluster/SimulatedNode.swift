@@ -3,6 +3,7 @@ import Managing
 import Model
 import Node
 import NodeAgent
+import Sealing
 
 /// A host with its daemon, which starts and stops.
 final class SimulatedNode: SimulatedLife {
@@ -28,6 +29,11 @@ final class SimulatedNode: SimulatedLife {
     /// The last moment at which the agent knew that it held no lease.
     var unleasedAt: UInt64 = 0
 
+    /// The daemon's `--peer` options.
+    var peers: [(manager: String, address: String)] = []
+    /// The node's identity and keyring when it was last seen running, and so on its disk.
+    var keys: KeyHolder?
+
     /// Whether the node lies about its tasks: then one of them may run twice.
     var isHostile = false
 
@@ -51,9 +57,10 @@ final class SimulatedNode: SimulatedLife {
     func boot(_ logger: Logger, fatal: @escaping (Failure) -> Void) {
         guard !isRunning else { return }
         let process = startProcess()
-        let settings = DaemonSettings(
+        var settings = DaemonSettings(
             listen: .tcp(host: host.address, port: 7377), advertise: "", socket: Self.socket, socketGroup: nil,
             stateDirectory: Self.state, name: host.name)
+        settings.peers = peers
         let options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
         let daemon = Daemon(
             settings: settings, environment: process, logger: logger, version: "simulated",
@@ -79,6 +86,7 @@ final class SimulatedNode: SimulatedLife {
     func loseDisk() {
         losePower()
         host.files.erase()
+        keys = nil
     }
 
     /// Stops the daemon cleanly.

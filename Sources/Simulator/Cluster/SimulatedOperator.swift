@@ -124,13 +124,8 @@ final class SimulatedOperator {
     private func sendRequest(
         _ node: SimulatedNode, _ operation: Operation, done: @escaping (SimulatedClient.Answer) -> Void
     ) {
-        guard let process = node.clientProcess() else { return }
-        let request = Request {
-            $0.id = RequestID(random: &world.random)
-            $0.operation = operation
-        }
-        isAsking = true
-        _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { [self] answer in
+        isAsking = node.host.isUp
+        cluster.sendRequest(operation, to: node) { [self] answer in
             isAsking = false
             if case .failure(let failure) = answer { cluster.noteInStory("operator: \(failure.message)") }
             done(answer)

@@ -285,7 +285,7 @@ final class SimulatedUser {
     /// Whether the request may or may not have been executed.
     private static func isOutcomeUnknown(_ code: FailureCode) -> Bool {
         // A node that has just left answers `denied`, since it is not a manager.
-        [.unavailable, .timedOut, .notLeader, .denied, .unknownOutcome].contains(code)
+        [.unavailable, .timedOut, .notLeader, .denied, .locked, .unknownOutcome].contains(code)
     }
 
     private func retryRequest(_ asked: Asked) {

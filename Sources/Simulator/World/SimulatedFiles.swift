@@ -41,6 +41,9 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
         }
     }
 
+    /// A file's content for a check; no fault applies, and it counts as no operation. Empty: there is no such file.
+    func peek(_ path: String) -> Bytes { disk.content(path).map { Bytes($0) } ?? Bytes() }
+
     package func replace(_ path: String, with content: Bytes, mode: UInt32) throws(SystemError) {
         temporary += 1
         let name = "\(path).new-\(temporary)"

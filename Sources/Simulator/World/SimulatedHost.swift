@@ -37,6 +37,8 @@ package final class SimulatedHost {
     private let beginning: UInt64
     /// How far the wall clock is off, in microseconds.
     package var wallOffset: Int64 = 0
+    /// How far the wall clock has been set beside that, in seconds: days that are skipped, or an operator's mistake.
+    var wallShift: Int64 = 0
 
     init(_ world: SimulatedWorld, place: Int, name: String) {
         self.world = world
@@ -65,7 +67,7 @@ package final class SimulatedHost {
     }
 
     package var wallClock: Timestamp {
-        Timestamp(rawValue: UInt64(Int64(1_800_000_000_000_000) + Int64(world.now) + wallOffset) * 1000)
+        Timestamp(rawValue: UInt64((1_800_000_000 + wallShift) * 1_000_000 + Int64(world.now) + wallOffset) * 1000)
     }
 
     // MARK: - Processes and power

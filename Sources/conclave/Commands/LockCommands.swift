@@ -69,7 +69,7 @@ enum LockCommands {
             _ = try session.askDaemon(.changeCluster(seen))
         } catch {
             throw Failure(
-                error.code, "the key above is valid, but an earlier unlock key may still work too", why: error.message,
+                error.code, "the key above is valid, but the managers may not be locked by it yet", why: error.message,
                 try: "conclave swarm unlock-key, once more")
         }
         awaitLock(session)

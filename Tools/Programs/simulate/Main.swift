@@ -12,6 +12,7 @@ import Simulator
 ///     simulate --absence [--seed N] [--seeds N]                a manager is away while all others are replaced
 ///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
 ///     simulate --refusals [--seed N] [--seeds N] [--managers N] a node dies or arrives while all disks are full
+///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys turn, roles change
 ///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
 ///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of duty, 1 to 6
 @main
@@ -20,13 +21,14 @@ struct Main {
         usage: simulate [--members | --cluster | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
                simulate (--greed [--requests N] | --fault KIND | --slow-disks) [--seed N] [--seeds N] [--trace]
                simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
+               simulate --years [--episodes N] [--seed N] [--seeds N] [--trace]
                simulate explore [--states N | --search N --path N]
         """
 
     static func main() {
         var options: [String: UInt64] = [
             "--seed": 1, "--seeds": 1, "--steps": 20_000, "--seconds": 60, "--states": 10_000_000, "--path": 0,
-            "--search": 0, "--requests": 100, "--fault": 0, "--managers": 3,
+            "--search": 0, "--requests": 100, "--fault": 0, "--managers": 3, "--episodes": 6,
         ]
         var kind = ""
         var arguments = CommandLine.arguments.dropFirst()
@@ -38,7 +40,7 @@ struct Main {
             }
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
-                "--refusals",
+                "--refusals", "--years",
             ]
             .contains(name) {
                 kind = name
@@ -85,6 +87,12 @@ struct Main {
             runCluster(seeds, kind, "--managers \(managers)", managers: managers, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.refuseNews()
+            }
+        case "--years":
+            let episodes = options["--episodes"]!
+            runCluster(seeds, kind, "--episodes \(episodes)", isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.liveForYears(episodes: Int(episodes))
             }
         case "--greed":
             let requests = options["--requests"]!
@@ -151,7 +159,7 @@ struct Main {
         _ run: (ClusterSimulation) throws(ClusterSimulation.Failure) -> Void
     ) {
         var pace = Pace()
-        var totals = (requests: 0, crashes: 0, damages: 0, replaced: 0, deliveries: 0, tasks: 0)
+        var totals = (requests: 0, crashes: 0, damages: 0, replaced: 0, deliveries: 0, tasks: 0, days: 0)
         for seed in seeds {
             LastWords.set("repeat: Tools/simulate \(kind) --seed \(seed) \(length)")
             let simulation = ClusterSimulation(seed: seed, managers: managers)
@@ -168,6 +176,7 @@ struct Main {
             totals.replaced += simulation.replaced
             totals.deliveries += simulation.delivered
             totals.tasks += simulation.started
+            totals.days += simulation.passedDays
         }
         print(totals)
         pace.finish()
