@@ -120,6 +120,7 @@ extension Links {
         let admission = PeerJudge.Admission(peer.role, peer.access, isProvisional: peer.isProvisional)
         switch PeerJudge(own: identity).review(certified, admission, events) {
         case .keep(let admission): peer.isProvisional = admission.isProvisional
+        case .postpone: peer.closeChannel()
         case .close(let why): peer.closeChannel(Failure(.denied, why))
         case .demote:
             (peer.role, peer.access, peer.isProvisional) = (.worker, .renewal, false)

@@ -237,6 +237,8 @@ package final class Links: LinkAuthority {
         if let goodbye = peer.goodbye {
             sentence = "the peer closed the link: \(goodbye.message)"
         } else if let failure = peer.failure, failure != .cut {
+            // Every manager that catches up meets such peers; at a leader they are from another cluster's log.
+            if failure == .tableBehind, events?.heardLeader != identity.nodeID { return }
             sentence = "a link ended: \(failure)"
         } else {
             return

@@ -14,6 +14,8 @@ package enum LinkError: Error, Equatable, Sendable {
     case malformed(String)
     /// The peer's certificate, or its row, does not allow the link.
     case unauthorised(String)
+    /// The peer's certificate is from an entry that this manager has not applied.
+    case tableBehind
     /// The peer does not read what it is sent.
     case unread
     /// This end built a message that is too large, or belongs on the other connection.
@@ -35,6 +37,7 @@ extension LinkError: CustomStringConvertible {
         case .tooLarge: "it sent more at once than is allowed"
         case .malformed(let what): "it broke the protocol: \(what)"
         case .unauthorised(let why): why
+        case .tableBehind: "this manager's table does not have its certificate yet"
         case .unread: "it is not reading the data sent to it"
         case .unsendable(let type, let bytes):
             "a message of type \(type) with \(bytes) bytes can't be sent to it; please report this"

@@ -56,6 +56,8 @@ package struct PeerJudge {
         case keep(Admission)
         /// The peer is no longer a manager: it may only renew, and its channel ends shortly.
         case demote
+        /// The channel ends without a complaint: the peer can dial again once this table has caught up.
+        case postpone
         case close(String)
     }
 
@@ -100,10 +102,8 @@ package struct PeerJudge {
                 throw .unauthorised("it expected a different node")
             }
             if try isAheadOfTable(peer, table) { return Admission(.manager, isProvisional: true) }
-            guard let row = table.row(of: peer.nodeID) else {
-                throw .unauthorised("\(IdentityError.notListed("node"))")
-            }
             // The cluster that the row was restored from may have renewed the certificate after the backup.
+            let row = table.row(of: peer.nodeID) ?? Node()
             if row.restored, peer.revision > row.certifiedAt, row.incarnation == payload.parameters?.incarnation {
                 return Admission(.worker, .renewal)
             }
@@ -136,7 +136,7 @@ package struct PeerJudge {
             if peer.revision > table.tableIndex || peer.revision == .zero && row == nil {
                 // The leader brings the table up to date; any other peer can dial again once that is done.
                 let isNeeded = table.heardLeader.map { $0 == peer.nodeID } ?? true
-                return isNeeded ? .keep(admission) : .close("this manager's table does not have that certificate")
+                return isNeeded ? .keep(admission) : .postpone
             }
             do throws(IdentityError) { try peer.checkListed(against: row, handle: nil) } catch {
                 return .close("\(error)")
@@ -171,7 +171,8 @@ extension PeerJudge {
     ///
     /// - Throws: if the list of managers, which a start does not set back as it does the table, has dropped the peer.
     private func isAheadOfTable(_ peer: CertifiedNode, _ table: some NodeTable) throws(LinkError) -> Bool {
-        guard peer.role == .manager, table.heardLeader == nil else { return false }
+        // The leader itself dials again for a snapshot, with the certificate that it has by then.
+        guard peer.role == .manager, table.heardLeader ?? peer.nodeID == peer.nodeID else { return false }
         let (isKnown, listedAt) = (own.managers.contains { $0.nodeID == peer.nodeID }, own.managers.listedAt)
         guard isKnown || listedAt <= table.tableIndex || peer.revision > listedAt else {
             throw .unauthorised("it is no longer a manager")
@@ -195,7 +196,7 @@ extension PeerJudge {
     ) throws(LinkError) -> Role {
         let row = table.row(of: peer.nodeID)
         do throws(IdentityError) { try peer.checkListed(against: row, handle: ticket) } catch {
-            throw .unauthorised("\(error)")
+            throw peer.revision > table.tableIndex ? .tableBehind : .unauthorised("\(error)")
         }
         guard let row, row.incarnation == .none || row.incarnation == parameters?.incarnation else {
             throw .unauthorised("its state directory is not the one it joined with")
