@@ -218,7 +218,9 @@ extension Renewals {
         guard let held, held.key != renew.key else {
             return [.answer(row.id, Renewed(Failure(.denied, "this cluster knows the node by another certificate")))]
         }
-        guard Self.isDue(row, cluster, at: view.wallClock) || held != row.credential, Self.outvotedClock(view) == nil
+        // A node that has lost its next key may start again, but not so often that it fills the log.
+        let isRestart = held != row.credential && view.wallClock.seconds >= row.certificateStart.seconds + 60
+        guard Self.isDue(row, cluster, at: view.wallClock) || isRestart, Self.outvotedClock(view) == nil
         else {
             return [.answer(row.id, Renewed())]
         }

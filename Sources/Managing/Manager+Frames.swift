@@ -19,7 +19,7 @@ import Wire
 extension Manager {
     package func receiveRaft(_ frame: FramedMessage, from port: Port) {
         // A message of consensus counts only on its sender's own channel. The index is asked first: it copies no row.
-        guard let message = try? RaftMessage.decode(frame.body), message.to == identity.member,
+        guard let message = try? RaftMessage.decode(frame.body), message.to == memberID,
             store.nodeID(of: message.from) == port.node
                 || message.from == store.node(port.node)?.member ?? port.claimedMember
         else { return }

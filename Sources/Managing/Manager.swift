@@ -37,6 +37,8 @@ package final class Manager {
     package var unlocking = PeerUnlocking()
     /// Exists while this manager leads and has applied everything that was committed before.
     package private(set) var leading: Leading?
+    /// A manager never outlives its member ID, so every Raft message is spared a copy of the identity.
+    let memberID: MemberID
     let environment: any Environment
     let logger: Logger
     let links: Links
@@ -105,6 +107,7 @@ package final class Manager {
         enrolment = Enrolment(generator: environment.makeGenerator())
         purge = Purge(generator: environment.makeGenerator())
         keys = ManagerKeys(holder)
+        memberID = holder.identity.member
         let (identity, keyring) = (holder.identity, holder.keyring)
         guard keyring.logKeys.contains(where: { $0.key != nil }) else {
             throw Failure(.integrity, "the keyring has no log key")

@@ -21,7 +21,9 @@ extension Daemon {
                 return try openKeyring(
                     of: locked, with: try KeySlot.findKey(for: content, among: slots), by: "its unlock file")
             } catch  where error.code == .denied {
-                logger.warning("\(settings.unlockFile) does not unlock this manager", ["why": error.why])
+                logger.warning(
+                    "\(settings.unlockFile) does not unlock this manager",
+                    ["why": "a new or changed file gets its slot once the manager has been unlocked in another way"])
             }
         }
         logger.warning("this manager is locked", ["try": "conclave swarm unlock"])

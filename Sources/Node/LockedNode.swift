@@ -50,7 +50,10 @@ final class LockedNode {
     /// - Parameter opened: called once, with the key of the slot for peers.
     func startAsking(opened: @escaping (AgreementKey) -> Void) {
         self.opened = opened
-        for manager in others { askManager(manager) }
+        // One after the other: each that is asked writes to the log.
+        for (place, manager) in others.enumerated() {
+            environment.time.after(Self.pause / 2 * place) { [weak self] in self?.askManager(manager) }
+        }
     }
 
     func stopAsking() {
@@ -84,7 +87,8 @@ final class LockedNode {
         var refusal: String?
         peer.onClosed = { [weak self] in
             self?.askAgain(
-                manager, failed: refusal == nil ? text : nil, refusal ?? "it is locked too, or does not know this node")
+                manager, failed: refusal == nil ? text : nil,
+                refusal ?? "it is locked too, or this node is no longer one of its managers")
         }
         peer.onMessage = { [weak self] frame in
             guard frame.type == .unlockAnswer, let answer = try? UnlockAnswer.decode(wiping: frame.body) else { return }

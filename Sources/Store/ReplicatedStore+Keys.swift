@@ -185,6 +185,7 @@ extension ReplicatedStore {
         }
         node.unlockedAt = at.time
         put(node, at, spec: false)
+        changes[changes.count - 1].state = "unlocked"
         return Self.successOutcome(id, at)
     }
 

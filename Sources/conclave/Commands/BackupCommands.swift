@@ -176,8 +176,10 @@ enum BackupCommands {
             """
             The cluster is restored: current node (\(joined.nodeID)) is its only manager.
 
-            Workers reconnect by themselves if this node has the address of one of the old managers.
-            On any other worker, and on each further manager, leave the old cluster and join this one:
+            Workers reconnect by themselves if this node has the address of one of the old managers,
+            or once they are restarted with: conclaved --peer OLD-MANAGER=\(joined.workerToken?.address ?? "")
+            They can't if keys were rotated, or a manager left, after the backup was taken.
+            On such a worker, and on each further manager, leave the old cluster and join this one:
 
                 conclave swarm leave --force
                 conclave swarm join --token … \(joined.workerToken?.address ?? "")
