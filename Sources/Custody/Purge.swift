@@ -90,12 +90,7 @@ package struct Purge {
         return .store { keyring in
             keyring.logKeys = keyring.logKeys.suffix(1)
             keyring.purged = max(keyring.purged, turn.index)
-            guard let named = turn.keys else { return }
-            let lockEpoch = keyring.lock?.epoch
-            keyring.cluster = keyring.cluster?.keeping { kind, epoch in
-                epoch > named.lastEpoch || kind == .unlock && epoch == lockEpoch
-                    || named.keys.contains { $0.kind == kind && $0.epoch == epoch }
-            }
+            keyring.cluster = keyring.cluster?.dropping(retiredBy: turn.keys, lockEpoch: keyring.lock?.epoch)
         }
     }
 }

@@ -71,6 +71,8 @@ extension Manager {
         else { return logger.warning("the received cluster keys can't be opened") }
         // The answer to `ClusterKeysWanted` has all keys of its sender, whose store may be behind.
         if sent.commitment.isEmpty { received = received.keeping(store.cluster?.neededKeys ?? []) }
+        // A late message must not bring back a key that a purge has destroyed.
+        received = received.dropping(retiredBy: store.keyState, lockEpoch: nil)
         let (commitment, lock) = (sent.commitment.copied(), sent.lock)
         changeKeyring({ $0.addClusterKeys(received, lock: lock) }) { manager, isDone in
             guard isDone else { return }

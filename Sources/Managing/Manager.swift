@@ -226,7 +226,7 @@ extension Manager {
 
     /// A member's link, found by the node table or, until the table has the member, by the peer's own claim.
     private func peer(of member: MemberID) -> Peer? {
-        if let node = store.nodeID(of: member) { return links.peers[node] }
+        if let node = store.nodeID(of: member) { return links.peers[node].flatMap { $0.role == .manager ? $0 : nil } }
         return links.managerPeers.first { $0.parameters.member == member }
     }
 }

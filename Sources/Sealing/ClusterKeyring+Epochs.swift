@@ -69,6 +69,17 @@ extension ClusterKeyring {
         keeping { kind, epoch in named.contains { $0.kind == kind && $0.epoch == epoch } }
     }
 
+    /// The keyring without the keys that `state` has retired. Keys of later epochs stay: `state` may be behind.
+    ///
+    /// - Parameter lockEpoch: the unlock key that stays in any case, since the keyring is locked by it.
+    package func dropping(retiredBy state: KeyState?, lockEpoch: UInt32?) -> ClusterKeyring {
+        guard let state else { return self }
+        return keeping { kind, epoch in
+            epoch > state.lastEpoch || kind == .unlock && epoch == lockEpoch
+                || state.keys.contains { $0.kind == kind && $0.epoch == epoch }
+        }
+    }
+
     /// Adds the keys that this keyring lacks; none is ever replaced.
     package mutating func addKeys(of other: ClusterKeyring) {
         for kind in Self.kinds {
