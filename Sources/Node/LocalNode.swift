@@ -302,7 +302,9 @@ extension LocalNode: AgentLink {
     func dialManager(_ manager: ManagerAddress) {
         port = nil
         programs = nil
-        if manager.nodeID == identity.nodeID, let own = self.manager {
+        // The agent of a promoted node may know only managers that are gone; its own manager knows the present ones.
+        let isGone = !identity.managers.contains { $0.nodeID == manager.nodeID }
+        if manager.nodeID == identity.nodeID || isGone, let own = self.manager {
             let (near, far) = LocalPort.pair(
                 parts.environment, node: identity.nodeID, address: identity.address, key: holder.nodeKey)
             near.onMessage = { [weak self, weak near] message in

@@ -133,6 +133,13 @@ extension ClusterSimulation {
             try advanceSeconds(1)
         }
         (workers[up], managers[down]) = (demoted, promoted)
+        // A worker that was cut off throughout knows only a manager that is none any more, and must be told.
+        guard managers.count == 1 else { return }
+        for node in workers where node.daemon?.agent?.isActive != true {
+            node.kill()
+            node.peers = nodes.map { ($0.host.name, promoted.address) }
+            boot(node)
+        }
     }
 
     private func awaitCondition(within seconds: UInt64, else complaint: () -> String, _ holds: () -> Bool)
