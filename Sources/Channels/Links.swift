@@ -140,10 +140,8 @@ package final class Links: LinkAuthority {
                 if !isBulk { dialFailures[node] = "\(target) can't be reached: \(error.detail)" }
                 done(false)
             case .success(let connection):
-                guard let ticketKey = holder.keyring.ticketKey else {
-                    preconditionFailure("a keyring without a ticket")
-                }
-                var hello = LinkHello(purpose: .node, epoch: identity.ticketEpoch, handle: holder.keyring.ticket)
+                let (epoch, ticketKey) = ticket(for: node)
+                var hello = LinkHello(purpose: .node, epoch: epoch, handle: holder.keyring.ticket)
                 hello.wantsBulk = isBulk
                 let peer = Peer(
                     dial: connection, hello: hello, key: ticketKey, environment: environment, authority: self)
@@ -160,6 +158,19 @@ package final class Links: LinkAuthority {
                 }
             }
         }
+    }
+
+    /// This node's ticket for dialling `node`. A manager that was away lacks the link keys since, and may know none of
+    /// the present managers; so it is dialled under the link key that its own row names.
+    private func ticket(for node: NodeID) -> (epoch: UInt32, key: SecretBox) {
+        let keyring = holder.keyring
+        if let epoch = events?.row(of: node)?.confirmedCredential.ticketEpoch, epoch < identity.ticketEpoch,
+            let linkKey = events?.linkKey(epoch)
+        {
+            return (epoch, linkKey.lend { LinkTicket(handle: keyring.ticket, linkKey: $0).key })
+        }
+        guard let key = keyring.ticketKey else { preconditionFailure("a keyring without a ticket") }
+        return (identity.ticketEpoch, key)
     }
 
     /// Why a connection's handshake did not finish, for people.

@@ -68,7 +68,9 @@ extension ClusterSimulation {
     private func withFullDisks(of nodes: [SimulatedNode], _ news: () -> Void) throws(Failure) {
         for node in nodes { toggleFullDisk(node.host) }
         let end = world.now + 120_000_000
-        while leaderDaemon?.consensus?.hasRoom != false {
+        // Of two managers either may fill up first, and then the other is given no more.
+        let needed = nodes.count == 2 ? nodes.map(\.daemon) : []
+        while !(needed + [leaderDaemon]).contains(where: { $0?.consensus?.hasRoom == false }) {
             guard world.now < end else { throw failure("the log does not fill up") }
             try submitRequest(largeConfig(), to: managers[0])
             try advanceSeconds(1)
