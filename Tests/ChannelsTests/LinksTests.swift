@@ -34,8 +34,9 @@ private final class StalledConnection: Connection {
 /// The node that owns the links, with a node table that the test fills.
 private final class Table: LinksEvents {
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer) {}
-    var managersKnownAt = Timestamp.zero
-    var isLed = true
+    var heardLeader: NodeID? = NodeID(high: 1, low: 1)
+    var tableIndex = Index(1)
+    var tableRoots: [RootTransition] = []
     var rows: [NodeID: Node] = [:]
     var isManager = true
     func row(of node: NodeID) -> Node? { rows[node] }
@@ -44,6 +45,8 @@ private final class Table: LinksEvents {
     var closed: [Peer] = []
     var messages: [(message: FramedMessage, peer: Peer)] = []
     func linkKey(_ epoch: UInt32) -> SecretBox? { keys?.linkKeys.key(of: epoch) }
+    func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox? { nil }
+    func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {}
     func linkOpened(_ peer: Peer) {}
     func linkClosed(_ peer: Peer) { closed.append(peer) }
     func frameReceived(_ message: FramedMessage, from peer: Peer) { messages.append((message, peer)) }
@@ -64,8 +67,9 @@ private struct World {
         var generator = host.makeGenerator()
         (identity, keyring) = Founding.foundCluster(
             name: "first", address: "192.0.2.1:7377", at: now, from: &generator)
-        links = try Links(
-            environment: host, logger: Logger(level: .error) { _ in }, identity: identity, keyring: keyring)
+        links = Links(
+            environment: host, logger: Logger(level: .error) { _ in },
+            holder: try KeyHolder(identity: identity, keyring: keyring))
         links.events = table
         table.keys = keyring.cluster
     }
@@ -89,17 +93,22 @@ private struct World {
         own.nodeID = row.id
         own.incarnation = row.incarnation
         own.rootKey = identity.rootKey
-        own.certificate = SigningKey(seed: try #require(keyring.issuingSeed)).certify(
+        let issuing = SigningKey(random: &generator)
+        own.certificate = issuing.certify(
             node: row.id, role: .worker, key: key.publicKey, clusterID: identity.clusterID, serial: row.serial,
             epoch: 1, validity: Validity(from: now, seconds: 3600))
-        own.issuer = identity.ownIssuer
+        own.issuer = Root.certify(
+            issuingKey: issuing.publicKey, of: identity.nodeID, clusterID: identity.clusterID, serial: row.serial,
+            epoch: 1, validity: Validity(from: now, seconds: 3600),
+            root: SigningKey(seed: try #require(keyring.cluster?.rootSeed)))
         own.ticketEpoch = 1
         var keys = Keyring()
         keys.nodeKey = key.secret
         keys.ticket = row.ticket
         keys.ticketKey = linkKey.lend { LinkTicket(handle: row.ticket, linkKey: $0).key }
-        let links = try Links(
-            environment: host, logger: Logger(level: .error) { _ in }, identity: own, keyring: keys)
+        let links = Links(
+            environment: host, logger: Logger(level: .error) { _ in },
+            holder: try KeyHolder(identity: own, keyring: keys))
         let theirs = Table()
         theirs.isManager = false
         links.events = theirs

@@ -32,6 +32,7 @@ final class RequestBench {
         case makeToken(Role)
         case removeMember(MemberID)
         case showToken(Role)
+        case showUnlockKey
         case watchEvents, sendBackup
         case wakeAt(Moment)
     }
@@ -91,7 +92,10 @@ final class RequestBench {
             return note(.propose, number)
         case .removeMember(let number, let member): return note(.removeMember(member), number)
         case .transferLeadership: return .transferLeadership
-        case .showToken(let role, let stream): return send(.showToken(role), on: stream)
+        case .showToken(let handle, let stream):
+            let role = manager.store.cluster?.tokens.first { $0.handle == handle }?.role
+            return send(.showToken(role ?? .unspecified), on: stream)
+        case .showUnlockKey(let stream): return send(.showUnlockKey, on: stream)
         case .watchEvents(_, let stream): return send(.watchEvents, on: stream)
         case .sendBackup(_, let stream): return send(.sendBackup, on: stream)
         case .wakeAt(let moment): return .wakeAt(moment)

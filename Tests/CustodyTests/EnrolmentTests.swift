@@ -23,7 +23,7 @@ private final class EnrolmentBench {
         var generator = SecureGenerator()
         let time = Timestamp(seconds: 1_800_000_000)
         let (identity, keyring) = Founding.foundCluster(name: "m1", address: address, at: time, from: &generator)
-        keys = try ManagerKeys(identity: identity, keyring: keyring)
+        keys = ManagerKeys(try KeyHolder(identity: identity, keyring: keyring))
         manager = TestManager(try Founding.bootstrap(keys, availability: .active, from: &generator))
         manager.identity = identity
         manager.wallClock = time
@@ -98,7 +98,7 @@ struct EnrolmentTests {
         let applicant = try bench.applicant(role)
         let answer = bench.join(applicant)
         try #require(answer.failure == nil)
-        let (identity, keyring) = applicant.makeNode(from: answer, rootKey: answer.rootKey, at: manager.wallClock)
+        let (identity, keyring) = applicant.makeNode(from: answer, at: manager.wallClock)
         let row = try #require(manager.store.node(identity.nodeID))
         #expect(row.name == "new" && row.role == role && row.spec?.availability == .active)
         #expect(row.incarnation == identity.incarnation && row.member == identity.member)
@@ -106,32 +106,25 @@ struct EnrolmentTests {
 
         let certified = try bench.certified(identity.certificate, by: identity.issuer)
         #expect(certified.role == role && certified.key == applicant.nodeKey.publicKey && !certified.isExpired)
-        try certified.checkListed(against: row, handle: keyring.ticket, at: manager.wallClock)
+        try certified.checkListed(against: row, handle: keyring.ticket)
         let linkKey = try #require(bench.keys.linkKey(identity.ticketEpoch))
         let ticketKey = linkKey.lend { LinkTicket(handle: row.ticket, linkKey: $0).key }
         #expect(keyring.ticketKey == ticketKey)
     }
 
-    @Test func `a worker is not probed, and gets neither a member ID nor an issuing key`() throws {
+    @Test func `a worker is not probed, and gets no member ID`() throws {
         let effect = bench.arrive(try bench.applicant(.worker))
         #expect(effect.proposed?.actor?.name == "join from 192.0.2.2:50000")
         let answer = bench.finish(effect)
-        #expect(answer.failure == nil && answer.member == .none && answer.ownIssuer.isEmpty)
+        #expect(answer.failure == nil && answer.member == .none)
     }
 
-    @Test func `a manager is probed, joins as a learner, and can certify other nodes`() throws {
+    @Test func `a manager is probed, and joins as a learner`() throws {
         let applicant = try bench.applicant(.manager)
         let effect = bench.arrive(applicant)
         #expect(effect.probed == .tcp(host: "192.0.2.2", port: 7377))
         let answer = bench.finish(effect)
         #expect(answer.member == MemberID(2) && manager.store.node(answer.nodeID)?.memberState == .learner)
-
-        let (identity, keyring) = applicant.makeNode(from: answer, rootKey: answer.rootKey, at: manager.wallClock)
-        let certificate = SigningKey(seed: try #require(keyring.issuingSeed)).certify(
-            node: NodeID(high: 9, low: 9), role: .worker, key: applicant.nodeKey.publicKey,
-            clusterID: identity.clusterID, serial: Serial(high: 1, low: 1), epoch: 1,
-            validity: Validity(from: manager.wallClock, seconds: 60))
-        #expect(try bench.certified(certificate, by: identity.ownIssuer).issuer == answer.nodeID)
     }
 
     @Test(arguments: [Role.worker, .manager])
@@ -139,9 +132,9 @@ struct EnrolmentTests {
         let applicant = try bench.applicant(role)
         let (lost, second) = (bench.join(applicant), bench.join(applicant))
         #expect(second.failure == nil && manager.store.allNodes.count == 2)
-        #expect(second.nodeID == lost.nodeID && second.member == lost.member && second.ownIssuer == lost.ownIssuer)
+        #expect(second.nodeID == lost.nodeID && second.member == lost.member)
         try bench.certified(second.certificate, by: second.issuer).checkListed(
-            against: manager.store.node(lost.nodeID), handle: second.ticket, at: manager.wallClock)
+            against: manager.store.node(lost.nodeID), handle: second.ticket)
     }
 
     @Test func `another incarnation with a listed key does not get that node's identity`() throws {
@@ -178,7 +171,7 @@ struct EnrolmentTests {
 
     @Test func `a rotated token is denied, and the new one is accepted`() throws {
         let late = try bench.applicant(.worker)
-        let token = try bench.keys.makeToken(.worker, from: &bench.generator)
+        let token = try bench.keys.makeToken(.worker, in: manager.store.cluster, from: &bench.generator)
         manager.commit(.rotateToken(RotateToken { $0.token = token }))
         #expect(bench.arrive(late).refusal == .denied)
         #expect(bench.join(try bench.applicant(.worker)).failure == nil)
@@ -263,7 +256,7 @@ struct EnrolmentTests {
 
     @Test func `an applicant shows its request only to a current manager of its token's cluster`() throws {
         let applicant = try bench.applicant(.worker)
-        let (key, time) = (bench.keys.nodeKey.publicKey, manager.wallClock)
+        let (key, time) = (bench.keys.holder.nodeKey.publicKey, manager.wallClock)
         #expect(try applicant.judgeManager(bench.greeting, key: key, at: time).enrol == applicant.enrol)
 
         func isRefused(_ greeting: ResponderPayload, _ key: PublicKey, at time: Timestamp) -> Bool {
@@ -272,7 +265,7 @@ struct EnrolmentTests {
         let (foreign, worker) = (try EnrolmentBench(), try bench.applicant(.worker))
         var ofWorker = bench.greeting
         ofWorker.certificate = bench.join(worker).certificate
-        #expect(isRefused(foreign.greeting, foreign.keys.nodeKey.publicKey, at: time))
+        #expect(isRefused(foreign.greeting, foreign.keys.holder.nodeKey.publicKey, at: time))
         #expect(isRefused(bench.greeting, worker.nodeKey.publicKey, at: time))
         #expect(isRefused(ofWorker, worker.nodeKey.publicKey, at: time))
         #expect(isRefused(bench.greeting, key, at: Timestamp(seconds: time.seconds + 8 * 86_400)))

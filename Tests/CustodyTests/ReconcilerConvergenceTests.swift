@@ -107,7 +107,7 @@ private final class TroubledCluster {
         for case .propose(.observeNodes(let command), _) in pending { observed += command.nodes }
         for correction in pending.corrections {
             switch correction {
-            case .members, .ownAddress, .replacedRow: memberChanges += 1
+            case .members, .ownAddress, .address, .replacedRow: memberChanges += 1
             case .bootstrap, .statuses, .approval: break
             }
         }

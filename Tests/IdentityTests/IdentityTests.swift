@@ -113,26 +113,23 @@ private struct Fixture {
     row.key = it.key.publicKey.bytes
     row.serial = it.serial
     row.ticket = Handle(random: &random)
-    try found.checkListed(against: row, handle: row.ticket, at: now)
+    try found.checkListed(against: row, handle: row.ticket)
     #expect(throws: IdentityError.notListed("node")) {
-        try found.checkListed(against: nil, handle: row.ticket, at: now)
+        try found.checkListed(against: nil, handle: row.ticket)
     }
     #expect(throws: IdentityError.notListed("ticket")) {
-        try found.checkListed(against: row, handle: Handle(random: &random), at: now)
+        try found.checkListed(against: row, handle: Handle(random: &random))
     }
     var renewed = row
     renewed.serial = Serial(random: &random)
     #expect(throws: IdentityError.notListed("serial")) {
-        try found.checkListed(against: renewed, handle: row.ticket, at: now)
+        try found.checkListed(against: renewed, handle: row.ticket)
     }
-    renewed.previousSerial = it.serial
-    renewed.previousUntil = now
-    try found.checkListed(against: renewed, handle: row.ticket, at: now)
-    #expect(throws: IdentityError.notListed("serial")) {
-        try found.checkListed(against: renewed, handle: row.ticket, at: Timestamp(seconds: now.seconds + 1))
-    }
+    renewed.key = AgreementKey(random: &random).publicKey.bytes
+    renewed.previous = row.credential
+    try found.checkListed(against: renewed, handle: row.ticket)
     row.key = AgreementKey(random: &random).publicKey.bytes
-    #expect(throws: IdentityError.notListed("key")) { try found.checkListed(against: row, handle: row.ticket, at: now) }
+    #expect(throws: IdentityError.notListed("key")) { try found.checkListed(against: row, handle: row.ticket) }
 }
 
 @Test func `a token parses from its text in either case, and printing it reveals no secret`() throws {

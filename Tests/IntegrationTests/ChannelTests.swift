@@ -29,15 +29,22 @@ struct ChannelTests {
         return try Dialler(state: cluster.folder(node).appending(path: "state").path, port: port)
     }
 
-    /// Reissues the node's certificate with another validity period or issuing key.
-    private func certificate(
-        of node: NodeIdentity, by issuer: Dialler, from start: Timestamp, seconds: UInt64 = 3600
-    ) throws -> Bytes {
+    /// The node's identity with its certificate reissued for another period, under the root of `issuer`.
+    private func reissued(
+        _ node: NodeIdentity, by issuer: Dialler, from start: Timestamp, seconds: UInt64 = 3600
+    ) throws -> NodeIdentity {
+        var (node, generator) = (node, SecureGenerator())
+        let issuing = SigningKey(random: &generator)
+        node.issuer = Root.certify(
+            issuingKey: issuing.publicKey, of: issuer.identity.nodeID, clusterID: node.clusterID,
+            serial: Serial(random: &generator), epoch: 1, validity: Validity(from: now, seconds: 3600),
+            root: SigningKey(seed: try #require(issuer.keyring.cluster?.rootSeed)))
         let body = try CertificateBody.decode(Certificate.decode(node.certificate).body)
         let key = try #require(PublicKey(body.key))
-        return SigningKey(seed: try #require(issuer.keyring.issuingSeed)).certify(
+        node.certificate = issuing.certify(
             node: node.nodeID, role: body.role, key: key, clusterID: node.clusterID, serial: body.serial, epoch: 1,
-            validity: Validity(from: start, seconds: seconds))
+            validity: Validity(from: start, seconds: seconds), revision: body.revision)
+        return node
     }
 
     private var now: Timestamp { Timestamp(seconds: UInt64(Date().timeIntervalSince1970)) }
@@ -53,18 +60,17 @@ struct ChannelTests {
 
         let manager = try dialler(cluster, "m1")
         var expired = worker
-        expired.identity.certificate = try certificate(of: worker.identity, by: manager, from: yesterday, seconds: 60)
-        expired.identity.issuer = manager.identity.ownIssuer
+        expired.identity = try reissued(worker.identity, by: manager, from: yesterday, seconds: 60)
         #expect(try !expired.knock().isIn)
         #expect(eventually { cluster.log("m1").contains("its certificate has expired") })
         // The same certificate with a current validity is admitted, so expiry was the only cause.
-        expired.identity.certificate = try certificate(of: worker.identity, by: manager, from: now)
+        expired.identity = try reissued(worker.identity, by: manager, from: now)
         #expect(try expired.knock().isIn)
 
         let stranger = try dialler(foreign, "m1")
         var strange = worker
-        strange.identity.certificate = try certificate(of: worker.identity, by: stranger, from: now)
-        for issuer in [stranger.identity.ownIssuer, manager.identity.ownIssuer] {
+        strange.identity = try reissued(worker.identity, by: stranger, from: now)
+        for issuer in [strange.identity.issuer, manager.identity.issuer] {
             strange.identity.issuer = issuer
             #expect(try !strange.knock().isIn)
         }
@@ -87,8 +93,7 @@ struct ChannelTests {
         cluster.kill("m2")
         let issuer = try dialler(cluster, "m1")
         var manager = try dialler(cluster, "m2")
-        manager.identity.certificate = try certificate(of: manager.identity, by: issuer, from: yesterday, seconds: 60)
-        manager.identity.issuer = issuer.identity.ownIssuer
+        manager.identity = try reissued(manager.identity, by: issuer, from: yesterday, seconds: 60)
         #expect(try manager.knock().isIn)
         #expect(cluster.log("m1").contains("the certificate of manager m2 has expired"))
     }

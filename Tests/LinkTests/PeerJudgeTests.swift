@@ -18,22 +18,30 @@ private struct Guest {
 /// A cluster's founder that judges its peers by a table that the test fills.
 private final class JudgeBench: NodeTable {
     let now = Timestamp(seconds: 1_800_000_000)
-    let identity: NodeIdentity
+    var identity: NodeIdentity
     var rows: [NodeID: Node] = [:]
     var isManager = true
     var isLed = true
-    var managersKnownAt = Timestamp.zero
+    var heardLeader: NodeID? { isLed ? identity.nodeID : nil }
+    var tableIndex = Index(1)
+    var tableRoots: [RootTransition] = []
+    var managersKnownAt: Timestamp {
+        get { identity.managersKnownAt }
+        set { identity.managersKnownAt = newValue }
+    }
     private let issuingKey: SigningKey
-    private let judge: PeerJudge
+    private var judge: PeerJudge { PeerJudge(own: identity) }
 
     init() throws {
         var generator = SecureGenerator()
         let (identity, keyring) = Founding.foundCluster(
             name: "first", address: "192.0.2.1:7377", at: now, from: &generator)
         self.identity = identity
-        issuingKey = SigningKey(seed: try #require(keyring.issuingSeed))
-        let anchor = Anchor(clusterID: identity.clusterID, rootKey: try #require(VerifyingKey(identity.rootKey)))
-        judge = PeerJudge(own: identity.nodeID, anchor: anchor)
+        issuingKey = SigningKey(random: &generator)
+        self.identity.issuer = Root.certify(
+            issuingKey: issuingKey.publicKey, of: identity.nodeID, clusterID: identity.clusterID,
+            serial: Serial(random: &generator), epoch: 1, validity: Validity(from: now, seconds: 86_400),
+            root: SigningKey(seed: try #require(keyring.cluster?.rootSeed)))
     }
 
     func row(of node: NodeID) -> Node? { isManager ? rows[node] : nil }
@@ -51,7 +59,7 @@ private final class JudgeBench: NodeTable {
         guest.payload.certificate = issuingKey.certify(
             node: guest.row.id, role: role, key: guest.key, clusterID: identity.clusterID, serial: guest.row.serial,
             epoch: 1, validity: Validity(from: Timestamp(seconds: now.seconds - secondsAgo), seconds: 3600))
-        guest.payload.issuer = identity.ownIssuer
+        guest.payload.issuer = identity.issuer
         guest.payload.expected = identity.nodeID
         guest.payload.parameters = LinkParameters { [row = guest.row] in $0.incarnation = row.incarnation }
         rows[guest.row.id] = guest.row
@@ -74,11 +82,11 @@ private final class JudgeBench: NodeTable {
 }
 
 extension PeerJudge.Verdict {
-    fileprivate var admitted: Role? { try? role.get() }
+    fileprivate var admitted: Role? { try? admission.get().role }
     fileprivate var isRefused: Bool { admitted == nil }
     /// Whether the peer is refused without having proved any certificate.
     fileprivate var isStranger: Bool { isRefused && certified == nil }
-    fileprivate func isRefused(because reason: String) -> Bool { role == .failure(.unauthorised(reason)) }
+    fileprivate func isRefused(because reason: String) -> Bool { admission == .failure(.unauthorised(reason)) }
 }
 
 struct PeerJudgeTests {
@@ -175,7 +183,7 @@ struct PeerJudgeTests {
         bench.rows[foreign.row.id] = foreign.row
         // This cluster's issuer does not vouch for a certificate that another issuer signed.
         var mixed = foreign
-        mixed.payload.issuer = bench.identity.ownIssuer
+        mixed.payload.issuer = bench.identity.issuer
         // A node's certificate can't serve as an issuer.
         var chained = bench.guest(.manager)
         chained.payload.issuer = chained.payload.certificate
@@ -209,8 +217,8 @@ struct PeerJudgeTests {
     @Test func `an enrolment must name the key that the handshake authenticated`() throws {
         let (key, other) = (bench.guest().key, bench.guest().key)
         let payload = InitiatorPayload { $0.enrol = Enrol { $0.key = key.bytes } }
-        #expect(try PeerJudge.judgeJoiner(payload, key: key) == payload.enrol)
-        #expect(throws: LinkError.self) { try PeerJudge.judgeJoiner(payload, key: other) }
-        #expect(throws: LinkError.self) { try PeerJudge.judgeJoiner(InitiatorPayload(), key: key) }
+        #expect(try PeerJudge.judgeJoiner(payload, key: key, at: bench.now) == payload.enrol)
+        #expect(throws: LinkError.self) { try PeerJudge.judgeJoiner(payload, key: other, at: bench.now) }
+        #expect(throws: LinkError.self) { try PeerJudge.judgeJoiner(InitiatorPayload(), key: key, at: bench.now) }
     }
 }

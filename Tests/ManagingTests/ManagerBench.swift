@@ -4,6 +4,7 @@ import Link
 import Linux
 import Logging
 import Model
+import Sealing
 import Seams
 import Store
 import TestSupport
@@ -82,9 +83,10 @@ final class ManagerBench {
         state = StateDirectory(linux, folder["state"])
         try state.openAndLock()
         try state.createNode(identity, keyring)
-        let links = try Links(environment: linux, logger: logger, identity: identity, keyring: keyring)
+        let holder = try KeyHolder(identity: identity, keyring: keyring)
+        let links = Links(environment: linux, logger: logger, holder: holder)
         manager = try Manager(
-            environment: linux, logger: logger, identity: identity, keyring: keyring, stateDirectory: state.path,
+            environment: linux, logger: logger, holder: holder, stateDirectory: state.path,
             links: links)
         manager.foundingAvailability = .drain
         manager.startManager()

@@ -58,9 +58,10 @@ private final class RouterBench {
             name: "m1", address: "192.0.2.1:7377", at: linux.time.wallClock, from: &generator)
         try daemon.lockState()
         try daemon.state.createNode(identity, keyring)
-        let links = try Links(environment: linux, logger: logger, identity: identity, keyring: keyring)
+        let holder = try KeyHolder(identity: identity, keyring: keyring)
+        let links = Links(environment: linux, logger: logger, holder: holder)
         manager = try Manager(
-            environment: linux, logger: logger, identity: identity, keyring: keyring, stateDirectory: folder["state"],
+            environment: linux, logger: logger, holder: holder, stateDirectory: folder["state"],
             links: links)
         manager.startManager()
         try #require(linux.loop.run(until: { self.manager.store.cluster != nil }, limit: .seconds(20)))
@@ -72,10 +73,12 @@ private final class RouterBench {
         _ = linux.loop.run(until: { isStopped }, limit: .seconds(20))
     }
 
+    private var nodeKey: AgreementKey { manager.keys.holder.nodeKey }
+
     /// Routes a frame from another node, and says whether the manager answered it or left its term.
     func reacts(to type: FrameType, from role: Role) throws -> Bool {
         let (port, term) = (RecordingPort(role), manager.member.consensus.term)
-        port.remoteKey = manager.keys.nodeKey.publicKey
+        (port.localKey, port.remoteKey) = (nodeKey, nodeKey.publicKey)
         let frame = FramedMessage(type: type, stream: 1, flags: [], body: try body(of: type))
         FrameRouter(manager: manager).routeFrame(frame, from: port)
         return !port.sent.isEmpty || port.creditBytes > 0 || !port.isOpen || manager.member.consensus.term != term
@@ -95,8 +98,9 @@ private final class RouterBench {
         case .snapshotChunk: return SnapshotChunk { $0.data = [1] }.encoded()
         case .clusterKeys:
             var generator = linux.makeGenerator()
-            let row = try #require(manager.store.node(manager.identity.nodeID))
-            let keys = manager.keys.sealClusterKeys(to: row, from: &generator)
+            let keys = manager.keys.sealClusterKeys(
+                of: manager.store.cluster, to: manager.identity.nodeID, over: (nodeKey, nodeKey.publicKey),
+                from: &generator)
             return try #require(keys).encoded()
         default: return Bytes()
         }

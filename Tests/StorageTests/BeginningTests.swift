@@ -27,7 +27,7 @@ import Wire
         var store = bench.store
         let new = NodeID(high: 9, low: 9)
         let row = manager(bench, new)
-        store.beginAnew(with: row, issuingKey: [1], at: Timestamp(seconds: 9000))
+        store.beginAnew(with: row, at: Timestamp(seconds: 9000))
         store.checkInvariants()
         #expect(store.allNodes.map(\.id) == [BackupBench.worker, new])
         #expect(store.secrets.map(\.key) == secrets)
@@ -55,7 +55,7 @@ import Wire
         try bench.run(.updateNode(update))
         var store = bench.store
         let row = manager(bench, id)
-        store.beginAnew(with: row, issuingKey: [1], at: Timestamp(seconds: 9000))
+        store.beginAnew(with: row, at: Timestamp(seconds: 9000))
         store.checkInvariants()
         #expect(store.allNodes.map(\.id) == [id, BackupBench.worker])
         #expect(store.node(id)?.spec?.availability == .drain)
@@ -66,7 +66,7 @@ import Wire
         let bench = try BackupBench()
         var store = bench.store
         let row = manager(bench, NodeID(high: 9, low: 9))
-        store.beginAnew(with: row, issuingKey: [1], at: Timestamp(seconds: 9000))
+        store.beginAnew(with: row, at: Timestamp(seconds: 9000))
         let identity = LogIdentity(
             cluster: BackupBench.clusterID, member: row.member, incarnation: Incarnation(high: 1, low: 1))
         var random = SecureGenerator(insecureSeed: 5)

@@ -224,7 +224,7 @@ import Wire
         (old.id, founder.id) = (NodeID(high: 5, low: 1), NodeID(high: 5, low: 2))
         (old.member, founder.member) = (MemberID(1001), MemberID(1001))
         store.nodes[old.id] = old
-        store.beginAnew(with: founder, issuingKey: Bytes(), at: .zero)
+        store.beginAnew(with: founder, at: .zero)
         #expect(store.allNodes.map(\.id) == [founder.id])
     }
 

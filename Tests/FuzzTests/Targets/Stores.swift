@@ -87,7 +87,7 @@ extension ReplicatedStore {
         manager.id = NodeID(high: 77, low: 77)
         var generator = SplitMix(seed: 1)
         manager.member = drawFounder(from: &generator)
-        store.beginAnew(with: manager, issuingKey: Bytes(), at: time)
+        store.beginAnew(with: manager, at: time)
         if found == nil, let fault = store.brokenInvariant() { throw Broken("in the new cluster: \(fault)") }
         _ = try store.reloaded()
     }
