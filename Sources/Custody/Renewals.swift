@@ -53,6 +53,8 @@ package struct Renewals {
     private var nextScan = Moment.zero
     /// When each node was last asked, and whether it has answered.
     private var asked: [NodeID: (at: Moment, isAnswered: Bool)] = [:]
+    /// The next scan goes on after this worker, or silent ones would take all the room every time.
+    private var lastAskedWorker = NodeID.none
     /// The commands that are being probed for or committed.
     private var underWay: [NodeID: RenewNode] = [:]
     /// Why a node's last renewal failed.
@@ -122,13 +124,16 @@ extension Renewals {
         var effects: [Effect] = []
         problems = [:]
         // Managers first: workers check their certificates.
-        for row in view.store.memberRows + view.store.allNodes.filter({ $0.member == .none }) where !row.pending {
+        let workers = view.store.allNodes.filter { $0.member == .none }
+        let next = workers.firstIndex { $0.id > lastAskedWorker } ?? 0
+        for row in view.store.memberRows + workers[next...] + workers[..<next] where !row.pending {
             let skew = view.clockSkew(of: row.id)
             problems[row.id] = problem(of: row, skew: skew, view)
             let isOwed = row.previous != nil || Self.isDue(row, cluster, at: view.wallClock)
             guard room > 0, isOwed || skew != nil, view.isReachable(row.id), underWay[row.id] == nil else { continue }
             if let last = asked[row.id], !isOwed || now - last.at < Self.askPause { continue }
             room -= 1
+            if row.member == .none { lastAskedWorker = row.id }
             effects.append(askNode(row, cluster, view))
         }
         // A problem is logged when it begins, and once an hour while it lasts.
