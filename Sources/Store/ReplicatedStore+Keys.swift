@@ -269,7 +269,11 @@ extension ReplicatedStore {
 
     /// A worker becomes a manager with the certificate that says so: one that is away never counts as a member.
     private mutating func finishPromotion(of node: inout Node, _ command: RenewNode, _ at: Circumstances) {
-        if command.promote {
+        // Nodes may have joined since the promotion was asked for, and a token with approval asks for one too.
+        if command.promote, memberRows.count >= StoreLimits.managers {
+            node.spec?.role = .worker
+            node.refusedPromotion = "a cluster can have at most \(StoreLimits.managers) managers"
+        } else if command.promote {
             (node.role, node.roleSince, node.memberState) = (.manager, at.index, .learner)
             node.member = allocateMember(nil, at)
         } else if !command.refusedPromotion.isEmpty {
