@@ -41,8 +41,9 @@ extension RequestBook {
         do throws(Failure) {
             let plan = try Gateway(view.store).plan(asked.request, generator: &generator)
             if case .updateNode(let update) = plan.command, update.role == .worker,
-                let row = view.store.node(update.id),
-                view.members.contains(row.member)
+                let row = view.store.node(update.id), view.members.contains(row.member),
+                // The store refuses another revision, which must not cost the manager its vote.
+                update.expected == row.meta?.specRevision
             {
                 guard view.members.voters != [row.member] else { throw Self.lastManagerRefusal }
                 return removeMember(of: row, for: asked, then: plan.command, view)
