@@ -308,7 +308,7 @@ final class StateDirectory {
         try files.syncDirectory(path)
     }
 
-    /// Succeeds once the original is written; if the copy can't be written, the outdated copy is removed.
+    /// Succeeds once the original is written; if the copy can't be written, the outdated copy must be removed.
     static func replaceBothCopies(_ path: String, with content: Bytes, _ files: any Files) throws(SystemError) {
         guard content.count <= fileBytes else {
             throw SystemError("write", path, code: EFBIG, detail: "it would be too large for the next start to read")
@@ -316,7 +316,7 @@ final class StateDirectory {
         try files.replace(path, with: content, mode: 0o600)
         do throws(SystemError) { try files.replace(path + secondSuffix, with: content, mode: 0o600) } catch {
             // An outdated keyring that came back after a crash could be mistaken for the current one.
-            guard (try? files.remove(path + secondSuffix)) == true else { return }
+            guard try files.remove(path + secondSuffix) else { return }
             try files.syncDirectory(String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)]))
         }
     }
