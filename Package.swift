@@ -207,7 +207,7 @@ let package = Package(
             "Bytes"),
         tests(
             "Node", "TestSupport", "Channels", "Custody", "Linux", "Logging", "Managing", "Model", "Primitives", "Raft",
-            "Sealing", "Seams", "Segments", "Store", "Node", "Wire", "Bytes"),
+            "Sealing", "Seams", "Segments", "Store", "Simulator", "Disks", "Node", "Wire", "Bytes"),
         tests("Simulation", "TestSupport", "Simulator", "Raft", "Store", "Dispatching", "Model", "Wire", "Bytes"),
         tests(
             "Fuzz", "TestSupport", "Conformance", "Adversaries", "ClientAPI", "Planning", "Dispatching", "Worker",

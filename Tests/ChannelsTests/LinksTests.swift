@@ -225,7 +225,7 @@ private struct World {
         must(world.wait { connections.allSatisfy { $0.wasAborted } })
     }
 
-    @Test func `a recheck gives each channel the role of its row, and closes a channel without a row`() throws {
+    @Test func `a recheck closes a channel without a row, and does not make a worker's channel a manager's`() throws {
         let world = try World()
         let listener = try world.listen()
         defer { listener.close() }
@@ -241,7 +241,7 @@ private struct World {
         world.table.rows[promoted.node]?.role = .manager
         world.table.rows[removed.node] = nil
         world.links.recheckAll()
-        #expect(world.links.managerPeers.map(\.node) == [promoted.node] && bulk?.role == .manager)
+        #expect(world.links.managerPeers.isEmpty && bulk?.role == .worker)
         try #require(world.wait { !removed.table.closed.isEmpty && !world.table.closed.isEmpty })
         #expect(removed.table.closed.first?.goodbye?.code == .denied)
         #expect(world.table.closed.map(\.node) == [removed.node])

@@ -180,7 +180,7 @@ import Wire
 
     // MARK: Nodes
 
-    @Test func `a node's availability and labels can change, but its role can't`() throws {
+    @Test func `a node's availability, labels and desired role can change`() throws {
         var desk = Desk()
         var change = ChangeNode()
         change.reference = "w2"
@@ -191,7 +191,7 @@ import Wire
         #expect(node.spec?.availability == .drain)
         #expect(node.spec?.labels["zone"] == "a")
         change.role = .manager
-        #expect(desk.refusal(.changeNode(change))?.code == .unimplemented)
+        #expect(desk.refusal(.changeNode(change)) == nil)
         change.role = .worker
         #expect(desk.refusal(.changeNode(change)) == nil)
         change.labelsRemoved = ["rack"]

@@ -65,10 +65,11 @@ import Wire
     }
 
     @Test func `watches, backups and tokens are handed over once the store is current`() {
+        bench.manager.commit(.rotateToken(RotateToken { $0.token = .made }))
         bench.setLeader(.m2)
         let cases: [(Operation, RequestBench.Step)] = [
             (.watchEvents(WatchEvents()), .watchEvents), (.createBackup(CreateBackup()), .sendBackup),
-            (.token(.manager, rotate: false), .showToken(.manager)),
+            (.token(.worker, rotate: false), .showToken(.worker)),
         ]
         for (operation, step) in cases {
             #expect(bench.ask(operation) == [.confirm] && bench.confirm() == [step])

@@ -9,75 +9,6 @@ import TestSupport
 import Testing
 import Wire
 
-/// The founder of a cluster with real keys, and the joiners at its door.
-private final class EnrolmentBench {
-    let manager: TestManager
-    let keys: ManagerKeys
-    let anchor: Anchor
-    var generator = SecureGenerator()
-    /// The host that joiners come from.
-    var source = "192.0.2.2"
-    private var enrolment = Enrolment(generator: SecureGenerator())
-
-    init(address: String = "192.0.2.1:7377") throws {
-        var generator = SecureGenerator()
-        let time = Timestamp(seconds: 1_800_000_000)
-        let (identity, keyring) = Founding.foundCluster(name: "m1", address: address, at: time, from: &generator)
-        keys = ManagerKeys(try KeyHolder(identity: identity, keyring: keyring))
-        manager = TestManager(try Founding.bootstrap(keys, availability: .active, from: &generator))
-        manager.identity = identity
-        manager.wallClock = time
-        anchor = Anchor(clusterID: identity.clusterID, rootKey: try #require(VerifyingKey(identity.rootKey)))
-    }
-
-    func applicant(_ role: Role, name: String = "new", address: String = "192.0.2.2:7377") throws -> Applicant {
-        let cluster = manager.store.cluster
-        let row = try #require(cluster?.tokens.first { $0.role == role })
-        let token = try #require(keys.joinToken(row.handle, in: cluster))
-        return Applicant(Enrol { ($0.name, $0.address) = (name, address) }, token: token, from: &generator)
-    }
-
-    func step(_ event: Enrolment.Event, on channel: ChannelID = 1) -> Enrolment.Effect {
-        enrolment.step(event, of: channel, keys: keys, manager)
-    }
-
-    /// - Parameter change: alters the request after it was signed.
-    func arrive(
-        _ applicant: Applicant, on channel: ChannelID = 1, change: (inout Enrol) -> Void = { _ in }
-    ) -> Enrolment.Effect {
-        var enrol = applicant.enrol
-        change(&enrol)
-        let arrival = Enrolment.Arrival(
-            enrol, token: applicant.token.handle, source: .tcp(host: source, port: 50_000), ownAddresses: ["192.0.2.1"])
-        return step(.arrived(arrival), on: channel)
-    }
-
-    /// Lets every probe succeed and commits every proposal, until the joiner is answered.
-    func finish(_ effect: Enrolment.Effect, on channel: ChannelID = 1) -> EnrolAnswer {
-        switch effect {
-        case .probe: finish(step(.probed(error: nil), on: channel), on: channel)
-        case .propose(let proposal):
-            finish(step(.applied(.success(manager.commit(proposal))), on: channel), on: channel)
-        case .answer(let answer): answer
-        }
-    }
-
-    func join(_ applicant: Applicant) -> EnrolAnswer { finish(arrive(applicant)) }
-
-    func certified(_ certificate: Bytes, by issuer: Bytes) throws -> CertifiedNode {
-        try anchor.checkChain(certificate: certificate, issuer: issuer, at: manager.wallClock)
-    }
-
-    /// The founder's handshake payload.
-    var greeting: ResponderPayload {
-        let identity = manager.identity
-        return ResponderPayload {
-            $0.parameters = LinkParameters { $0.clusterID = identity.clusterID }
-            ($0.certificate, $0.issuer, $0.rootKey) = (identity.certificate, identity.issuer, identity.rootKey)
-        }
-    }
-}
-
 extension Enrolment.Effect {
     fileprivate var answered: EnrolAnswer? { if case .answer(let answer) = self { answer } else { nil } }
     fileprivate var refusal: FailureCode? { answered?.failure?.code }
@@ -187,7 +118,6 @@ struct EnrolmentTests {
             { $0.address = "no-port" },
             { $0.description = NodeDescription { $0.os = long } },
             { $0.key = Bytes([1]) },
-            { $0.issuingKey = Bytes() },
         ]
         for change in changes {
             let effect = bench.arrive(applicant) { enrol in
@@ -269,5 +199,65 @@ struct EnrolmentTests {
         #expect(isRefused(bench.greeting, worker.nodeKey.publicKey, at: time))
         #expect(isRefused(ofWorker, worker.nodeKey.publicKey, at: time))
         #expect(isRefused(bench.greeting, key, at: Timestamp(seconds: time.seconds + 8 * 86_400)))
+    }
+}
+
+// MARK: - Limited tokens and approval
+
+extension EnrolmentTests {
+    private func limitedToken(_ role: Role = .worker, _ limit: (inout JoinToken) -> Void) throws -> Handle {
+        var token = try bench.keys.makeToken(role, in: manager.store.cluster, from: &bench.generator)
+        token.limited = true
+        limit(&token)
+        try #require(manager.commit(.rotateToken(RotateToken { $0.token = token })).outcome.failure == nil)
+        return token.handle
+    }
+
+    @Test func `of two joiners that race for a token's last use, one is admitted and may ask again`() throws {
+        let token = try limitedToken { $0.uses = 1 }
+        let (first, second) = (try bench.applicant(token, name: "a"), try bench.applicant(token, name: "b"))
+        let effects = [bench.arrive(first, on: 1), bench.arrive(second, on: 2)]
+        #expect(bench.finish(effects[0], on: 1).failure == nil)
+        #expect(bench.finish(effects[1], on: 2).failure?.message == "the join token is spent")
+        #expect(bench.join(first).failure == nil && bench.arrive(second).refusal == .denied)
+    }
+
+    @Test func `a refused joiner does not use a token up`() throws {
+        let token = try limitedToken { $0.uses = 1 }
+        #expect(bench.join(try bench.applicant(token, name: "m1")).failure?.code == .conflict)
+        #expect(bench.join(try bench.applicant(token)).failure == nil)
+    }
+
+    @Test func `an expired token is refused, and a joiner with a slow clock is told of the difference`() throws {
+        let before = manager.wallClock
+        let applicant = try bench.applicant(try limitedToken { $0.expires = before.adding(milliseconds: 3_600_000) })
+        manager.advance(by: .seconds(3600))
+        #expect(bench.join(applicant).failure?.message == "the join token has expired")
+        var arrival = Enrolment.Arrival(
+            applicant.enrol, token: applicant.token.handle, source: .tcp(host: bench.source, port: 1), ownAddresses: [])
+        arrival.time = before
+        #expect(bench.step(.arrived(arrival)).answered?.failure?.why.contains("60 minutes behind") == true)
+    }
+
+    @Test(arguments: [Role.worker, .manager])
+    func `a joiner gets no certificate and no member ID before its approval`(role: Role) throws {
+        let applicant = try bench.applicant(try limitedToken(role) { ($0.approve, $0.uses) = (true, 1) })
+        let waiting = bench.join(applicant)
+        #expect(waiting == EnrolAnswer { ($0.nodeID, $0.pending) = (waiting.nodeID, true) })
+        #expect(bench.join(applicant) == waiting && manager.store.memberRows.count == 1)
+        manager.commit(.updateNode(UpdateNode { ($0.id, $0.approve) = (waiting.nodeID, true) }))
+        let (answer, row) = (bench.join(applicant), manager.store.node(waiting.nodeID))
+        let certified = try bench.certified(answer.certificate, by: answer.issuer)
+        try certified.checkListed(against: row, handle: answer.ticket)
+        #expect(certified.role == .worker && row?.spec?.role == role)
+    }
+
+    @Test func `a joiner whose row was removed while it waited is denied, and gets no second row`() throws {
+        var applicant = try bench.applicant(try limitedToken { $0.approve = true })
+        applicant.enrol.awaited = bench.join(applicant).nodeID
+        #expect(bench.join(applicant).pending)
+        manager.commit(.removeNode(RemoveNode { $0.id = applicant.enrol.awaited }))
+        #expect(bench.join(applicant).failure?.message == "this node was not approved")
+        #expect(manager.store.allNodes.count == 1)
     }
 }

@@ -137,3 +137,40 @@ struct JoinAttemptTests {
         }
     }
 }
+
+// MARK: - Waiting for approval
+
+extension JoinAttemptTests {
+    private var pending: JoinAttempt.Event {
+        .answered(EnrolAnswer { ($0.nodeID, $0.pending) = (enrolled.nodeID, true) })
+    }
+
+    @Test func `a pending joiner says so once, and asks every second until it is enrolled`() {
+        let bench = JoinBench("one", "two")
+        #expect(bench.step(.connected, .proven, pending) == [.hangUp, .announcePending(enrolled.nodeID)])
+        #expect(bench.step(.closed) == [.wakeAfter(.seconds(1))] && bench.step(.wake) == .dial("one"))
+        #expect(bench.step(.connected, .proven, pending) == [.hangUp])
+        #expect(
+            bench.step(.closed, .wake, .connected, .proven, .answered(enrolled)).last == .finish(.success(enrolled)))
+    }
+
+    @Test func `a pending joiner outlasts its timeout and absent managers, but can be cancelled`() {
+        let bench = JoinBench("one")
+        #expect(bench.step(.connected, .proven, pending, .closed, .timedOut).isEmpty)
+        #expect(bench.step(.wake, unreachable) == [.wakeAfter(.seconds(1))])
+        let failure = Failure(.conflict, "the node has left")
+        #expect(bench.step(.cancelled(failure)).failure == failure && bench.step(.wake).isEmpty)
+    }
+
+    @Test func `a pending joiner stops when it is denied`() {
+        let bench = JoinBench("one")
+        bench.step(.connected, .proven, pending, .closed, .wake, .connected, .proven)
+        #expect(bench.step(.answered(EnrolAnswer { $0.failure = Failure(.denied, "no") })).failure?.code == .denied)
+    }
+
+    @Test(arguments: [FailureCode.unavailable, .denied])
+    func `a distrusted manager is asked again only if the reason may pass`(code: FailureCode) {
+        let effects = JoinBench("one").step(.connected, .distrusted(Failure(code, "its certificate")), .closed)
+        #expect(code == .unavailable ? effects == .rest : effects.failure?.message == "its certificate")
+    }
+}

@@ -66,8 +66,8 @@ extension ReconcilerBench {
     /// Adds a learner that has joined from the address of `old`, and has a link.
     @discardableResult
     func addSuccessor(_ number: UInt8, of old: Node) -> Node {
-        let row = addLearner(number)
-        manager.commit(.updateNode(UpdateNode { ($0.id, $0.address) = (row.id, old.address) }))
+        let row = manager.addNode(number, .manager, at: old.address)
+        manager.members.learners.append(row.member)
         manager.links[row.id] = ChannelID(number)
         return row
     }

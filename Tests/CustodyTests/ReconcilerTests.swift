@@ -330,3 +330,37 @@ struct ReconcilerKeyTests {
         }
     }
 }
+
+/// A node's row follows the address that the node names on its link.
+struct ReconcilerAddressTests {
+    private let bench = ReconcilerBench()
+    private var manager: TestManager { bench.manager }
+
+    @Test func `a new address is proposed once, and again after a refusal's pause`() {
+        let row = manager.addNode(2)
+        manager.claimedAddresses[row.id] = row.address
+        #expect(bench.tick().isEmpty)
+        manager.claimedAddresses[row.id] = "192.0.2.99:7377"
+        let effects = bench.tick()
+        #expect(effects.corrections == [.address(row.id)] && bench.tick().isEmpty)
+        bench.refuse(effects)
+        #expect(bench.tick().isEmpty)
+        bench.grant(bench.tick(after: .seconds(1)))
+        #expect(manager.store.node(row.id)?.address == "192.0.2.99:7377" && bench.tick().isEmpty)
+    }
+
+    @Test func `many moved nodes are corrected a few at a time`() {
+        for number in 2...41 as ClosedRange<UInt8> { manager.claimedAddresses[manager.addNode(number).id] = "new:1" }
+        let first = bench.tick()
+        #expect(first.count == 32 && bench.tick().isEmpty)
+        bench.grant(first)
+        #expect(bench.tick().count == 8)
+    }
+
+    @Test func `a manager that moves to an absent manager's address does not replace it`() {
+        let (absent, moving) = (bench.addLearner(2), bench.addLearner(3))
+        (manager.links[moving.id], manager.claimedAddresses[moving.id]) = (3, absent.address)
+        bench.grant(bench.tick())
+        #expect(manager.store.node(moving.id)?.address == absent.address && bench.tick().corrections.isEmpty)
+    }
+}

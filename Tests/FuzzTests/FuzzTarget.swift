@@ -42,7 +42,8 @@ struct FuzzTarget: Sendable {
 
     static let all =
         MessageKind.all.map { $0.target($0.name) } + [
-            .conformance, .generator, .differential, .frames, .multiplexer, .acceptor, .dialler, .certificate, .token,
+            .conformance, .generator, .differential, .frames, .multiplexer, .acceptor, .dialler, .certificate, .roots,
+            .token, .keyring,
             .record, .segment, .tail, .snapshot, .store, .commands, .greed, .backup, .compression, .json, .template,
             .quantities, .compose,
         ]

@@ -94,14 +94,14 @@ private struct Fixture {
     }
 }
 
-@Test func `an expired certificate is reported as expired, and one from the future is refused`() throws {
+@Test func `a certificate is reported as expired or early once the clocks' tolerance is exceeded`() throws {
     let it = Fixture(nodeSeconds: 60)
     let almost = try it.check(it.certificate, it.issuer, at: Timestamp(seconds: now.seconds + 359))
     let after = try it.check(it.certificate, it.issuer, at: Timestamp(seconds: now.seconds + 361))
     #expect(!almost.isExpired && after.isExpired)
-    #expect(throws: IdentityError.self) {
-        try it.check(it.certificate, it.issuer, at: Timestamp(seconds: now.seconds - 3901))
-    }
+    let soon = try it.check(it.certificate, it.issuer, at: Timestamp(seconds: now.seconds - 3900))
+    let early = try it.check(it.certificate, it.issuer, at: Timestamp(seconds: now.seconds - 3901))
+    #expect(soon.isTimely && early.isEarly && !early.isTimely)
 }
 
 @Test func `a node is admitted only if key, ticket and serial match its current row`() throws {

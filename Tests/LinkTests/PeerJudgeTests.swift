@@ -1,93 +1,10 @@
 import Bytes
-import Custody
 import Identity
 import Link
 import Model
 import Primitives
-import Sealing
 import Testing
 import Wire
-
-/// A node with a row and a certificate, as the cluster makes them.
-private struct Guest {
-    var payload = InitiatorPayload()
-    var row = Node()
-    var key: PublicKey
-}
-
-/// A cluster's founder that judges its peers by a table that the test fills.
-private final class JudgeBench: NodeTable {
-    let now = Timestamp(seconds: 1_800_000_000)
-    var identity: NodeIdentity
-    var rows: [NodeID: Node] = [:]
-    var isManager = true
-    var isLed = true
-    var heardLeader: NodeID? { isLed ? identity.nodeID : nil }
-    var tableIndex = Index(1)
-    var tableRoots: [RootTransition] = []
-    var managersKnownAt: Timestamp {
-        get { identity.managersKnownAt }
-        set { identity.managersKnownAt = newValue }
-    }
-    private let issuingKey: SigningKey
-    private var judge: PeerJudge { PeerJudge(own: identity) }
-
-    init() throws {
-        var generator = SecureGenerator()
-        let (identity, keyring) = Founding.foundCluster(
-            name: "first", address: "192.0.2.1:7377", at: now, from: &generator)
-        self.identity = identity
-        issuingKey = SigningKey(random: &generator)
-        self.identity.issuer = Root.certify(
-            issuingKey: issuingKey.publicKey, of: identity.nodeID, clusterID: identity.clusterID,
-            serial: Serial(random: &generator), epoch: 1, validity: Validity(from: now, seconds: 86_400),
-            root: SigningKey(seed: try #require(keyring.cluster?.rootSeed)))
-    }
-
-    func row(of node: NodeID) -> Node? { isManager ? rows[node] : nil }
-
-    /// Certifies a node for an hour, and lists it.
-    func guest(_ role: Role = .worker, id: NodeID? = nil, secondsAgo: UInt64 = 0) -> Guest {
-        var generator = SecureGenerator()
-        var guest = Guest(key: AgreementKey(random: &generator).publicKey)
-        guest.row.id = id ?? NodeID(random: &generator)
-        guest.row.role = role
-        guest.row.key = guest.key.bytes
-        guest.row.serial = Serial(random: &generator)
-        guest.row.ticket = Handle(random: &generator)
-        guest.row.incarnation = Incarnation(random: &generator)
-        guest.payload.certificate = issuingKey.certify(
-            node: guest.row.id, role: role, key: guest.key, clusterID: identity.clusterID, serial: guest.row.serial,
-            epoch: 1, validity: Validity(from: Timestamp(seconds: now.seconds - secondsAgo), seconds: 3600))
-        guest.payload.issuer = identity.issuer
-        guest.payload.expected = identity.nodeID
-        guest.payload.parameters = LinkParameters { [row = guest.row] in $0.incarnation = row.incarnation }
-        rows[guest.row.id] = guest.row
-        return guest
-    }
-
-    /// The verdict on a guest that dialled the founder.
-    func accept(_ guest: Guest) -> PeerJudge.Verdict {
-        judge.judgeInitiator(guest.payload, key: guest.key, ticket: guest.row.ticket, self, at: now)
-    }
-
-    /// The verdict on a guest that the founder dialled, in order to reach `expected` or else the guest.
-    func dial(_ guest: Guest, as expected: NodeID? = nil) -> PeerJudge.Verdict {
-        let said = guest.payload
-        let payload = ResponderPayload {
-            ($0.parameters, $0.certificate, $0.issuer) = (said.parameters, said.certificate, said.issuer)
-        }
-        return judge.judgeResponder(payload, key: guest.key, expected: expected ?? guest.row.id, self, at: now)
-    }
-}
-
-extension PeerJudge.Verdict {
-    fileprivate var admitted: Role? { try? admission.get().role }
-    fileprivate var isRefused: Bool { admitted == nil }
-    /// Whether the peer is refused without having proved any certificate.
-    fileprivate var isStranger: Bool { isRefused && certified == nil }
-    fileprivate func isRefused(because reason: String) -> Bool { admission == .failure(.unauthorised(reason)) }
-}
 
 struct PeerJudgeTests {
     private let bench: JudgeBench
@@ -134,20 +51,6 @@ struct PeerJudgeTests {
         #expect(bench.dial(twin).isRefused(because: "it is this node itself"))
     }
 
-    @Test func `a new manager without a row is accepted only while no leader is known`() {
-        let (manager, worker, expired) = (
-            bench.guest(.manager), bench.guest(), bench.guest(.manager, secondsAgo: 86_400)
-        )
-        bench.rows = [:]
-        #expect(bench.accept(manager).isRefused)
-        bench.isLed = false
-        #expect(bench.accept(manager).admitted == .manager)
-        #expect(bench.accept(worker).isRefused && bench.accept(expired).isRefused)
-        // The certificate is much older than the table, so the manager was removed.
-        bench.managersKnownAt = Timestamp(seconds: bench.now.seconds + 1000)
-        #expect(bench.accept(manager).isRefused)
-    }
-
     @Test func `a dialler accepts only the manager that it meant to reach`() {
         let manager = bench.guest(.manager)
         #expect(bench.dial(manager).admitted == .manager)
@@ -156,23 +59,11 @@ struct PeerJudgeTests {
         #expect(bench.dial(bench.guest(.worker)).isRefused(because: "it is not a manager"))
     }
 
-    @Test(arguments: [false, true])
-    func `a manager other than the dialled one is accepted only if it is new`(byManager: Bool) {
-        let manager = bench.guest(.manager)
-        bench.isManager = byManager
-        bench.rows = [:]
-        bench.managersKnownAt = Timestamp(seconds: bench.now.seconds + Anchor.toleranceSeconds)
-        #expect(bench.dial(manager, as: elsewhere).admitted == .manager)
-        // A manager with an old certificate and no row must have been removed.
-        bench.managersKnownAt = Timestamp(seconds: bench.managersKnownAt.seconds + 1)
-        #expect(bench.dial(manager, as: elsewhere).isRefused)
-    }
-
     @Test func `a dialled manager must have the key and the incarnation of its row`() {
         let (rekeyed, copied) = (bench.guest(.manager), bench.guest(.manager))
         bench.rows[rekeyed.row.id]?.key = copied.row.key
         bench.rows[copied.row.id]?.incarnation = rekeyed.row.incarnation
-        #expect(bench.dial(rekeyed).isRefused(because: "its key differs from the one in the node table"))
+        #expect(bench.dial(rekeyed).isRefused(because: "this cluster knows the node by another key"))
         #expect(bench.dial(copied).isRefused(because: "its state directory is not the one it joined with"))
     }
 
@@ -205,20 +96,194 @@ struct PeerJudgeTests {
         }
     }
 
-    @Test func `an expired worker is refused, but an expired manager with a row is accepted`() {
-        let (worker, manager) = (bench.guest(secondsAgo: 86_400), bench.guest(.manager, secondsAgo: 86_400))
-        #expect(bench.accept(worker).isRefused(because: "its certificate has expired"))
-        #expect(bench.accept(manager).admitted == .manager && bench.dial(manager).admitted == .manager)
-        // A worker has no table, and only the certificate to go by.
-        bench.isManager = false
-        #expect(bench.dial(manager).isRefused(because: "its certificate has expired"))
-    }
-
     @Test func `an enrolment must name the key that the handshake authenticated`() throws {
         let (key, other) = (bench.guest().key, bench.guest().key)
         let payload = InitiatorPayload { $0.enrol = Enrol { $0.key = key.bytes } }
         #expect(try PeerJudge.judgeJoiner(payload, key: key, at: bench.now) == payload.enrol)
         #expect(throws: LinkError.self) { try PeerJudge.judgeJoiner(payload, key: other, at: bench.now) }
         #expect(throws: LinkError.self) { try PeerJudge.judgeJoiner(InitiatorPayload(), key: key, at: bench.now) }
+    }
+}
+
+// MARK: - At a manager
+
+extension PeerJudgeTests {
+    @Test func `a row's previous credential is admitted, but not mixed with the new one`() {
+        var old = bench.guest()
+        let new = bench.guest(id: old.row.id)
+        bench.rows[old.row.id]?.incarnation = .none
+        #expect(bench.accept(old).isRefused)
+        bench.rows[old.row.id]?.previous = old.row.credential
+        #expect(bench.accept(old).admitted == .worker && bench.accept(new).admitted == .worker)
+        old.row.ticket = new.row.ticket
+        #expect(bench.accept(old).isRefused(because: "this cluster knows the node by another ticket"))
+    }
+
+    @Test(arguments: [86_400, -86_400] as [Int64])
+    func `outside its validity a listed manager is admitted fully, and a listed worker for renewal`(age: Int64) {
+        let (worker, manager) = (bench.guest(age: age), bench.guest(.manager, age: age))
+        #expect(bench.accept(worker).isForRenewal)
+        #expect(bench.accept(manager).admitted == .manager && bench.dial(manager).admitted == .manager)
+    }
+
+    @Test func `under an older root a listed manager is admitted fully, and a listed worker for renewal`() {
+        let (worker, manager) = (bench.guest(), bench.guest(.manager))
+        bench.rotateRoot()
+        bench.tableRoots = bench.roots
+        #expect(bench.accept(worker).isForRenewal && bench.accept(bench.guest()).admitted == .worker)
+        #expect(bench.accept(manager).admitted == .manager && bench.dial(manager).admitted == .manager)
+    }
+
+    @Test(arguments: [Role.worker, .manager], [Role.worker, .manager])
+    func `a certificate from before the last change of role is good for renewal alone`(was: Role, now: Role) {
+        let guest = bench.guest(was)
+        bench.rows[guest.row.id]?.role = now
+        bench.rows[guest.row.id]?.roleSince = Index(6)
+        #expect(bench.accept(guest).isForRenewal && bench.dial(guest).isRefused)
+    }
+
+    @Test func `a node that waits for approval is refused`() {
+        let guest = bench.guest()
+        bench.rows[guest.row.id]?.pending = true
+        #expect(bench.accept(guest).isRefused)
+    }
+
+    @Test func `only a manager from an entry that is not applied yet is admitted provisionally, without a leader`() {
+        let (ahead, worker) = (bench.guest(.manager, revision: 11), bench.guest(revision: 11))
+        let removed = bench.guest(.manager, revision: 10)
+        bench.rows = [:]
+        #expect(bench.accept(ahead).isRefused && bench.dial(ahead).isRefused)
+        bench.heardLeader = nil
+        #expect(bench.accept(ahead).isProvisional && bench.dial(ahead).isProvisional)
+        #expect(bench.accept(worker).isRefused && bench.accept(removed).isRefused && bench.dial(removed).isRefused)
+    }
+
+    @Test func `after a start the list of managers keeps out a manager that the table has not dropped yet`() {
+        let (kept, removed) = (bench.guest(.manager), bench.guest(.manager))
+        bench.identity.managers.append(kept.address)
+        (bench.heardLeader, bench.tableIndex) = (nil, Index(4))
+        #expect(bench.accept(kept).isProvisional)
+        #expect(bench.accept(removed).isRefused(because: "it is no longer a manager"))
+        bench.tableIndex = Index(7)
+        #expect(bench.accept(kept).admitted == .manager && bench.accept(removed).isRefused)
+    }
+
+    @Test func `a rotated root can't certify a manager of a later entry`() {
+        let forged = bench.guest(.manager, revision: 99)
+        bench.rotateRoot()
+        (bench.rows, bench.heardLeader, bench.identity.managers[0].rootEpoch) = ([:], nil, 2)
+        #expect(bench.accept(forged).isRefused(because: "its certificate is from a root that was rotated"))
+        #expect(bench.accept(bench.guest(.manager, revision: 99)).isProvisional)
+    }
+
+    @Test func `a certificate that is newer than a restored row is good for renewal alone`() {
+        let (older, newer) = (bench.guest(revision: 4), bench.guest(.manager, revision: 6))
+        for guest in [older, newer] {
+            bench.rows[guest.row.id] = bench.guest(id: guest.row.id).row
+            bench.rows[guest.row.id]?.incarnation = guest.row.incarnation
+            #expect(bench.accept(guest).isRefused)
+            bench.rows[guest.row.id]?.restored = true
+        }
+        #expect(bench.accept(older).isRefused && bench.accept(newer).isForRenewal)
+        bench.rows[newer.row.id]?.incarnation = older.row.incarnation
+        #expect(bench.accept(newer).isRefused)
+    }
+}
+
+// MARK: - At a worker
+
+extension PeerJudgeTests {
+    @Test func `a worker accepts another manager than the dialled one only if it is listed or newer than the list`() {
+        bench.isManager = false
+        let (listed, removed) = (bench.guest(.manager), bench.guest(.manager))
+        bench.identity.managers.append(listed.address)
+        for guest in [listed, bench.guest(.manager, revision: 11), bench.guest(.manager, age: -1)] {
+            #expect(bench.dial(guest, as: elsewhere).admitted == .manager)
+        }
+        #expect(bench.dial(removed, as: elsewhere).isRefused(because: "it is not the expected node"))
+    }
+
+    @Test func `a worker accepts an expired manager for renewal, and only by the key in its list`() {
+        bench.isManager = false
+        let manager = bench.guest(.manager, age: 86_400)
+        bench.identity.managers.append(manager.address)
+        #expect(bench.dial(manager).granted == PeerJudge.Admission(.manager, .renewal))
+        let rekeyed = bench.guest(.manager, id: manager.row.id, age: 86_400)
+        #expect(bench.dial(rekeyed).isRefused(because: "its certificate has expired"))
+    }
+
+    @Test func `a worker follows a signed new root, and leaves the old one when no listed manager uses it`() {
+        bench.isManager = false
+        let old = bench.guest(.manager)
+        bench.rotateRoot()
+        var new = bench.guest(.manager)
+        #expect(bench.dial(old).admitted == .manager && bench.dial(new).admitted == .manager)
+        bench.identity.managers[0].rootEpoch = 2
+        #expect(bench.dial(old).isRefused && bench.dial(new).admitted == .manager)
+        new.payload.roots[1].signature = Bytes()
+        #expect(bench.dial(new).isStranger)
+    }
+
+    @Test(arguments: [259_200, -259_200] as [Int64])
+    func `a worker whose clock makes a certificate invalid says so, and opens nothing else`(ahead: Int64) throws {
+        bench.isManager = false
+        var manager = bench.guest(.manager, age: ahead)
+        bench.identity.managers.append(manager.address)
+        manager.payload.parameters?.time = Timestamp(seconds: UInt64(Int64(bench.now.seconds) - ahead))
+        guard case .goodbye(let failure)? = bench.dial(manager).granted?.access else {
+            return #expect(Bool(false), "the channel does not end with a goodbye")
+        }
+        #expect(
+            failure.message.hasPrefix("the clock of first is 3 days \(ahead > 0 ? "ahead of" : "behind") the clock"))
+    }
+
+    @Test func `a clock at the end of time does not matter while the certificate is valid`() {
+        var (valid, expired) = (bench.guest(.manager), bench.guest(.manager, age: 86_400))
+        valid.payload.parameters?.time = Timestamp(rawValue: .max)
+        expired.payload.parameters?.time = Timestamp(rawValue: .max)
+        bench.isManager = false
+        #expect(bench.dial(valid).admitted == .manager && bench.dial(expired).admitted == nil)
+    }
+}
+
+// MARK: - Open channels
+
+extension PeerJudgeTests {
+    @Test func `a channel outlives a renewal, is demoted with its row, and closes without one`() throws {
+        let guest = bench.guest(.manager)
+        let verdict = bench.accept(guest)
+        _ = bench.guest(.manager, id: guest.row.id, revision: 9)
+        #expect(try bench.review(verdict) == .keep(PeerJudge.Admission(.manager)))
+        bench.rows[guest.row.id]?.roleSince = Index(9)
+        #expect(try bench.review(verdict) == .demote)
+        bench.rows[guest.row.id] = nil
+        #expect(try bench.review(verdict) == .close("this node was removed from the cluster"))
+    }
+
+    @Test func `a worker's channel does not become a manager's with a promotion`() throws {
+        let guest = bench.guest()
+        let verdict = bench.accept(guest)
+        bench.rows[guest.row.id]?.role = .manager
+        #expect(try bench.review(verdict) == .keep(PeerJudge.Admission(.worker)))
+    }
+
+    @Test func `a provisional channel stays only for the leader, and is compared with its row once that is applied`()
+        throws
+    {
+        let guest = bench.guest(.manager, revision: 11)
+        (bench.rows, bench.heardLeader) = ([:], nil)
+        let verdict = bench.accept(guest)
+        let provisional = PeerJudge.Review.keep(PeerJudge.Admission(.manager, isProvisional: true))
+        #expect(try bench.review(verdict) == provisional)
+        bench.heardLeader = elsewhere
+        #expect(try bench.review(verdict) == .close("this manager's table does not have that certificate"))
+        bench.heardLeader = guest.row.id
+        #expect(try bench.review(verdict) == provisional)
+        bench.tableIndex = Index(11)
+        #expect(try bench.review(verdict) == .close("this cluster has no such node"))
+        bench.rows[guest.row.id] = guest.row
+        #expect(try bench.review(verdict) == .keep(PeerJudge.Admission(.manager)))
+        bench.rows[guest.row.id]?.serial = Serial(high: 1, low: 1)
+        #expect(try bench.review(verdict) == .close("this cluster knows the node by another serial"))
     }
 }

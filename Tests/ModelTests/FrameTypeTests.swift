@@ -22,7 +22,7 @@ struct FrameTypeTests {
     func `snapshots and streams take the bulk lane, and a connection's own frames take both`(type: FrameType) {
         let expected: FrameType.Lane? =
             switch type.rawValue {
-            case 1, 7...9, 16, 32...41, 64...65: .control
+            case 1, 7...9, 11...12, 16, 32...44, 64...65: .control
             case 17...19, 48...60: .bulk
             default: nil
             }
@@ -38,18 +38,22 @@ struct FrameTypeTests {
     }
 
     @Test func `frames that may hold a value or a key in the clear are secret`() {
-        #expect(types(where: \.isSecret) == [.request, .reply, .enrolAnswer, .execInput, .execOutput])
+        #expect(
+            types(where: \.isSecret) == [
+                .request, .reply, .enrolAnswer, .unlockAnswer, .renewed, .execInput, .execOutput,
+            ])
     }
 
     @Test func `only managers may send consensus, snapshots and keys`() {
         let expected: Set<FrameType> = [
             .enrolAnswer, .clusterKeys, .clusterKeysStored, .raft, .snapshotOffer, .snapshotChunk, .snapshotAnswer,
+            .clusterKeysWanted, .unlockAnswer, .renewalDue, .renewed,
         ]
         #expect(types(where: { $0.senders == .managers }) == expected)
     }
 
     @Test func `a number from a later version is unknown, and is accepted from nobody`() {
-        let type = FrameType(number: 11)
+        let type = FrameType(number: 13)
         #expect(type == .unknown && type.messageName == nil && type.senders.isEmpty)
     }
 }

@@ -15,7 +15,7 @@ import WireTools
         #expect(
             names == [
                 "ClusterKeyring", "EnrolAnswer", "EpochKey", "JoinCluster", "Keyring", "PutSecret", "ReplaceSecret",
-                "RestoreCluster", "ShownToken",
+                "RestoreCluster", "ShownToken", "UnlockAnswer", "UnlockNode",
             ])
     }
 

@@ -63,6 +63,7 @@ private final class RouterBench {
         manager = try Manager(
             environment: linux, logger: logger, holder: holder, stateDirectory: folder["state"],
             links: links)
+        manager.host = host
         manager.startManager()
         try #require(linux.loop.run(until: { self.manager.store.cluster != nil }, limit: .seconds(20)))
     }
@@ -73,6 +74,7 @@ private final class RouterBench {
         _ = linux.loop.run(until: { isStopped }, limit: .seconds(20))
     }
 
+    private let host = ObligingHost()
     private var nodeKey: AgreementKey { manager.keys.holder.nodeKey }
 
     /// Routes a frame from another node, and says whether the manager answered it or left its term.
@@ -107,6 +109,16 @@ private final class RouterBench {
     }
 }
 
+/// A node that reports every change of its keyring as written.
+private final class ObligingHost: ManagerHost {
+    let addressBook = AddressBook()
+    func rememberManagers(_ managers: [ManagerAddress]) {}
+    func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void) {
+        done(nil)
+    }
+    func haltProcess(_ failure: Failure) { Issue.record(failure) }
+}
+
 @Suite struct FrameRouterTests {
     /// Written out, so that a new row of `FrameType`'s table can't open a type to clients unnoticed.
     private static let ofClients: Set<FrameType> = [
@@ -115,6 +127,7 @@ private final class RouterBench {
     ]
     private static let ofManagers: Set<FrameType> = [
         .raft, .snapshotOffer, .snapshotChunk, .snapshotAnswer, .clusterKeys, .clusterKeysStored, .enrolAnswer,
+        .clusterKeysWanted, .unlockAnswer, .renewalDue, .renewed,
     ]
 
     /// Routes an empty frame from a new client, and returns that client.

@@ -31,7 +31,7 @@ import Wire
         store.checkInvariants()
         #expect(store.allNodes.map(\.id) == [BackupBench.worker, new])
         #expect(store.secrets.map(\.key) == secrets)
-        #expect(store.cluster?.issuingKeys.map(\.nodeID) == [new])
+        #expect(store.cluster?.issuingKeys == [] && store.allNodes.map(\.restored) == [true, false])
         #expect(store.cluster?.certificateEpoch == 2)
         // No index or member ID of the old cluster can be mistaken for one of the new cluster.
         #expect(store.index == Index(1_000_000_000))

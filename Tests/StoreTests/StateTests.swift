@@ -141,8 +141,10 @@ import Wire
 
     @Test func `a newer entry and an unknown command stop the member`() {
         var hand = Hand()
-        let entry = Entry(term: Term(1), index: Index(2), minLevel: 2)
-        #expect(throws: StoreError.level(Index(2), needs: 2, has: 1)) { try hand.store.apply(entry) }
+        let entry = Entry(term: Term(1), index: Index(2), minLevel: StoreLimits.level + 1)
+        #expect(throws: StoreError.level(Index(2), needs: entry.minLevel, has: StoreLimits.level)) {
+            try hand.store.apply(entry)
+        }
         #expect(throws: StoreError.undecodable(Index(2), nil)) {
             try hand.store.apply(Entry(term: Term(1), index: Index(2)))
         }

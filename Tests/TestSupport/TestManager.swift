@@ -68,7 +68,8 @@ extension TestManager {
     /// Applies a proposal as the next entry.
     @discardableResult
     package func commit(_ proposal: Proposal, sealed: Bytes = Bytes()) -> Applied {
-        let entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: sealed)
+        let term = max(store.term, Term(1))
+        let entry = Entry(term: term, index: store.index.next, body: proposal.encoded(), sealed: sealed)
         do { return try store.apply(entry) } catch { fatalError("the entry can't be applied: \(error)") }
     }
 
@@ -81,12 +82,12 @@ extension TestManager {
     ///
     /// - Parameter number: from 2 to 255.
     @discardableResult
-    package func addNode(_ number: UInt8, _ role: Role = .worker) -> Node {
+    package func addNode(_ number: UInt8, _ role: Role = .worker, at address: String? = nil) -> Node {
         var node = Node()
         node.id = NodeID(high: UInt64(number), low: 0)
         node.name = "\(role == .manager ? "m" : "w")\(number)"
         node.role = role
-        node.address = "192.0.2.\(number):7377"
+        node.address = address ?? "192.0.2.\(number):7377"
         node.key = Bytes([UInt8](repeating: number, count: 32))
         commit(.addNode(AddNode { $0.node = node }))
         guard let row = store.node(node.id) else { fatalError("node \(node.name) was refused") }

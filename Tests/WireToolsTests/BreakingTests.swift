@@ -167,7 +167,7 @@ import WireTools
         try #require(breaks.map(\.element) == ["Heartbeat.applied", "NodeIdentity.name"])
         #expect(breaks[0].whom == "workers and the leader, in Heartbeat (frame type 35)")
         #expect(breaks[0].why.contains("lost"))
-        #expect(breaks[1].whom == "a node that reads what another version wrote: the file identity")
+        #expect(breaks[1].whom == "a node that reads what another version wrote: the file identity, the file keyring")
     }
 
     @Test func `a certificate may get no new field, and a command's new field needs a level`() throws {

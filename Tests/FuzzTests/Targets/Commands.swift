@@ -11,7 +11,7 @@ extension FuzzTarget {
     /// The store keeps its invariants after each command, and a manager that restarts stays equal to one that does not.
     static let commands = FuzzTarget(
         name: "commands",
-        seeds: { randomSeeds(32, bytes: 1024) },
+        seeds: { randomSeeds(32, bytes: 2048) },
         run: { (input) throws(Broken) in
             var life = unsafe StoreLife(Input(input))
             try life.play()
@@ -28,13 +28,32 @@ private struct StoreLife {
     init(_ input: Input) { self.input = input }
 
     mutating func play() throws(Broken) {
-        try apply(.bootstrap(.founder))
+        var bootstrap = Bootstrap.founder
+        bootstrap.cluster?.payloadEpoch = 1
+        bootstrap.cluster?.linkEpoch = 1
+        bootstrap.cluster?.rootEpoch = 1
+        try apply(.bootstrap(bootstrap))
         while !input.isEmpty {
             if below(32) == 1 { restarted = try restarted.reloaded() }
             try apply(drawCommand())
         }
         try Broken.unless(try restarted.stream() == store.stream(), "S1: another state after a restart")
         try store.checkLoaded()
+    }
+
+    /// K3: the keys in use stay named, and so does the payload key of every envelope.
+    private func checkKeys() throws(Broken) {
+        guard let cluster = store.cluster, cluster.keyState != nil else { return }
+        let needed = cluster.neededKeys
+        func isNamed(_ kind: KeyKind, _ epoch: UInt32) -> Bool {
+            epoch == 0 || needed.contains { $0.kind == kind && $0.epoch == epoch }
+        }
+        for kind in Self.kinds {
+            try Broken.unless(isNamed(kind, cluster.epochInUse(kind)), "K3: the \(kind.word) key in use is retired")
+        }
+        for sealed in store.allSecrets.flatMap(\.versions).map(\.sealed) + cluster.tokens.map(\.sealed) {
+            try Broken.unless(isNamed(.payload, ValueEnvelope.epoch(of: sealed)), "K3: an envelope's key is retired")
+        }
     }
 
     private mutating func apply(_ command: Command) throws(Broken) {
@@ -48,18 +67,19 @@ private struct StoreLife {
         // The bound is so small that some services are refused.
         proposal.footprintBytes = 24_000
         let entry = Entry(
-            term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: twist < 28 ? [1, 2, 3] : [])
+            term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: twist < 28 ? drawEnvelope() : [])
         guard let one = try? store.apply(entry), let other = try? restarted.apply(entry) else {
             throw Broken("entry \(entry.index) can't be applied")
         }
         try Broken.unless(one.outcome == other.outcome, "S1: another answer to entry \(entry.index) after a restart")
         if let fault = store.brokenInvariant() { throw Broken("entry \(entry.index): \(fault)") }
+        try checkKeys()
     }
 
     // MARK: - Commands
 
     private mutating func drawCommand() -> Command {
-        switch below(21) {
+        switch below(32) {
         case 0: .createSecret(make { ($0.id, $0.spec) = (drawID(), drawSecret()) })
         case 1: .updateSecret(make { ($0.id, $0.spec) = (drawID(), flip() ? drawSecret() : nil) })
         case 2: .removeSecret(make { $0.id = drawID() })
@@ -69,12 +89,16 @@ private struct StoreLife {
         case 6, 7: .updateService(drawUpdate())
         case 8: .updateService(make { ($0.id, $0.rollback) = (drawID(), true) })
         case 9: .removeService(make { $0.id = drawID() })
-        case 10: .addNode(make { $0.node = drawNode() })
-        case 11: .updateNode(make { ($0.id, $0.role) = (drawID(), pick([.worker, .manager])) })
+        case 10: .addNode(make { ($0.node, $0.token) = (drawNode(), flip() ? drawID() : .none) })
+        case 11: .updateNode(drawNodeUpdate())
         case 12: .removeNode(make { ($0.id, $0.force) = (drawID(), true) })
         case 13, 14, 15: .changeTasks(make { $0.changes = [drawChange()] })
         case 16, 17: .changeTasks(make { $0.updates = [drawProgress()] })
         case 18, 19: .stagePiece(make { ($0.deployment, $0.piece) = (drawID(), drawPiece()) })
+        case 20, 21: .renewNode(drawRenewal())
+        case 22...26: .turnKeys(drawTurn())
+        case 27, 28: .changeCluster(drawSettings())
+        case 29, 30: .rotateToken(make { $0.token = drawToken() })
         default:
             .publishStack(make { ($0.deployment, $0.stack, $0.pieces, $0.prune) = (drawID(), "s", below(4), flip()) })
         }
@@ -125,6 +149,90 @@ private struct StoreLife {
         }
     }
 
+    // MARK: - Identity and keys
+
+    private static let kinds: [KeyKind] = [.payload, .link, .root, .unlock]
+    private var cluster: Cluster { store.cluster ?? Cluster() }
+
+    private mutating func drawNodeUpdate() -> UpdateNode {
+        var update = UpdateNode()
+        (update.id, update.role, update.approve) = (drawID(), pick([.unspecified, .worker, .manager]), flip())
+        if flip() { update.spec = make { $0.role = pick([.worker, .manager]) } }
+        return update
+    }
+
+    private mutating func drawRenewal() -> RenewNode {
+        var renew = RenewNode()
+        renew.id = drawID()
+        renew.expected = below(8) == 1 ? drawID() : store.nodes[renew.id]?.serial ?? .none
+        guard below(4) != 1 else { return renew }
+        renew.next = make { ($0.key, $0.serial, $0.ticketEpoch) = (drawKey(), drawID(), near(cluster.linkEpoch)) }
+        (renew.previous, renew.end) = (store.nodes[renew.id]?.credential, drawTime())
+        (renew.promote, renew.refusedPromotion) = (flip(), drawName())
+        return renew
+    }
+
+    private mutating func drawTurn() -> TurnKeys {
+        var turn = TurnKeys()
+        guard let state = cluster.keyState else {
+            turn.listed = Self.kinds.dropLast().map { KeyEpoch($0, epoch: 1, commitment: drawKey()) }
+            return turn
+        }
+        switch below(4) {
+        case 0:
+            let epoch = near(state.lastEpoch + 1)
+            turn.staged = (state.wanted + [pick(Self.kinds)]).map { KeyEpoch($0, epoch: epoch, commitment: drawKey()) }
+        case 1:
+            (turn.activated, turn.unlockKey) = (near(state.stagedEpoch), drawKey())
+            turn.root = make { ($0.epoch, $0.key) = (near(state.stagedEpoch), drawKey()) }
+        case 2:
+            turn.rewraps = [
+                make { ($0.secretID, $0.valueID, $0.epoch) = (drawID(), drawID(), near(cluster.payloadEpoch)) }
+            ]
+        default: turn.retired = [pick(cluster.oldKeys + state.keys)]
+        }
+        return turn
+    }
+
+    private mutating func drawSettings() -> ChangeCluster {
+        var change = ChangeCluster()
+        (change.autolock, change.peerUnlock) = (pick([nil, true, false]), pick([nil, true, false]))
+        change.rotate = [pick(Self.kinds + [.log, KeyKind(rawValue: -1)])]
+        switch below(8) {
+        case 0: change.certificateSeconds = pick([1, 3600, .max])
+        case 1: change.taskHistory = pick([1, .max])
+        case 2: change.unlocked = drawID()
+        case 3: change.seenUnlockEpoch = near(cluster.epochInUse(.unlock))
+        case 4: change.removePassphrase = true
+        case 5:
+            change.passphrase = make {
+                ($0.key, $0.salt, $0.passes, $0.memoryKiB) = (drawKey(), drawKey().slice(0..<16), near(1), 8)
+            }
+        default: break
+        }
+        return change
+    }
+
+    private mutating func drawToken() -> JoinToken {
+        make {
+            ($0.role, $0.handle, $0.publicKey) = (pick([.worker, .manager]), drawID(), drawKey())
+            ($0.limited, $0.uses, $0.expires) = (flip(), pick([nil, 0, 1, .max]), drawTime())
+        }
+    }
+
+    /// An envelope under the payload key in use, or bytes that are none.
+    private mutating func drawEnvelope() -> Bytes {
+        guard flip() else { return [1, 2, 3] }
+        return ValueEnvelope { ($0.suite, $0.epoch, $0.valueID) = (1, cluster.payloadEpoch, drawID()) }.encoded()
+    }
+
+    private mutating func drawKey() -> Bytes { Bytes(Array(repeating: input.byte(), count: 32)) }
+    private mutating func drawTime() -> Timestamp {
+        pick([.zero, Timestamp(seconds: seconds + 9), Timestamp(rawValue: .max)])
+    }
+    /// Mostly the right number.
+    private mutating func near(_ number: UInt32) -> UInt32 { below(8) == 1 ? pick([0, number &+ 1, .max]) : number }
+
     // MARK: - Objects
 
     private mutating func drawSecret() -> SecretSpec {
@@ -137,9 +245,8 @@ private struct StoreLife {
 
     private mutating func drawNode() -> Node {
         make {
-            ($0.id, $0.role, $0.key) = (
-                drawID(), pick([.worker, .manager]), Bytes(Array(repeating: input.byte(), count: 32))
-            )
+            ($0.id, $0.role, $0.key) = (drawID(), pick([.worker, .manager]), drawKey())
+            ($0.ticketEpoch, $0.pending) = (near(cluster.linkEpoch), below(4) == 1)
         }
     }
 

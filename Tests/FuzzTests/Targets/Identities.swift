@@ -47,6 +47,23 @@ extension FuzzTarget {
             }
         })
 
+    /// The roots that a peer offers: the input is a handshake's payload. An anchor follows only genuine transitions.
+    static let roots = FuzzTarget(
+        name: "roots",
+        variants: 3,
+        seeds: { [ResponderPayload { $0.roots = Chain.fixture.transitions }.encoded()] },
+        run: { (input) throws(Broken) in
+            guard let offered = try? ResponderPayload.decode(unsafe Bytes(input)).roots else { return }
+            let fixture = Chain.fixture
+            let anchor = Anchor(clusterID: fixture.cluster, rootKey: fixture.root.publicKey).extended(by: offered)
+            try Broken.unless(
+                fixture.transitions.starts(with: anchor.roots.dropFirst()) { $0.epoch == $1.epoch && $0.key == $1.key },
+                "a forged root is trusted")
+            // The first root of a joiner's anchor is whatever the manager says.
+            _ = try? Anchor(clusterID: fixture.cluster, rootKey: Bytes(), roots: offered).extended(by: offered)
+                .checkChain(certificate: fixture.node, issuer: fixture.issuer, at: Chain.now)
+        })
+
     /// A join token: the first byte says whether the input is the token's text or its content.
     ///
     /// An accepted text equals the parsed token's text, apart from case, O for 0, I and L for 1, and white space.
@@ -118,6 +135,8 @@ private struct Chain {
     let issuing: SigningKey
     let issuer: Bytes
     let node: Bytes
+    /// The second and the third root.
+    let transitions: [RootTransition]
 
     private init() {
         var random = Generator(seed: 1)
@@ -130,6 +149,11 @@ private struct Chain {
         node = issuing.certify(
             node: NodeID(high: 7, low: 8), role: .worker, key: AgreementKey(random: &random).publicKey,
             clusterID: cluster, serial: Serial(high: 9, low: 10), epoch: 1, validity: validity)
+        let (second, third) = (SigningKey(random: &random), SigningKey(random: &random))
+        transitions = [
+            Root.transition(from: root, to: second.publicKey, epoch: 2, clusterID: cluster),
+            Root.transition(from: second, to: third.publicKey, epoch: 3, clusterID: cluster),
+        ]
     }
 
     func check(_ node: Bytes, _ issuer: Bytes) -> CertifiedNode? {

@@ -55,6 +55,10 @@ extension MessageKind {
         .of(DialBulk.self), .of(StagedSecret.self), .of(StagedConfig.self), .of(StagedService.self),
         .of(StagePiece.self), .of(PublishStack.self), .of(PutPiece.self), .of(DeployStack.self),
         .of(BackupRecipient.self), .of(CreateBackup.self), .of(BackupChunk.self), .of(RestoreCluster.self),
-        .of(NoteBackup.self), .of(BackupRecord.self), .of(BackupHead.self), .of(LogPosition.self),
+        .of(NoteBackup.self), .of(BackupRecord.self), .of(BackupHead.self),
+        .of(ChangeCluster.self), .of(ClusterKeysWanted.self), .of(Credential.self), .of(GetUnlockKey.self),
+        .of(KeySlot.self), .of(KeyState.self), .of(KeyStatus.self), .of(LockPolicy.self), .of(Renew.self),
+        .of(RenewNode.self), .of(RenewalDue.self), .of(Renewed.self), .of(Rewrap.self), .of(RootTransition.self),
+        .of(TurnKeys.self), .of(UnlockAnswer.self), .of(UnlockNode.self),
     ]
 }

@@ -1,0 +1,66 @@
+import Custody
+import Model
+import Store
+import TestSupport
+import Testing
+import Wire
+
+/// `m1` is asked by the locked `m2`.
+private final class UnlockingBench {
+    let manager = TestManager()
+    let asker: NodeID
+    var unlocking = PeerUnlocking()
+
+    init() {
+        asker = manager.addNode(2, .manager).id
+        manager.identity.managers = manager.store.managerAddresses
+    }
+
+    func judge(_ node: NodeID? = nil, lock: LockPolicy? = nil) -> PeerUnlocking.Verdict {
+        unlocking.judgeAsker(node ?? asker, lock: lock, manager)
+    }
+
+    func takeUnrecorded() -> [NodeID] { unlocking.takeUnrecorded() }
+}
+
+extension PeerUnlocking.Verdict {
+    fileprivate var refusal: FailureCode? { if case .refuse(let failure) = self { failure.code } else { nil } }
+}
+
+struct PeerUnlockingTests {
+    private let bench = UnlockingBench()
+
+    @Test func `a manager with a leader asks the majority, even if an operator unlocked it`() {
+        bench.unlocking.isVouchedFor = true
+        #expect(bench.judge() == .askMajority && bench.takeUnrecorded().isEmpty)
+    }
+
+    @Test func `without a leader only a manager that an operator unlocked hands over, and only to known managers`() {
+        bench.manager.isLed = false
+        #expect(bench.judge().refusal == .unavailable)
+        bench.unlocking.isVouchedFor = true
+        #expect(bench.judge() == .handOver && bench.judge(NodeID(high: 9, low: 9)).refusal == .unavailable)
+    }
+
+    @Test(arguments: [false, true])
+    func `the policy and a running twin forbid an unlock`(isLed: Bool) {
+        (bench.manager.isLed, bench.unlocking.isVouchedFor) = (isLed, true)
+        #expect(bench.judge(lock: LockPolicy { $0.noPeerUnlock = true }).refusal == .denied)
+        bench.manager.links[bench.asker] = 2
+        #expect(bench.judge().refusal == .denied && bench.judge(bench.manager.identity.nodeID).refusal == .denied)
+    }
+
+    @Test func `an unlock without a majority is recorded once, and the first leader ends the operator's word`() {
+        (bench.manager.isLed, bench.unlocking.isVouchedFor) = (false, true)
+        #expect(bench.judge() == .handOver && bench.judge() == .handOver)
+        #expect(bench.takeUnrecorded() == [bench.asker] && bench.judge().refusal == .unavailable)
+        bench.unlocking.recordFailed(bench.asker)
+        #expect(bench.takeUnrecorded() == [bench.asker] && bench.takeUnrecorded().isEmpty)
+    }
+
+    @Test func `a manager counts as locked for five seconds after it asked`() {
+        #expect(bench.judge() == .askMajority)
+        let isLocked = [4, 5].map { bench.unlocking.isLocked(bench.asker, at: bench.manager.now + .seconds($0)) }
+        #expect(isLocked == [true, false])
+    }
+}
