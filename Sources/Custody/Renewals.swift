@@ -60,6 +60,9 @@ package struct Renewals {
     /// Why a node's last renewal failed.
     private var failures: [NodeID: String] = [:]
     private var warnedAt: [NodeID: Moment] = [:]
+    /// The nodes that were last asked while the two clocks differed. They are asked once more when the clocks agree,
+    /// since they would go on comparing their own clock with a wrong one.
+    private var skewed: Set<NodeID> = []
     private var outvotedSince: Moment?
     private var generator: SecureGenerator
 
@@ -120,6 +123,7 @@ extension Renewals {
         outvotedSince = nil
         asked = asked.filter { now - $0.value.at < ($0.value.isAnswered ? Self.problemPause : Self.askPause) }
         failures = failures.filter { view.store.node($0.key) != nil }
+        skewed = skewed.filter(view.isReachable)
         var room = Self.mostAsked - asked.values.count { !$0.isAnswered } - underWay.count
         var effects: [Effect] = []
         problems = [:]
@@ -130,7 +134,8 @@ extension Renewals {
             let skew = view.clockSkew(of: row.id)
             problems[row.id] = problem(of: row, skew: skew, view)
             let isOwed = row.previous != nil || Self.isDue(row, cluster, at: view.wallClock)
-            guard room > 0, isOwed || skew != nil, view.isReachable(row.id), underWay[row.id] == nil else { continue }
+            let isSkewed = skew != nil || skewed.contains(row.id)
+            guard room > 0, isOwed || isSkewed, view.isReachable(row.id), underWay[row.id] == nil else { continue }
             if let last = asked[row.id], !isOwed || now - last.at < Self.askPause { continue }
             room -= 1
             if row.member == .none { lastAskedWorker = row.id }
@@ -147,8 +152,9 @@ extension Renewals {
 
     private mutating func askNode(_ row: Node, _ cluster: Cluster, _ view: some ManagerView) -> Effect {
         asked[row.id] = (view.now, false)
-        return .ask(
-            row.id, RenewalDue { ($0.serial, $0.due) = (row.serial, Self.isDue(row, cluster, at: view.wallClock)) })
+        if view.clockSkew(of: row.id) == nil { skewed.remove(row.id) } else { skewed.insert(row.id) }
+        let isDue = Self.isDue(row, cluster, at: view.wallClock)
+        return .ask(row.id, RenewalDue { ($0.serial, $0.due, $0.time) = (row.serial, isDue, view.wallClock) })
     }
 
     /// Whether the certificate in a row must be replaced.

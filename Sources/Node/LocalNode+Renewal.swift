@@ -14,6 +14,7 @@ extension LocalNode {
     func receiveRenewalDue(_ frame: FramedMessage, from port: Port) {
         // A manager that leaves is demoted on the way, and has no use for a worker's certificate.
         guard !departure.isResigning, !isLeaving, let due = try? RenewalDue.decode(frame.body) else { return }
+        if port is Peer { links.noteClock(of: port.node, due.time) }
         renewalPort = port
         stepRenewal(.due(due))
     }

@@ -8,6 +8,8 @@ public struct RenewalDue: Message {
     public var serial = Serial.none
     /// Whether that certificate must be replaced; otherwise the node only confirms that it holds it.
     public var due = false
+    /// The leader's wall clock.
+    public var time = Timestamp.zero
 
     @inlinable
     public init() {}
@@ -16,6 +18,7 @@ public struct RenewalDue: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "serial", &serial)
         try coder.bool(2, "due", &due)
+        try coder.uint64(3, "time", &time)
         coder.dropUnknown()
     }
 }
