@@ -39,8 +39,8 @@ extension LocalNode {
                 writer.changeKeyring(change) { [weak self] in self?.stepRenewal(.stored(error: $0.map { "\($0)" })) }
             case .send(let renew): renewalPort?.sendFrame(.renew, renew.encoded())
             case .renewed:
-                let end = identity.certificateBody.notAfter
-                let life = end - min(end, parts.environment.time.wallClock.seconds)
+                let body = identity.certificateBody
+                let life = body.notAfter - min(body.notAfter, body.issuedAt)
                 parts.logger.info("this node's certificate was renewed", ["valid": roughSpan(seconds: life)])
                 followRole()
                 if !hasSession { restartSession() }
