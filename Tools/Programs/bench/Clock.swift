@@ -28,6 +28,12 @@ enum Clock {
         return (user + system) * (1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK)))))
     }
 
+    /// Nanoseconds of processor time that a daemon's loop, its first thread, has used; at most one tick of the kernel
+    /// behind. 0 when it is gone.
+    static func loopProcessor(of pid: Int32) -> UInt64 {
+        UInt64(smallFile("/proc/\(pid)/schedstat").prefix { $0 != " " }) ?? 0
+    }
+
     /// The machine's load averages over 1, 5 and 15 minutes, as the kernel reports them.
     static var load: String {
         smallFile("/proc/loadavg").split(separator: " ").prefix(3).joined(separator: " ")

@@ -19,6 +19,7 @@ struct Bench {
           size        what a large state costs clients, and how long a start takes
           planner     what a plan costs with 10000 tasks
           failover    from the loss of the leader, killed, stopped or cut off, to the next write
+          reconnect   thousands of workers find a new leader: the time, its loop's stalls, the handshakes' share
           codec       the codec alone against libprotobuf; has options of its own
 
           --seconds N     of each row of secrets (default 3)
@@ -30,12 +31,15 @@ struct Bench {
           --entries N     of raft (default 500000)
           --losses N      of each kind in failover (default 20)
           --megabytes N   of state in size (default 1000)
+          --workers N     of reconnect (default 10000, at most 16384)
           --dir PATH      where the daemons' directories are made (default /tmp)
           --help          this text
 
         """
 
-    private static let all = ["secrets", "rotate", "services", "raft", "log", "size", "planner", "failover"]
+    private static let all = [
+        "secrets", "rotate", "services", "raft", "log", "size", "planner", "failover", "reconnect",
+    ]
     private(set) var seconds = 3
     private(set) var clients = [1, 16, 64]
     private(set) var rotations = 100
@@ -44,6 +48,7 @@ struct Bench {
     private(set) var starts = 20
     private(set) var swaps = 10
     private(set) var megabytes = 1000
+    private(set) var workers = 10_000
     private var entries = 500_000
     private var parent = "/tmp"
     private var wanted: [String] = []
@@ -86,7 +91,7 @@ struct Bench {
             switch word {
             case let name where Self.all.contains(name): wanted.append(word)
             case "--seconds", "--clients", "--rotations", "--tasks", "--losses", "--entries", "--starts", "--swaps",
-                "--megabytes":
+                "--megabytes", "--workers":
                 guard let number = rest.popFirst().flatMap({ Int($0) }), (1...100_000_000).contains(number) else {
                     return nil
                 }
@@ -98,6 +103,7 @@ struct Bench {
                 if word == "--starts" { starts = number }
                 if word == "--swaps" { swaps = number }
                 if word == "--megabytes" { megabytes = number }
+                if word == "--workers" { workers = min(number, StoreLimits.workers) }
                 if word == "--entries" { entries = max(number, 5000) }
             case "--dir":
                 guard let path = rest.popFirst(), path.hasPrefix("/") else { return nil }
@@ -131,6 +137,7 @@ struct Bench {
             case "size": try Size(bench: self).run()
             case "log": try LogRate.run(in: parent)
             case "raft": CoreRate.run(entries: entries)
+            case "reconnect": try Reconnect(bench: self).run()
             default: try Failover(bench: self).run()
             }
         }

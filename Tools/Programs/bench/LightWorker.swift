@@ -1,0 +1,160 @@
+import Bytes
+import Channels
+import Identity
+import Link
+import Logging
+import Model
+import Primitives
+import Sealing
+import Seams
+import Wire
+import Worker
+
+/// A worker without a disk or tasks, of which thousands fit into one process.
+///
+/// Its `Agent` and `Links` are the daemon's, so it shakes hands, registers, sends heartbeats, follows redirects and backs
+/// off as a real worker does. This class stands in for `LocalNode` and `AgentDriver`.
+final class LightWorker {
+    /// Counts over all workers.
+    final class Tally {
+        /// The sessions that are active now, by manager.
+        fileprivate(set) var sessions: [NodeID: Int] = [:]
+        /// The handshakes that a worker finished, by manager.
+        fileprivate(set) var handshakes: [NodeID: Int] = [:]
+    }
+
+    private let host: LightHost
+    private let holder: KeyHolder
+    private let links: Links
+    private let tally: Tally
+    private var agent: Agent
+    /// The link of the agent's session.
+    private var peer: Peer?
+    /// The manager whose link the agent waits for.
+    private var awaited: NodeID?
+    /// The manager under which `tally` counts this worker's session.
+    private var counted: NodeID?
+    private var alarm: (moment: Moment, timer: any Timer)?
+    private var onHandshake: (() -> Void)?
+    private var isStopped = false
+
+    /// `LocalNode.linkTimeout`.
+    private static let linkTimeout = Duration.seconds(2)
+
+    /// Starts a worker that has joined.
+    init(_ holder: KeyHolder, on host: LightHost, _ tally: Tally) {
+        (self.host, self.holder, self.tally) = (host, holder, tally)
+        var generator = host.makeGenerator()
+        links = Links(environment: host, logger: Logger(level: .error), holder: holder)
+        agent = Agent(
+            description: .light(holder.identity.name), sealKey: AgreementKey(random: &generator).publicKey.bytes,
+            generator: SplitMix(seed: host.time.random()))
+        links.events = self
+        stepAgent(.started(adopted: [], managers: holder.identity.managers))
+    }
+
+    func stopWorker() {
+        isStopped = true
+        links.closeAllLinks()
+    }
+
+    /// Shakes hands with a manager beside the session, and hangs up; `done` is also called after a failure.
+    func shakeHands(with manager: NodeID, at address: String, done: @escaping () -> Void) {
+        onHandshake = done
+        links.dialNode(manager, address) { [weak self] in self?.onHandshake.take()?() }
+    }
+
+    private func stepAgent(_ event: Agent.Event) {
+        guard !isStopped else { return }
+        for effect in agent.step(event, at: host.time.now) { carryOut(effect) }
+        let manager = agent.isActive ? peer?.node : nil
+        guard manager != counted else { return }
+        if let counted { tally.sessions[counted, default: 0] -= 1 }
+        if let manager { tally.sessions[manager, default: 0] += 1 }
+        counted = manager
+    }
+
+    private func carryOut(_ effect: Agent.Effect) {
+        switch effect {
+        case .dial(let manager): host.dials.enqueueDial { [self] in if !isStopped { dialManager(manager) } }
+        case .hangUp:
+            awaited = nil
+            peer.take()?.closeChannel()
+        case .register(let register): peer?.sendFrame(.register, register.encoded())
+        case .heartbeat(let heartbeat): peer?.sendFrame(.heartbeat, heartbeat.encoded())
+        case .acknowledge(let applied): peer?.sendFrame(.assignmentApplied, applied.encoded())
+        case .remember(let managers): holder.identity.managers = managers
+        case .wakeAt(let moment):
+            if let alarm, alarm.moment <= moment { return }
+            alarm?.timer.cancel()
+            let timer = host.time.after(max(.zero, moment - host.time.now)) { [weak self] in
+                self?.alarm = nil
+                self?.stepAgent(.wake)
+            }
+            alarm = (moment, timer)
+        case .report, .open, .prepare, .start, .publish, .check, .stop, .cleanUp, .forget:
+            preconditionFailure("a light worker was given a task")
+        }
+    }
+
+    private func dialManager(_ manager: ManagerAddress) {
+        peer = nil
+        if let open = links.peers[manager.nodeID], open.isOpen { return attachSession(open) }
+        awaited = manager.nodeID
+        let giveUp = { [weak self] in
+            guard let self, awaited == manager.nodeID else { return }
+            awaited = nil
+            stepAgent(.lost)
+        }
+        links.dialNode(manager.nodeID, manager.address) { [host] in host.time.atEndOfTurn(giveUp) }
+        host.time.after(Self.linkTimeout, giveUp)
+    }
+
+    private func attachSession(_ open: Peer) {
+        (awaited, peer) = (nil, open)
+        host.time.atEndOfTurn { [weak self] in if self?.peer === open { self?.stepAgent(.connected) } }
+    }
+}
+
+// MARK: - Links
+
+extension LightWorker: LinksEvents {
+    func linkOpened(_ opened: Peer) {
+        tally.handshakes[opened.node, default: 0] += 1
+        if awaited != nil { attachSession(opened) } else if onHandshake != nil { opened.closeChannel() }
+        onHandshake.take()?()
+    }
+
+    func linkClosed(_ closed: Peer) {
+        guard peer === closed else { return }
+        peer = nil
+        stepAgent(.lost)
+    }
+
+    func frameReceived(_ message: FramedMessage, from sender: Peer) {
+        func deliver<Body: Message>(_ event: (Body) -> Agent.Event) {
+            if sender === peer, let body = try? Body.decode(message.body) { stepAgent(event(body)) }
+        }
+        switch message.type {
+        case .registered: deliver(Agent.Event.registered)
+        case .redirect: deliver(Agent.Event.redirected)
+        case .heartbeatAnswer: deliver(Agent.Event.heartbeatAnswered)
+        case .unregistered: deliver(Agent.Event.unregistered)
+        case .assignment: deliver(Agent.Event.assigned)
+        default: break
+        }
+    }
+
+    // A worker has no table, and accepts no connections.
+    var isManager: Bool { false }
+    var heardLeader: NodeID? { nil }
+    var tableIndex: Index { .zero }
+    var tableRoots: [RootTransition] { [] }
+    func row(of node: NodeID) -> Node? { nil }
+    func joinToken(_ handle: Handle) -> JoinSecret? { nil }
+    func linkKey(_ epoch: UInt32) -> SecretBox? { nil }
+    func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox? { nil }
+    func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {}
+    func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer) {}
+    func joinerArrived(_ enrol: Enrol, token: Handle, peer: Peer) {}
+}

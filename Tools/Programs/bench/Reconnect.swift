@@ -1,0 +1,197 @@
+import Bytes
+import Glibc
+import Identity
+import Linux
+import Model
+import Seams
+import Wire
+
+/// Thousands of workers lose their leader at once: how long they need to find the next one, and what that costs it.
+///
+/// The managers are real daemons. The workers (`LightWorker`) share this process and one processor, so the time until
+/// all have sessions is longer than it would be with a host for each.
+final class Reconnect {
+    /// A manager that outlives the first leader.
+    private final class Survivor {
+        let node: Cluster.Node
+        let id: NodeID
+        let pid: Int32
+        var stalls: LoopProbe.Stalls??
+
+        init(_ node: Cluster.Node, _ id: NodeID) { (self.node, self.id, pid) = (node, id, node.process?.pid ?? 0) }
+    }
+
+    private let bench: Bench
+    private let tally = LightWorker.Tally()
+    private var workers: [LightWorker] = []
+
+    /// How many joins, or handshakes that are measured alone, are under way at a time.
+    private static let together = 16
+    private static let patience = Duration.seconds(120)
+
+    init(bench: Bench) { self.bench = bench }
+
+    func run() throws(Failure) {
+        Show.print("")
+        Show.print(
+            "reconnect: \(bench.workers) workers in this process have sessions, and the leader of three is killed")
+        Show.print("")
+        try allowDescriptors(bench.workers + 2000)
+        try bench.withCluster { (cluster) throws(Failure) in
+            defer { for worker in workers { worker.stopWorker() } }
+            try cluster.form(managers: 3)
+            try joinWorkers(cluster)
+            try killLeader(cluster)
+        }
+    }
+
+    /// The daemons inherit the limit.
+    private func allowDescriptors(_ count: Int) throws(Failure) {
+        var limit = rlimit()
+        unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
+        limit.rlim_max = max(limit.rlim_max, rlim_t(count))
+        limit.rlim_cur = limit.rlim_max
+        guard unsafe setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else {
+            throw Failure(.unspecified, "this process may not open \(count) files", why: "each worker needs one")
+        }
+    }
+
+    private func joinWorkers(_ cluster: Cluster) throws(Failure) {
+        let leader = try cluster.leader()
+        let reply = try cluster.ask(leader, .getJoinToken(GetJoinToken { $0.role = .worker }))
+        guard case .token(let shown)? = reply.result, let token = shown.token?.lend({ try? JoinSecret(parsing: $0) }),
+            let address = SocketAddress(leader.address)
+        else { throw Failure(.integrity, "no token") }
+        let (system, dials, begin) = (LinuxEnvironment(bench.loop), LightHost.Dials(bench.loop), Clock.nanoseconds)
+        var refusal: Failure?
+        try repeatTogether(bench.workers, "the workers did not join") { [self] number, done in
+            guard refusal == nil else { return bench.loop.atEndOfTurn(done) }
+            let host = LightHost(number, system, dials)
+            LightJoiner(name: "light\(number)", token: token, on: host).joinCluster(at: address) { [self] result in
+                switch result {
+                case .success(let holder): workers.append(LightWorker(holder, on: host, tally))
+                case .failure(let failure): refusal = failure
+                }
+                done()
+            }
+        }
+        if let refusal { throw refusal }
+        try cluster.eventually(within: Self.patience, "the workers got no sessions") {
+            tally.sessions.values.contains(workers.count)
+        }
+        try cluster.settle(managers: 3, nodes: 3 + workers.count)
+        show("all have joined and are ready after", Clock.nanoseconds - begin)
+    }
+
+    private func killLeader(_ cluster: Cluster) throws(Failure) {
+        let old = try cluster.leader()
+        var survivors: [Survivor] = []
+        for node in cluster.nodes where node !== old {
+            survivors.append(Survivor(node, try cluster.status(node).nodeID))
+        }
+        let probes = survivors.map { one in
+            LoopProbe(bench.loop, socket: one.node.socket, pid: one.pid) { one.stalls = .some($0) }
+        }
+        defer { for probe in probes { probe.stopProbing() } }
+        let term = try cluster.status(old).term
+        cluster.pause(.milliseconds(500))
+
+        let (begin, killedAt, own) = (Clock.nanoseconds, bench.loop.wallClock, Clock.ownProcessor)
+        let (usedBefore, shakenBefore) = (survivors.map { Clock.processor(of: $0.pid) }, tally.handshakes)
+        cluster.kill(old)
+        func newLeader() -> Int? { survivors.firstIndex { tally.sessions[$0.id] == workers.count } }
+        while !bench.loop.run(until: { newLeader() != nil }, limit: .seconds(5)) {
+            let seconds = (Clock.nanoseconds - begin) / 1_000_000_000
+            let shaken = tally.handshakes.values.reduce(0, +) - shakenBefore.values.reduce(0, +)
+            Show.note("\(seconds) s: \(tally.sessions.values.reduce(0, +)) sessions, \(shaken) handshakes")
+            if Duration.seconds(seconds) >= Self.patience { break }
+        }
+        guard let place = newLeader() else { throw Failure(.timedOut, "not all workers have a session again") }
+        let (leader, follower) = (survivors[place], survivors[1 - place])
+        let used = Clock.processor(of: leader.pid) - usedBefore[place]
+        let shaken = [leader, follower].map { tally.handshakes[$0.id, default: 0] - shakenBefore[$0.id, default: 0] }
+        show("all have a session again after", Clock.nanoseconds - begin)
+        show("processor time of the workers until then", Clock.ownProcessor - own)
+        show("processor time of the new leader until then", used)
+
+        // The probes also see a round of everybody's heartbeats.
+        cluster.pause(.seconds(2))
+        for probe in probes { probe.stopProbing() }
+        try cluster.eventually("a probe did not end") { survivors.allSatisfy { $0.stalls != nil } }
+        show("terms begun", "\(try cluster.status(leader.node).term.rawValue - term.rawValue)")
+        show("workers that were marked down", "\(try countMarkedDown(since: killedAt, cluster, leader.node))")
+        show("handshakes with the new leader", "\(shaken[0])")
+        show("handshakes with the follower", "\(shaken[1])")
+        try showHandshakeShare(of: used, handshakes: shaken[0], follower)
+        try showStalls(leader, follower)
+    }
+
+    /// A status is committed only when it changes, so a newer one means that the worker is down, or was.
+    private func countMarkedDown(since time: Timestamp, _ cluster: Cluster, _ asked: Cluster.Node) throws(Failure)
+        -> Int
+    {
+        guard case .nodes(let list)? = try cluster.ask(asked, .listNodes(ListObjects()), timeout: .seconds(60)).result
+        else { throw Failure(.integrity, "no list of nodes") }
+        return list.nodes.count { $0.node?.role == .worker && $0.node?.status?.since ?? .zero > time }
+    }
+
+    /// The cost of a handshake, from accepting to closing, is measured at the follower, which has nothing else to do.
+    private func showHandshakeShare(of used: UInt64, handshakes: Int, _ follower: Survivor) throws(Failure) {
+        let (all, onLoop) = (Clock.processor(of: follower.pid), Clock.loopProcessor(of: follower.pid))
+        let before = tally.handshakes[follower.id, default: 0]
+        try repeatTogether(min(workers.count, 2000), "the follower did not shake hands") { [self] number, done in
+            workers[number].shakeHands(with: follower.id, at: follower.node.address, done: done)
+        }
+        let count = Double(max(1, tally.handshakes[follower.id, default: 0] - before))
+        let each = Double(Clock.processor(of: follower.pid) - all) / count
+        show("processor time of a handshake alone", Show.microseconds(each), "µs")
+        show(
+            "of that on the loop", Show.microseconds(Double(Clock.loopProcessor(of: follower.pid) - onLoop) / count),
+            "µs")
+        show(
+            "the handshakes' share of the new leader's time",
+            Show.fixed(100 * each * Double(handshakes) / Double(max(1, used)), 0), "%")
+    }
+
+    private func showStalls(_ leader: Survivor, _ follower: Survivor) throws(Failure) {
+        Show.print("")
+        Show.print(
+            "stalls: a ping on the control socket every 2 ms, until 2 s after the last session began; the wait for")
+        Show.print("its pong, and the processor time that the loop used meanwhile; in ms")
+        Show.print("")
+        let widths = [20, 10, 10, 10]
+        Show.row(["", "p50", "p99", "max"], widths)
+        for (name, survivor) in [("leader", leader), ("follower", follower)] {
+            guard let stalls = survivor.stalls ?? nil else { throw Failure(.unavailable, "the \(name) ignored a ping") }
+            for (what, var sample) in [("wait", stalls.waits), ("processor", stalls.work)] {
+                Show.row(
+                    ["\(name), \(what)"] + [0.5, 0.99, 1].map { Show.milliseconds(sample.quantile($0), 1) }, widths)
+            }
+        }
+    }
+
+    /// Calls `body` with each number below `count`, a few at a time, and returns when all have called back.
+    private func repeatTogether(
+        _ count: Int, _ complaint: String, _ body: @escaping (Int, _ done: @escaping () -> Void) -> Void
+    ) throws(Failure) {
+        var (begun, ended) = (0, 0)
+        func beginNext() {
+            guard begun < count else { return }
+            begun += 1
+            body(begun - 1) {
+                ended += 1
+                beginNext()
+            }
+        }
+        for _ in 0..<Self.together { beginNext() }
+        guard bench.loop.run(until: { ended == count }, limit: .seconds(1800)) else {
+            throw Failure(.timedOut, complaint)
+        }
+    }
+
+    private func show(_ what: String, _ nanoseconds: UInt64) { show(what, Show.milliseconds(nanoseconds, 0), "ms") }
+
+    private func show(_ what: String, _ figure: String, _ unit: String = "") {
+        Show.row([what, figure, unit.isEmpty ? "" : " \(unit)"], [48, 10, 0])
+    }
+}
