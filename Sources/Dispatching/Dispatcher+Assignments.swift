@@ -16,10 +16,19 @@ extension Dispatcher {
         }
         pacing.advanceTurn(to: now)
         while let node = pacing.resumeNext() {
-            sessions[node]?.isDirty = true
+            markDirty(node)
             flushDue(node)
         }
-        for node in order { flushDue(node) }
+        let ranked = unsettled.compactMap { node in sessions[node].map { (rank: $0.rank, node: node) } }
+        for (_, node) in ranked.sorted(by: { $0.rank < $1.rank }) { flushDue(node) }
+        returning.subtract(unsettled)
+        returning.formUnion(ranked.map(\.node).filter { isDown($0, store) })
+        unsettled = []
+    }
+
+    mutating func markDirty(_ node: NodeID) {
+        sessions[node]?.isDirty = true
+        unsettled.insert(node)
     }
 
     /// Begins a node's next assignment if one is due, or continues the one that is under way.

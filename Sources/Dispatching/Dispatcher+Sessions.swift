@@ -27,8 +27,14 @@ extension Dispatcher {
         session.lapse = now + lease + Self.leaseMargin
         session.restedAt = restedAt
         session.claims = (address, register.description)
-        if sessions[node] == nil { order.append(node) }
+        if sessions[node] == nil {
+            order.append(node)
+            ranks += 1
+        }
+        session.rank = sessions[node]?.rank ?? ranks
         sessions[node] = session
+        unsettled.insert(node)
+        firstLapse = min(firstLapse ?? session.lapse, session.lapse)
         awaited[node] = nil
 
         let answer = Registered {
@@ -65,7 +71,7 @@ extension Dispatcher {
     /// Whether a node has registered again while the store still lists it as down. Until the store catches up the node
     /// is sent nothing, since its tasks may be moving to other nodes. Planning must wait too, or such a move could be
     /// committed after the node was sent its tasks (D2).
-    package func awaitsNode(_ store: ReplicatedStore) -> Bool { order.contains { isDown($0, store) } }
+    package func awaitsNode(_ store: ReplicatedStore) -> Bool { returning.contains { isDown($0, store) } }
 
     /// Closes a channel but keeps the session: the node may come back on another channel.
     mutating func closeChannel(
@@ -82,6 +88,7 @@ extension Dispatcher {
         guard requireSession(node, channel, heartbeat.session, &effects) != nil else { return }
         let lapse = now + lease + Self.leaseMargin
         sessions[node]?.lapse = lapse
+        firstLapse = min(firstLapse ?? lapse, lapse)
         let answer = HeartbeatAnswer {
             $0.session = heartbeat.session
             $0.leaseMilliseconds = lease.milliseconds
@@ -110,17 +117,20 @@ extension Dispatcher {
         let end = now + lease * 2
         for node in order { sessions[node]?.lapse = end }
         awaited = awaited.mapValues { max($0, end) }
+        firstLapse = firstLapse.map { min($0, end) }
     }
 
     mutating func expireSessions(_ store: ReplicatedStore, _ now: Moment, _ effects: inout [Effect]) {
+        guard let first = firstLapse, first <= now else { return }
         var down: [NodeID] = []
         for node in order {
             guard let session = sessions[node], session.lapse <= now else { continue }
             if let channel = session.channel { effects.append(.close(channel)) }
             sessions[node] = nil
+            returning.remove(node)
             down.append(node)
         }
-        let gone = down
+        let gone = Set(down)
         order.removeAll { gone.contains($0) }
         down += awaited.filter { $0.value <= now }.keys.sorted()
         for node in down {
@@ -129,6 +139,7 @@ extension Dispatcher {
             // conclude that its tasks never started.
             if store.node(node)?.status?.state != .ready { forgetObserved(of: node, store) }
         }
+        firstLapse = (sessions.values.map(\.lapse) + awaited.values).min()
         if !down.isEmpty { effects.append(.presenceChanged(down)) }
     }
 
@@ -151,10 +162,7 @@ extension Dispatcher {
         return news
     }
 
-    func nextWake() -> Moment? {
-        let ends = order.compactMap { sessions[$0]?.lapse } + awaited.values
-        return [ends.min(), pacing.nextWake].compactMap(\.self).min()
-    }
+    func nextWake() -> Moment? { [firstLapse, pacing.nextWake].compactMap(\.self).min() }
 
     /// The duty under which a node's latest assignment is sent.
     package func duty(sendingTo node: NodeID) -> Duty? { sessions[node]?.duty }

@@ -87,6 +87,15 @@ package struct Dispatcher {
     /// The sessions by node; iterated only in the order of `order`.
     var sessions: [NodeID: WorkerSession] = [:]
     var order: [NodeID] = []
+    /// The number of sessions that have entered `order`.
+    var ranks = 0
+    /// The nodes that this event may have given something to send. An event must not cost a scan of all sessions: after
+    /// a change of leader, every node causes several.
+    var unsettled: Set<NodeID> = []
+    /// The nodes with a session whose rows said that they are down. They are looked at again when their rows change.
+    var returning: Set<NodeID> = []
+    /// No session lapses, and no wait for a node ends, before this moment; `nil`: there is neither.
+    var firstLapse: Moment?
     var pacing = Pacing()
     /// Nodes that were ready under the last leader and have not registered yet, with the time when they count as down.
     var awaited: [NodeID: Moment] = [:]
@@ -114,7 +123,8 @@ package struct Dispatcher {
         seenAt = now
         self.generator = generator
         let patience = store.hasJustBegunAnew ? max(lease * 2, .seconds(60)) : lease * 2
-        for node in store.allNodes where node.status?.state == .ready { awaited[node.id] = now + patience }
+        for (id, node) in store.nodes where node.status?.state == .ready { awaited[id] = now + patience }
+        firstLapse = awaited.isEmpty ? nil : now + patience
     }
 
     /// How much longer than the lease a session outlasts its last sign of life, so that the agent's lease ends first
@@ -137,7 +147,7 @@ package struct Dispatcher {
             self.registerNode(node, channel, address, register, store, now, time, &effects)
         case .heartbeat(let node, let channel, let heartbeat):
             heartbeatReceived(node, channel, heartbeat, store, now, &effects)
-            // A heartbeat leaves nothing to send and shortens no lease, and is too frequent for a scan of all nodes.
+            // A heartbeat leaves nothing to send and shortens no lease.
             return effects
         case .applied(let node, let channel, let applied):
             guard requireSession(node, channel, applied.session, &effects) != nil else { break }
@@ -148,13 +158,15 @@ package struct Dispatcher {
             // The session goes on until its lease ends: a restarted connection stops no task.
             if sessions[node]?.channel == channel { sessions[node]?.channel = nil }
         case .changed(let nodes):
-            for node in nodes { sessions[node]?.isDirty = true }
+            for node in nodes { markDirty(node) }
         case .secretChanged(let secret):
-            for task in store.tasks(using: secret) { sessions[task.nodeID]?.isDirty = true }
+            for task in store.tasks(using: secret) { markDirty(task.nodeID) }
         case .sealed(let node, let id, let values):
             valuesSealed(node, id, values, store, time, &effects)
+            unsettled.insert(node)
         case .drained(let node, let id):
             if sessions[node]?.id == id { sessions[node]?.isWaiting = false }
+            unsettled.insert(node)
         case .committed(let node, let id, let number):
             answerReport(node, id, number, &effects)
         case .notCommitted(let node, let id):
@@ -165,10 +177,11 @@ package struct Dispatcher {
             for node in nodes { precondition(presence(of: node) == .absent, "D2: node \(node) may still hold a lease") }
             fenced.formUnion(nodes)
         case .unfenced(let nodes):
+            unsettled.formUnion(nodes)
             for node in nodes where fenced.remove(node) != nil && isDown(node, store) {
                 forgetObserved(of: node, store)
             }
-        case .flush: break
+        case .flush: unsettled.formUnion(returning)
         case .wake: expireSessions(store, now, &effects)
         }
         flushAll(store, now, time, &effects)
