@@ -122,7 +122,7 @@ package struct Enrolment {
     ) throws(Failure) -> Effect {
         // The names of rows that are proposed and not yet applied are taken too.
         let proposed = joiners.filter(\.value.isProposed).sorted { $0.key < $1.key }.map(\.value.row)
-        try Admission.checkJoiner(joiner.row, among: view.store.allNodes + proposed) {
+        try Admission.checkJoiner(joiner.row, in: view.store, proposed: proposed) {
             view.sessionChannel(of: $0) != nil
         }
         var joiner = joiner
@@ -209,7 +209,7 @@ extension Enrolment {
 extension Enrolment {
     /// The row from a joiner's earlier attempt: it waits for approval, or its answer was lost with a leader.
     private static func earlierRow(key: Bytes, _ incarnation: Incarnation, _ view: some ManagerView) -> Node? {
-        view.store.allNodes.first { $0.key == key && $0.incarnation == incarnation }
+        view.store.nodes(withKey: key).first { $0.incarnation == incarnation }
     }
 
     private mutating func identity(

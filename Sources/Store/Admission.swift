@@ -27,14 +27,17 @@ package enum Admission {
     ///
     /// - Parameters:
     ///   - rows: the node table, and the rows that are proposed and not yet applied.
+    ///   - unlisted: how many more rows of the joiner's role there are, none with its name or key.
     ///   - isConnected: whether a node has a channel to the leader.
     /// - Throws: `conflict` for a name that is taken; `invalid` for a malformed name, or when the role is at its row
     ///   limit.
-    package static func checkJoiner(_ joiner: Node, among rows: [Node], isConnected: (NodeID) -> Bool) throws(Failure) {
+    package static func checkJoiner(
+        _ joiner: Node, among rows: [Node], unlisted: Int = 0, isConnected: (NodeID) -> Bool
+    ) throws(Failure) {
         try checkNodeName(name: joiner.name)
         let isManager = joiner.role == .manager
         let name = joiner.name.folded
-        var count = 0
+        var count = unlisted
         // A row with the joiner's key is its own, from an attempt whose answer was lost.
         for row in rows where row.key != joiner.key {
             if row.role == joiner.role { count += 1 }
@@ -53,5 +56,17 @@ package enum Admission {
                 why: "nodes that are down count too",
                 try: "conclave node rm for lost nodes; conclave swarm join-token --rotate if unknown nodes joined")
         }
+    }
+
+    /// Checks a joiner against the node table and the `proposed` rows, reading only the rows with its name or key.
+    package static func checkJoiner(
+        _ joiner: Node, in store: ReplicatedStore, proposed: [Node], isConnected: (NodeID) -> Bool
+    ) throws(Failure) {
+        let named = store.indexes.nodesByName.secondKeys(of: joiner.name.folded, from: NodeID.none)
+        let rows = named.compactMap(store.node).filter { $0.key != joiner.key } + store.nodes(withKey: joiner.key)
+        let workers = store.indexes.workerRows
+        let unlisted =
+            (joiner.role == .worker ? workers : store.nodes.count - workers) - rows.count { $0.role == joiner.role }
+        try checkJoiner(joiner, among: rows + proposed, unlisted: unlisted, isConnected: isConnected)
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 
 /// A pair of keys, ordered by the first, then the second: a many-to-many index is a shelf of these.
@@ -35,6 +36,10 @@ struct Indexes: Sendable {
     var servicesByConfig = Shelf<Joint<ConfigID, ServiceID>, Present>()
     /// By folded name, which several rows may have.
     var nodesByName = Shelf<Joint<String, NodeID>, Present>()
+    /// By the key of the newest credential; each list is ordered.
+    var nodesByKey: [Bytes: [NodeID]] = [:]
+    /// The number of rows whose role is worker.
+    var workerRows = 0
     @usableFromInline var nodesByMember: [MemberID: NodeID] = [:]
     /// The number of services and live tasks that use each user ordinal.
     var ordinals: [UInt32: Int] = [:]
@@ -48,6 +53,15 @@ struct Indexes: Sendable {
         footprint.replace(spec: old?.spec, new?.spec)
         if let old, old.member != .none { nodesByMember[old.member] = nil }
         if let new, new.member != .none { nodesByMember[new.member] = new.id }
+        if let old {
+            let others = nodesByKey[old.key]?.filter { $0 != old.id } ?? []
+            nodesByKey[old.key] = others.isEmpty ? nil : others
+            if old.role == .worker { workerRows -= 1 }
+        }
+        if let new {
+            nodesByKey[new.key] = (nodesByKey[new.key, default: []] + [new.id]).sorted()
+            if new.role == .worker { workerRows += 1 }
+        }
     }
 
     mutating func replace(_ old: Secret?, _ new: Secret?) {

@@ -27,7 +27,7 @@ extension ReplicatedStore {
         }
         guard nodes[node.id] == nil else { throw Failure(.conflict, "node \(node.id) already exists") }
         guard node.key.count == 32 else { throw Failure(.invalid, "a node's key must have 32 bytes") }
-        guard !nodes.contains(where: { $0.value.key == node.key }) else {
+        guard indexes.nodesByKey[node.key] == nil else {
             throw Failure(.conflict, "another node has this key")
         }
         if command.token != .none {

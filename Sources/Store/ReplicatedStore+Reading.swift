@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Wire
 
@@ -21,6 +22,24 @@ extension ReplicatedStore {
     package var allConfigs: [Config] { configs.values }
     package var allServices: [Service] { services.values }
     package var allTasks: [StoredTask] { tasks.values }
+
+    /// The rows that a duty examines in one tick: a few milliseconds of work.
+    package static let nodesPerTick = 1000
+
+    /// The next `nodesPerTick` nodes, ordered by ID. Moves `cursor` to the node after them, or to `.none` at the end.
+    package func nextNodes(from cursor: inout NodeID) -> [Node] {
+        var (rows, next) = ([Node](), NodeID.none)
+        rows.reserveCapacity(min(nodes.count, Self.nodesPerTick))
+        nodes.scan(from: cursor) { id, row in
+            if rows.count < Self.nodesPerTick { rows.append(row) } else { next = id }
+            return next == .none
+        }
+        cursor = next
+        return rows
+    }
+
+    /// The rows with this key, ordered by ID.
+    package func nodes(withKey key: Bytes) -> [Node] { indexes.nodesByKey[key]?.compactMap { nodes[$0] } ?? [] }
 
     /// The rows that have a member ID, ordered by node ID. Cheap, however many workers there are.
     package var memberRows: [Node] { indexes.nodesByMember.values.sorted().compactMap { nodes[$0] } }
