@@ -64,6 +64,8 @@ package struct Reconciler {
     static let refusalPause = Duration.milliseconds(500)
 
     private var isBootstrapping = false
+    /// The row with which the next tick begins: a large table takes several ticks.
+    private var cursor = NodeID.none
     /// Nodes whose status is being committed.
     private var observing: Set<NodeID> = []
     /// No status and no first command is proposed before this moment.
@@ -87,7 +89,7 @@ package struct Reconciler {
         switch event {
         case .tick:
             guard view.store.cluster != nil else { return reconcileBootstrap(view) }
-            let rows = view.store.allNodes
+            let rows = view.store.nextNodes(from: &cursor)
             return reconcileStatuses(of: rows, view) + reconcileAddresses(of: rows, view) + reconcileMembers(view)
                 + reconcileKeys(view)
         case .keysChanged:

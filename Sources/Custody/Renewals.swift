@@ -51,10 +51,12 @@ package struct Renewals {
     /// Overdue certificates and wrong clocks, as of the last scan.
     package private(set) var problems: [NodeID: String] = [:]
     private var nextScan = Moment.zero
+    /// The row with which the scan goes on at the next tick; `.none`: no scan is under way.
+    private var cursor = NodeID.none
+    /// The problems that the scan has found so far.
+    private var found: [NodeID: String] = [:]
     /// When each node was last asked, and whether it has answered.
     private var asked: [NodeID: (at: Moment, isAnswered: Bool)] = [:]
-    /// The next scan goes on after this worker, or silent ones would take all the room every time.
-    private var lastAskedWorker = NodeID.none
     /// The commands that are being probed for or committed.
     private var underWay: [NodeID: RenewNode] = [:]
     /// Why a node's last renewal failed.
@@ -72,7 +74,7 @@ package struct Renewals {
     package mutating func step(_ event: Event, keys: ManagerKeys, _ view: some ManagerView) -> [Effect] {
         guard let cluster = view.store.cluster, cluster.keyState != nil else { return [] }
         switch event {
-        case .tick: return view.now >= nextScan ? scanRows(cluster, view) : []
+        case .tick: return view.now >= nextScan || cursor != .none ? scanRows(cluster, view) : []
         case .changed:
             nextScan = .zero
             return []
@@ -114,8 +116,9 @@ package struct Renewals {
 extension Renewals {
     private mutating func scanRows(_ cluster: Cluster, _ view: some ManagerView) -> [Effect] {
         let now = view.now
-        nextScan = now + Self.scanPause
+        if cursor == .none { nextScan = now + Self.scanPause }
         if let complaint = Self.outvotedClock(view) {
+            (cursor, found) = (.none, [:])
             let since = outvotedSince ?? now
             outvotedSince = now - since >= Self.outvotedLimit ? nil : since
             return outvotedSince == nil ? [.handOver(complaint)] : []
@@ -126,21 +129,25 @@ extension Renewals {
         skewed = skewed.filter(view.isReachable)
         var room = Self.mostAsked - asked.values.count { !$0.isAnswered } - underWay.count
         var effects: [Effect] = []
-        problems = [:]
         // Managers first: workers check their certificates.
-        let workers = view.store.allNodes.filter { $0.member == .none }
-        let next = workers.firstIndex { $0.id > lastAskedWorker } ?? 0
-        for row in view.store.memberRows + workers[next...] + workers[..<next] where !row.pending {
+        let workers = view.store.nextNodes(from: &cursor).filter { $0.member == .none }
+        for row in view.store.memberRows + workers where !row.pending {
+            // The scan waits here for room; if it began again, silent workers would take all the room every time.
+            if room <= 0, row.member == .none {
+                cursor = row.id
+                break
+            }
             let skew = view.clockSkew(of: row.id)
-            problems[row.id] = problem(of: row, skew: skew, view)
+            found[row.id] = problem(of: row, skew: skew, view)
             let isOwed = row.previous != nil || Self.isDue(row, cluster, at: view.wallClock)
             let isSkewed = skew != nil || skewed.contains(row.id)
             guard room > 0, isOwed || isSkewed, view.isReachable(row.id), underWay[row.id] == nil else { continue }
             if let last = asked[row.id], !isOwed || now - last.at < Self.askPause { continue }
             room -= 1
-            if row.member == .none { lastAskedWorker = row.id }
             effects.append(askNode(row, cluster, view))
         }
+        guard cursor == .none else { return effects }
+        (problems, found) = (found, [:])
         // A problem is logged when it begins, and once an hour while it lasts.
         warnedAt = warnedAt.filter { problems[$0.key] != nil && now - $0.value < .seconds(3600) }
         for (node, problem) in problems.filter({ warnedAt[$0.key] == nil }).sorted(by: { $0.key < $1.key }).prefix(16) {

@@ -156,9 +156,9 @@ struct ReconcilerStatusTests {
         #expect(bench.status(of: worker)?.state == .down)
     }
 
-    @Test func `the statuses of thousands of nodes are split over several commands`() {
-        let description = NodeDescription { $0.version = String(repeating: "x", count: 400) }
-        let nodes = (0..<2000).map { NodeID(high: 2, low: UInt64($0)) }
+    @Test func `the statuses of a thousand nodes are split over several commands`() {
+        let description = NodeDescription { $0.version = String(repeating: "x", count: 1000) }
+        let nodes = (1..<ReplicatedStore.nodesPerTick).map { NodeID(high: 2, low: UInt64($0)) }
         for (number, id) in nodes.enumerated() {
             let key = Bytes([UInt8(number / 256), UInt8(number % 256)] + [UInt8](repeating: 1, count: 30))
             manager.commit(.addNode(AddNode { $0.node = Node { ($0.id, $0.role, $0.key) = (id, .worker, key) } }))
