@@ -40,6 +40,9 @@ package final class Links: LinkAuthority {
     private var opening: [UInt64: Peer] = [:]
     /// Accepted connections whose peers have not authenticated yet.
     private var strangers: [UInt64: Peer] = [:]
+    /// Connections that wait, unread, until this node has time for their handshakes; oldest first.
+    private var backlog: ArraySlice<any Connection> = []
+    private var backlogTimer: (any Timer)?
     private var dialling: Set<NodeID> = []
     /// Why the last attempt to dial a manager failed, for people; forgotten when a channel to it opens.
     package private(set) var dialFailures: [NodeID: String] = [:]
@@ -59,6 +62,11 @@ package final class Links: LinkAuthority {
     package static let dialTimeout = Duration.seconds(3)
     /// The limit on unauthenticated connections, which buffer 512 bytes each; a further one evicts the oldest.
     static let mostStrangers = 256
+    /// While this many strangers wait for this node's own computing, no further handshake begins. Otherwise, when all
+    /// workers dial at once, each newcomer would evict a handshake that is nearly done, and none would finish.
+    static let mostComputing = 64
+    /// The limit of `backlog`, as long as the kernel's queue before it; a further connection is refused.
+    static let mostBacklog = 4096
 
     /// How long a demoted manager's channel stays open, for its last reply and its new certificate.
     static let demotionGrace = Duration.milliseconds(500)
@@ -81,10 +89,27 @@ package final class Links: LinkAuthority {
         for node in peers.keys.sorted() { peers[node]?.closeChannel() }
         for number in opening.keys.sorted() { opening[number]?.closeChannel() }
         for number in strangers.keys.sorted() { strangers[number]?.closeChannel() }
+        while let connection = backlog.popFirst() { connection.abort() }
     }
 
     /// Handles a connection that arrived at the listening port.
     package func acceptConnection(_ connection: any Connection) {
+        guard backlog.count < Self.mostBacklog else { return connection.abort() }
+        backlog.append(connection)
+        if backlogTimer == nil { serveBacklog() }
+    }
+
+    private func serveBacklog() {
+        backlogTimer = nil
+        for _ in 0..<max(0, Self.mostComputing - strangers.values.count(where: \.isComputing)) {
+            guard let connection = backlog.popFirst() else { break }
+            beginHandshake(over: connection)
+        }
+        guard !backlog.isEmpty else { return backlog = [] }
+        backlogTimer = environment.time.after(.milliseconds(1)) { [weak self] in self?.serveBacklog() }
+    }
+
+    private func beginHandshake(over connection: any Connection) {
         guard !isStopped, events?.isManager == true, gate.admitsConnection(connection.peer, at: environment.time.now)
         else {
             return connection.abort()
