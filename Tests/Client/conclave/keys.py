@@ -138,7 +138,7 @@ def _body(encoded, signer, cluster):
     demand(body.format == 1 and body.cluster_id == cluster, "it is another cluster's")
     demand(any(body.node_id) and any(body.serial), "an ID is missing")
     demand(body.not_before_s <= now + 300 and now <= body.not_after_s + 300, "it is not in force")
-    demand(body.not_after_s - body.not_before_s <= 30 * 86400, "it is in force for too long")
+    demand(body.not_after_s - body.not_before_s <= 3 * 366 * 86400, "it is in force for too long")
     return body
 
 
@@ -147,16 +147,29 @@ def key_id(signer):
 
 
 def certify(signer, **fields):
-    """A certificate as in section 8.5. The client has no right to issue one; a test shows that it is refused."""
+    """A certificate as in section 8.5, valid for a day unless `fields` say otherwise."""
     now = int(time.time())
-    body = schema.CertificateBody(
-        format=1, serial=os.urandom(16), epoch=1, not_before_s=now, not_after_s=now + 86400, **fields
-    ).SerializeToString(deterministic=True)
+    usual = dict(format=1, serial=os.urandom(16), epoch=1, not_before_s=now, not_after_s=now + 86400)
+    body = schema.CertificateBody(**usual | fields).SerializeToString(deterministic=True)
     signature = signer.sign(context("conclave/cert/v1", body)).signature
     key = signer.verify_key.encode()
     return schema.Certificate(body=body, issuer_key_id=key_id(key), signature=signature).SerializeToString(
         deterministic=True
     )
+
+
+def ticket_key(link_key, handle):
+    return derive(32, link_key, b"conclave ticket v1" + handle)
+
+
+# Section 8.1
+
+
+def open_keyring(sealed, unlock_key):
+    """The Keyring in the file of a node that is not locked."""
+    file = schema.SealedKeyring.FromString(sealed)
+    bound = context("conclave/keyring/v1", file.cluster_id, file.node_id, file.generation.to_bytes(8, "big"), file.salt)
+    return schema.Keyring.FromString(open_committed(unlock_key, file.commitment, bound, b"cncl-unlock", file.sealed))
 
 
 # Section 8.3

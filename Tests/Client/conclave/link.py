@@ -173,43 +173,24 @@ class Frames:
         raise TimeoutError(f"no {kind.DESCRIPTOR.name} came")
 
 
-class Link(Frames):
-    """The dialler's end of a link over TCP."""
+class Channel(Frames):
+    """Either end of a link over TCP: the state of Noise, and the records of section 2.3."""
 
-    def __init__(self, address, purpose, epoch, handle, shared_key, key):
-        """Sends the hello and the first message of the handshake. `key` is the X25519 private key."""
+    def __init__(self, wire, clear, shared_key, key, is_dialler):
+        """`clear` is the hello, and `key` the X25519 private key."""
         super().__init__()
-        self.wire = Wire(connect(address))
-        clear = hello(purpose, epoch, handle)
+        self.wire = wire
         self.noise = NoiseConnection.from_name(b"Noise_XXpsk0_25519_ChaChaPoly_BLAKE2b")
-        self.noise.set_as_initiator()
+        if is_dialler:
+            self.noise.set_as_initiator()
+        else:
+            self.noise.set_as_responder()
         self.noise.set_psks(shared_key)
         self.noise.set_prologue(b"conclave/link/v1\0" + clear)
         self.noise.set_keypair_from_private_bytes(Keypair.STATIC, key)
         self.noise.start_handshake()
-        self.first = self.noise.write_message()
-        self.wire.send(clear + struct.pack(">H", len(self.first)) + self.first)
         self.sent_records = 0
         self.received_records = 0
-
-    def read_responder(self):
-        """The acceptor's payload; also stores the key that Noise authenticated."""
-        self.second = self.wire.take_piece()
-        state = self.noise.noise_protocol.handshake_state
-        payload = schema.ResponderPayload.FromString(unpadded(self.noise.read_message(self.second)))
-        self.remote_key = state.rs.public_bytes
-        return payload
-
-    def write_initiator(self, payload):
-        message = self.noise.write_message(padded(payload.SerializeToString(deterministic=True)))
-        self.wire.send(struct.pack(">H", len(message)) + message)
-        protocol = self.noise.noise_protocol
-        self.keys = (bytes(protocol.cipher_state_encrypt.k), bytes(protocol.cipher_state_decrypt.k))
-
-    def key_line(self):
-        """The line that `Tools/wire dump --keys` needs to read a capture of this link."""
-        parts = [self.first[:32], self.second[:32], *self.keys]
-        return "LINK " + " ".join(part.hex() for part in parts)
 
     def seal_record(self, plain):
         sealed = self.noise.encrypt(plain)
@@ -235,6 +216,62 @@ class Link(Frames):
         except Closed:
             pass
         self.wire.connection.close()
+
+
+class Link(Channel):
+    """The dialler's end of a link over TCP."""
+
+    def __init__(self, address, purpose, epoch, handle, shared_key, key):
+        """Sends the hello and the first message of the handshake."""
+        clear = hello(purpose, epoch, handle)
+        super().__init__(Wire(connect(address)), clear, shared_key, key, is_dialler=True)
+        self.first = self.noise.write_message()
+        self.wire.send(clear + struct.pack(">H", len(self.first)) + self.first)
+
+    def read_responder(self):
+        """The acceptor's payload; also stores the key that Noise authenticated."""
+        self.second = self.wire.take_piece()
+        state = self.noise.noise_protocol.handshake_state
+        payload = schema.ResponderPayload.FromString(unpadded(self.noise.read_message(self.second)))
+        self.remote_key = state.rs.public_bytes
+        return payload
+
+    def write_initiator(self, payload):
+        message = self.noise.write_message(padded(payload.SerializeToString(deterministic=True)))
+        self.wire.send(struct.pack(">H", len(message)) + message)
+        protocol = self.noise.noise_protocol
+        self.keys = (bytes(protocol.cipher_state_encrypt.k), bytes(protocol.cipher_state_decrypt.k))
+
+    def key_line(self):
+        """The line that `Tools/wire dump --keys` needs to read a capture of this link."""
+        parts = [self.first[:32], self.second[:32], *self.keys]
+        return "LINK " + " ".join(part.hex() for part in parts)
+
+
+class AcceptedLink(Channel):
+    """The acceptor's end of a link over TCP."""
+
+    def __init__(self, connection, find_shared_key, key):
+        """Reads the hello and the first message. `find_shared_key` takes the hello's epoch and handle."""
+        wire = Wire(connection)
+        clear = wire.take(32)
+        epoch, handle = int.from_bytes(clear[8:12], "big"), clear[16:]
+        if clear != hello(NODE, epoch, handle):
+            raise ValueError("not the hello of a node's control connection")
+        super().__init__(wire, clear, find_shared_key(epoch, handle), key, is_dialler=False)
+        self.next_stream = 2
+        self.noise.read_message(wire.take_piece())
+
+    def write_responder(self, payload):
+        message = self.noise.write_message(padded(payload.SerializeToString(deterministic=True)))
+        self.wire.send(struct.pack(">H", len(message)) + message)
+
+    def read_initiator(self):
+        """The dialler's payload; also stores the key that Noise authenticated."""
+        state = self.noise.noise_protocol.handshake_state
+        payload = schema.InitiatorPayload.FromString(unpadded(self.noise.read_message(self.wire.take_piece())))
+        self.remote_key = state.rs.public_bytes
+        return payload
 
 
 class Control(Frames):
