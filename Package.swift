@@ -214,7 +214,8 @@ let package = Package(
             "Disks", "Link", "Identity", "Sealing", "Noise", "Raft", "Segments", "Store", "Storage", "Compose", "Text",
             "Primitives", "Compression", "Model", "Wire", "Bytes"),
         tests(
-            "Integration", "TestSupport", "client-example", "NetworkHosts", "WireTools", "Node", "Link", "Identity",
-            "Sealing", "Primitives", "Linux", "Seams", "Model", "Wire", "Bytes"),
+            "Integration", "TestSupport", "client-example", "NetworkHosts", "WireTools", "Node", "Managing", "Storage",
+            "Store", "Segments", "Link", "Identity", "Sealing", "Primitives", "Linux", "Seams", "Model", "Wire",
+            "Bytes"),
     ]
 )

@@ -18,6 +18,7 @@ final class TestCluster: @unchecked Sendable {
     }
 
     func folder(_ node: String) -> URL { base.appending(path: node) }
+    func state(_ node: String) -> URL { folder(node).appending(path: "state") }
     func socket(_ node: String) -> String { folder(node).appending(path: "control.sock").path }
     func address(_ node: String) -> String { "\(addresses[node] ?? "127.0.0.1"):\(port(node))" }
     func log(_ node: String) -> String {
@@ -56,6 +57,9 @@ final class TestCluster: @unchecked Sendable {
         ports[node] = port
     }
 
+    /// Gives a node another port from its next start on; nothing answers at the old one.
+    func move(_ node: String) { ports[node] = nil }
+
     private func wrapped(_ node: String, _ program: String, _ arguments: [String]) -> (String, [String]) {
         guard let namespace = namespaces[node] else { return (program, arguments) }
         return ("/usr/bin/nsenter", ["--net=/run/netns/\(namespace)", program] + arguments)
@@ -63,6 +67,8 @@ final class TestCluster: @unchecked Sendable {
 
     /// The options that every daemon gets in addition to its own addresses and paths.
     var flags: [String] = []
+    /// Variables for the daemon of a node, and for the commands that are run on its host.
+    var variables: (_ node: String) -> [String: String] = { _ in [:] }
 
     /// Starts a daemon and waits until its socket answers.
     ///
@@ -79,9 +85,9 @@ final class TestCluster: @unchecked Sendable {
                 "--run-dir", folder(node).appending(path: "run").path, "--socket", socket(node),
             ] + flags + extra)
         let words = launcher + [program] + arguments
-        daemons[node] = try Running(words[0], Array(words.dropFirst()))
+        daemons[node] = try Running(words[0], Array(words.dropFirst()), environment: variables(node))
         // A daemon that has exited will not come up.
-        let isUp = try eventually { try !isAlive(node) || conclave(node, "status").code != 6 }
+        let isUp = try eventually { try !isAlive(node) || conclave(node, "status", "--local").code != 6 }
         if !isUp || !isAlive(node) { throw Trouble("\(node) did not come up:\n\(log(node))") }
     }
 
@@ -123,12 +129,17 @@ final class TestCluster: @unchecked Sendable {
     ) throws -> Finished {
         try run(
             productsFolder.appending(path: "conclave").path, ["--host", "unix://\(socket(node))"] + arguments,
-            environment: environment, input: input)
+            environment: variables(node).merging(environment) { $1 }, input: input)
     }
 
     /// Runs a command that must succeed, and returns its standard output without the last line end.
     @discardableResult
     func must(_ node: String, _ arguments: String..., input: String? = nil) throws -> String {
+        try must(node, arguments: arguments, input: input)
+    }
+
+    @discardableResult
+    func must(_ node: String, arguments: [String], input: String? = nil) throws -> String {
         let finished = try conclave(node, arguments: arguments, input: input.map { Data($0.utf8) })
         guard finished.code == 0 else {
             throw Trouble("conclave \(arguments.joined(separator: " ")) on \(node): \(finished.all)\n\(log(node))")
@@ -143,9 +154,11 @@ final class TestCluster: @unchecked Sendable {
     }
 
     /// Makes a cluster: the first manager initialises it, the others join; all are ready when it returns.
-    func form(managers: [String], workers: [String] = []) throws {
+    ///
+    /// - Parameter options: those of `swarm init`.
+    func form(managers: [String], workers: [String] = [], options: [String] = []) throws {
         for node in managers + workers where daemons[node] == nil { try start(node) }
-        try must(managers[0], "swarm", "init")
+        try must(managers[0], arguments: ["swarm", "init"] + options)
         let managerToken = try must(managers[0], "swarm", "join-token", "-q", "manager")
         let workerToken = try must(managers[0], "swarm", "join-token", "-q", "worker")
         for node in managers.dropFirst() {

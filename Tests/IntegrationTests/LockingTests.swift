@@ -1,0 +1,196 @@
+import Foundation
+import Testing
+
+/// Managers whose keyrings are locked, and each way to open them.
+@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+struct LockingTests {
+    private let managers = ["m1", "m2", "m3"]
+
+    @Test func `peers unlock a manager that restarts, and after a cold start one unlock opens all`() throws {
+        let cluster = try TestCluster("autolock")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: managers, workers: ["w1"], options: ["--autolock"])
+        let key = try cluster.must("m2", "swarm", "unlock-key", "-q")
+        let service = try PinnedService("web", on: "w1", in: cluster, through: "m1")
+        try cluster.must("m1", "node", "promote", "w1")
+        #expect(!(managers + ["w1"]).contains { hasUnlockFile($0, cluster) })
+        try cluster.must("m1", "node", "demote", "w1")
+        try cluster.waitKeysSettled("m1")
+
+        try restart(["m3"], cluster)
+        try cluster.waitVoters(managers)
+        #expect(cluster.log("m3").contains("unlocked by the other managers"), "\(cluster.log("m3"))")
+        #expect((cluster.log("m1") + cluster.log("m2")).contains("a locked manager was handed its part"))
+
+        try restart(managers, cluster)
+        let shown = try cluster.conclave("m1", "status")
+        #expect(shown.code == 7 && shown.output.contains("locked"), "\(shown.all)")
+        for command in ["secret ls", "--stale node ls", "swarm unlock-key", "swarm join-token worker", "swarm init"] {
+            let refused = try cluster.conclave("m1", arguments: command.components(separatedBy: " "))
+            #expect(refused.code == 7 && refused.errors.contains("swarm unlock"), "\(command): \(refused.all)")
+        }
+        try expectRefused("a guess", at: "m1", cluster)
+
+        // The demotion has replaced the unlock key, but nobody has seen the new one.
+        try cluster.must("m2", "swarm", "unlock", input: key)
+        try cluster.waitVoters(managers)
+        try service.waitReadable(through: "m1")
+        #expect(!managers.contains { hasUnlockFile($0, cluster) })
+        let isLeaked = try cluster.isOnDisk(key)
+        #expect(!isLeaked)
+    }
+
+    @Test func `without peer unlock each manager needs the current key or the passphrase`() throws {
+        let cluster = try TestCluster("later")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: managers)
+        #expect(managers.allSatisfy { hasUnlockFile($0, cluster) })
+        let passphrase = "correct horse battery staple"
+        let file = try write(passphrase, to: "passphrase", cluster)
+        let said = try cluster.must(
+            "m2", "swarm", "update", "--autolock=true", "--peer-unlock=false", "--passphrase-file", file)
+        let old = try cluster.must("m1", "swarm", "unlock-key", "-q")
+        let isShown = said.contains(old)
+        #expect(isShown)
+        try waitLockStored(cluster)
+        #expect(!managers.contains { hasUnlockFile($0, cluster) })
+
+        for secret in [old, passphrase] {
+            try restart(["m3"], cluster)
+            #expect(try cluster.status("m3", "{{.State}}") == "locked")
+            try cluster.must("m3", "swarm", "unlock", input: secret)
+            try cluster.waitVoters(managers)
+        }
+
+        let new = try cluster.must("m1", "swarm", "unlock-key", "--rotate", "-q")
+        try waitLockStored(cluster)
+        try restart(["m3"], cluster)
+        try expectRefused(old, at: "m3", cluster)
+        try cluster.must("m3", "swarm", "unlock", input: new)
+        try cluster.waitVoters(managers)
+
+        try cluster.must("m1", "swarm", "update", "--autolock=false")
+        try cluster.waitUntil("no keyring is locked") { managers.allSatisfy { hasUnlockFile($0, cluster) } }
+        try waitLockStored(cluster)
+        try restart(managers, cluster)
+        try cluster.waitVoters(managers)
+    }
+
+    @Test func `an unlock file or a systemd credential opens a manager at its start`() throws {
+        let cluster = try TestCluster("file")
+        defer { cluster.tearDown() }
+        let own = try write(UUID().uuidString, to: "conclave.unlock", cluster)
+        try cluster.start("m1", ["--unlock-file", own])
+        try cluster.form(managers: ["m1"], options: ["--autolock"])
+        let key = try write(cluster.must("m1", "swarm", "unlock-key", "-q") + "\n", to: "key", cluster)
+        func expectOpened(_ options: [String], sourceLocation: SourceLocation = #_sourceLocation) throws {
+            cluster.kill("m1")
+            try cluster.start("m1", options)
+            let listed = try cluster.conclave("m1", "secret", "ls")
+            #expect(listed.code == 0, "\(listed.all)\(cluster.log("m1"))", sourceLocation: sourceLocation)
+        }
+        try expectOpened(["--unlock-file", own])
+
+        // The file has a slot of its own, which outlasts the unlock key.
+        try expectOpened(["--unlock-file", key])
+        try expectOpened(["--unlock-file", key])
+        let current = try cluster.must("m1", "swarm", "unlock-key", "--rotate", "-q")
+        cluster.kill("m1")
+        try cluster.start("m1", ["--unlock-file", own])
+        #expect(try cluster.conclave("m1", "secret", "ls").code == 7)
+        #expect(cluster.log("m1").contains("does not unlock this manager"), "\(cluster.log("m1"))")
+        try cluster.must("m1", "swarm", "unlock", input: current)
+        try cluster.must("m1", "swarm", "rotate-keys", "--unlock", "-q")
+
+        cluster.variables = { [base = cluster.base] _ in ["CREDENTIALS_DIRECTORY": base.path] }
+        try expectOpened([])
+        #expect(!hasUnlockFile("m1", cluster))
+    }
+
+    @Test func `a locked manager is recovered with --unlock-file, and stays locked`() throws {
+        let cluster = try TestCluster("recover")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: managers, options: ["--autolock"])
+        let key = try cluster.must("m1", "swarm", "unlock-key", "-q")
+        try cluster.must("m1", "secret", "create", "kept", "-", input: "v")
+        cluster.cutPower()
+        let conclaved = productsFolder.appending(path: "conclaved").path
+        let recover = ["recover", "--state-dir", cluster.state("m1").path, "--force-new-cluster", "--yes"]
+        let refused = try run(conclaved, recover)
+        #expect(refused.code == 7 && refused.errors.contains("--unlock-file"), "\(refused.all)")
+        let done = try run(conclaved, recover + ["--unlock-file", write(key, to: "key", cluster)])
+        #expect(done.code == 0, "\(done.all)")
+        #expect(!hasUnlockFile("m1", cluster))
+
+        try cluster.start("m1")
+        try cluster.must("m1", "swarm", "unlock", input: key)
+        try cluster.waitVoters(["m1"])
+        try cluster.must("m1", "secret", "inspect", "kept")
+    }
+
+    @Test func `a backup of a locked cluster is restored, and takes back workers that have renewed since`() throws {
+        let cluster = try TestCluster("renewed")
+        defer { cluster.tearDown() }
+        let clocks = try ShiftedClocks(cluster)
+        try cluster.form(managers: ["m1"], workers: ["w1"], options: ["--autolock"])
+        let unlockKey = try cluster.must("m1", "swarm", "unlock-key", "-q")
+        let service = try PinnedService("web", on: "w1", in: cluster, through: "m1")
+        let (key, backup) = (cluster.base.path + "/backup.key", cluster.base.path + "/backup")
+        try cluster.must("m1", "backup", "create", "--to", cluster.must("m1", "backup", "keygen", key), backup)
+        // After two renewals the backup's row has neither of the worker's last two certificates.
+        for _ in 1...2 {
+            let end = try cluster.status("w1", "{{.CertificateEnd}}")
+            try clocks.advance(days: 6)
+            try cluster.waitUntil("w1 has renewed") { try cluster.status("w1", "{{.CertificateEnd}}") > end }
+        }
+
+        cluster.kill("m1")
+        try FileManager.default.removeItem(at: cluster.state("m1"))
+        try cluster.start("m1")
+        try cluster.must("m1", "backup", "restore", "--key", key, backup)
+        try cluster.waitReady("m1", ["w1"])
+        try service.waitReadable(through: "m1")
+        #expect(!hasUnlockFile("m1", cluster))
+        try restart(["m1"], cluster)
+        try cluster.must("m1", "swarm", "unlock", input: unlockKey)
+        try cluster.waitReady("m1", ["m1", "w1"])
+    }
+
+    // MARK: - Parts
+
+    private func hasUnlockFile(_ node: String, _ cluster: TestCluster) -> Bool {
+        cluster.stateFiles(node).contains { $0.hasPrefix("unlock") }
+    }
+
+    private func restart(_ nodes: [String], _ cluster: TestCluster) throws {
+        for node in nodes { cluster.kill(node) }
+        for node in nodes { try cluster.start(node) }
+    }
+
+    /// Waits until every manager has written its keyring as the cluster's settings say.
+    private func waitLockStored(_ cluster: TestCluster, sourceLocation: SourceLocation = #_sourceLocation) throws {
+        try cluster.waitKeysSettled("m1", sourceLocation: sourceLocation)
+        try cluster.waitUntil("all managers have the lock", sourceLocation: sourceLocation) {
+            try cluster.status("m1", "{{range .Members}}{{.HasKeys}},{{end}}") == "true,true,true,"
+        }
+    }
+
+    private func expectRefused(
+        _ key: String, at node: String, _ cluster: TestCluster, sourceLocation: SourceLocation = #_sourceLocation
+    ) throws {
+        let refused = try cluster.conclave(node, "swarm", "unlock", input: key)
+        #expect(
+            refused.code == 4 && refused.errors.contains("invalid key"), "\(refused.all)",
+            sourceLocation: sourceLocation)
+        #expect(try cluster.conclave(node, "status").code == 7, sourceLocation: sourceLocation)
+    }
+
+    /// Writes a file that only its owner can read, and returns its path.
+    private func write(_ text: String, to name: String, _ cluster: TestCluster) throws -> String {
+        let path = cluster.base.appending(path: name).path
+        let isMade = FileManager.default.createFile(
+            atPath: path, contents: Data(text.utf8), attributes: [.posixPermissions: 0o600])
+        guard isMade else { throw Trouble("\(path) can't be written") }
+        return path
+    }
+}
