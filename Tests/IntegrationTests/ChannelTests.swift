@@ -50,7 +50,9 @@ struct ChannelTests {
     private var now: Timestamp { Timestamp(seconds: UInt64(Date().timeIntervalSince1970)) }
     private var yesterday: Timestamp { Timestamp(seconds: now.seconds - 86_400) }
 
-    @Test func `an expired, foreign or truncated certificate opens no channel`() throws {
+    @Test func `an expired certificate is good only for renewal, and a foreign or truncated one opens no channel`()
+        throws
+    {
         let (cluster, worker) = try form("certificate")
         defer { cluster.tearDown() }
         let foreign = try TestCluster("foreign")
@@ -61,11 +63,10 @@ struct ChannelTests {
         let manager = try dialler(cluster, "m1")
         var expired = worker
         expired.identity = try reissued(worker.identity, by: manager, from: yesterday, seconds: 60)
-        #expect(try !expired.knock().isIn)
-        #expect(eventually { cluster.log("m1").contains("its certificate has expired") })
-        // The same certificate with a current validity is admitted, so expiry was the only cause.
+        #expect(try expired.mustRenew())
+        // The same certificate with a current validity needs no renewal, so expiry was the only cause.
         expired.identity = try reissued(worker.identity, by: manager, from: now)
-        #expect(try expired.knock().isIn)
+        #expect(try expired.knock().isIn && !expired.mustRenew())
 
         let stranger = try dialler(foreign, "m1")
         var strange = worker

@@ -94,6 +94,19 @@ struct Dialler {
     /// - Parameter cut: the connection ends after this end has sent that many bytes.
     /// - Returns: whether the manager admitted the node and answered, and how many bytes this end sent.
     func knock(cut: Int = .max) throws -> (isIn: Bool, bytes: Int) {
+        let (answer, bytes) = try exchange(.ping, Ping().encoded(), cut: cut)
+        return (!answer.isEmpty, bytes)
+    }
+
+    /// Asks for a session, and returns whether the manager demands a renewal instead.
+    func mustRenew() throws -> Bool {
+        var multiplexer = Multiplexer(.dialler, lane: .control, frameBytes: Limits.frameBytes, at: .zero)
+        let answer = try exchange(.register, Register().encoded(), cut: .max).answer
+        return try multiplexer.receiveBytes(answer, at: .zero).map(\.type) == [.renewalDue]
+    }
+
+    /// Opens a channel, sends one message, and returns the first frames that come back; empty: none do.
+    private func exchange(_ type: FrameType, _ body: Bytes, cut: Int) throws -> (answer: Bytes, bytes: Int) {
         guard let key = keyring.ticketKey, let nodeKey = keyring.nodeKey else { throw Trouble("no keys") }
         let socket = try WaitingSocket(tcp: port, from: source)
         var generator = SecureGenerator()
@@ -106,25 +119,25 @@ struct Dialler {
             said += part.count
             return socket.send(Array(part)) && part.count == bytes.count
         }
-        guard say(handshake.takeOutput().flatMap { $0.array }) else { return (false, said) }
+        guard say(handshake.takeOutput().flatMap { $0.array }) else { return (Bytes(), said) }
         var records: Records?
         while records == nil {
             let bytes = socket.receive()
-            guard !bytes.isEmpty else { return (false, said) }
+            guard !bytes.isEmpty else { return (Bytes(), said) }
             guard case .responder? = try handshake.receiveHandshakeBytes(Bytes(bytes)) else { continue }
             var payload = InitiatorPayload()
             payload.parameters = LinkParameters { $0.incarnation = identity.incarnation }
             payload.certificate = identity.certificate
             payload.issuer = identity.issuer
             records = try handshake.acceptResponder(payload).records
-            guard say(handshake.takeOutput().flatMap { $0.array }) else { return (false, said) }
+            guard say(handshake.takeOutput().flatMap { $0.array }) else { return (Bytes(), said) }
         }
-        guard var records else { return (false, said) }
+        guard var records else { return (Bytes(), said) }
         var multiplexer = Multiplexer(.dialler, lane: .control, frameBytes: Limits.frameBytes, at: .zero)
-        multiplexer.queueMessage(.ping, stream: 0, Ping().encoded())
-        guard say(try records.seal(multiplexer.takeFrames(.max)).array) else { return (false, said) }
+        multiplexer.queueMessage(type, stream: 0, body)
+        guard say(try records.seal(multiplexer.takeFrames(.max)).array) else { return (Bytes(), said) }
         let answer = socket.receive()
-        guard !answer.isEmpty else { return (false, said) }
-        return (try !records.open(Bytes(answer)).isEmpty, said)
+        guard !answer.isEmpty else { return (Bytes(), said) }
+        return (try records.open(Bytes(answer)), said)
     }
 }
