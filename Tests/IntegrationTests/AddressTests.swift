@@ -64,5 +64,12 @@ struct AddressTests {
             try cluster.status("m1", "{{range .Members}}{{.Address}},{{end}}")
                 == managers.map { "\(cluster.address($0))," }.joined()
         }
+        // The worker gets them with its next heartbeat.
+        try cluster.waitUntil("each node has stored them", sourceLocation: sourceLocation) {
+            try (managers + ["w1"]).allSatisfy { node in
+                let identity = try Data(contentsOf: cluster.state(node).appending(path: "identity"))
+                return managers.allSatisfy { identity.range(of: Data(cluster.address($0).utf8)) != nil }
+            }
+        }
     }
 }
