@@ -70,25 +70,21 @@ struct LeavingTests {
         try cluster.form(managers: ["m1", "m2", "m3"], workers: ["w1"])
         cluster.stop("w1")
         cluster.stop("m1")
-        let state = cluster.folder("m1").appending(path: "state")
-        let copy = cluster.folder("m1").appending(path: "copy")
-        try FileManager.default.copyItem(at: state, to: copy)
-        try cluster.start("m1")
-        for (leaving, other) in [("m2", "m3"), ("m3", "m1")] {
-            try replace(leaving, through: other, in: cluster)
+        for node in ["m4", "m5"] { try cluster.join(node, as: "manager", through: "m2") }
+        try cluster.waitUntil("the new managers vote") {
+            try cluster.status("m2", "{{range .Members}}{{.Voter}},{{end}}") == "true,true,true,true,true,"
         }
-        // None of the managers in m1's old copy is left, though new ones have their addresses.
-        cluster.stop("m1")
-        try FileManager.default.removeItem(at: state)
-        try FileManager.default.moveItem(at: copy, to: state)
-        try cluster.must("m2", "secret", "create", "later", "-", input: "v")
+        // m1 knows the address of no manager that is left, and lacks the link keys that replace the leavers'.
+        for node in ["m2", "m3"] { try cluster.must(node, "swarm", "leave") }
+        try cluster.must("m4", "swarm", "rotate-keys", "--link")
+        try cluster.must("m4", "secret", "create", "later", "-", input: "v")
         try cluster.start("m1")
         let isThere = try eventually(within: 30) {
             try cluster.conclave("m1", "secret", "inspect", "later").code == 0
         }
         #expect(isThere, "\(cluster.log("m1"))")
 
-        try replace("m1", through: "m2", in: cluster)
+        try replace("m1", through: "m4", in: cluster)
         try cluster.start("w1")
         let isBack = try eventually(within: 60) {
             try cluster.must("m1", "node", "ls", "--format", "{{.Hostname}} {{.Status}}").contains("w1 Ready")
