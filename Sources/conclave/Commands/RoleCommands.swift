@@ -79,7 +79,7 @@ enum RoleCommands {
                 guard case .nodes(let list)? = try ask(.listNodes(session.objectRequest("\(node.id)"))).result,
                     let row = list.nodes.first?.node
                 else { throw .unexpected }
-                isAway = row.role != .manager && row.status?.state == .down
+                isAway = isDownWorker(row)
                 let members = try ClusterStatus(leaders: try ask(.getStatus(GetStatus()))).members
                 let missing = try missingForPromotion(of: row, members: members)
                 return isAway ? nil : missing
@@ -92,6 +92,13 @@ enum RoleCommands {
                     : "Node \(node.name) is not ready; it becomes a manager when it returns.")
         }
         return !isAway
+    }
+
+    /// A separate function: written inline, this condition stops the optimiser of Swift 6.3.1.
+    @inline(never)
+    private static func isDownWorker(_ node: Node) -> Bool {
+        guard node.role != .manager, let status = node.status else { return false }
+        return status.state == .down
     }
 
     /// The step that a promotion waits for; `nil`: the node votes.
