@@ -239,7 +239,15 @@ extension LockPolicy {
             }
             passphrase = recipient
         }
-        if change.seenUnlockEpoch == epoch { (previousKey, unseen) = (Bytes(), false) }
+        if change.seenUnlockEpoch != 0 {
+            // The operator would otherwise keep a key that opens nothing, in place of the one that does.
+            guard change.seenUnlockEpoch == epoch else {
+                throw Failure(
+                    .conflict, "the key above was replaced a moment ago: keep the earlier one for now",
+                    try: "conclave swarm unlock-key, once more")
+            }
+            (previousKey, unseen) = (Bytes(), false)
+        }
         if !autolock { (epoch, previousKey, unseen, passphrase) = (0, Bytes(), false, nil) }
     }
 }

@@ -139,9 +139,12 @@ struct KeyTurnerTests {
         bench.turnKeys()
         let seen = try #require(bench.keys.unlockKey(2)).slotKey.publicKey.bytes
         #expect(bench.cluster.lock?.epoch == 2 && bench.cluster.lock?.previousKey.isEmpty == true)
+        #expect(bench.cluster.lock?.unseen == true)
+        bench.change { $0.seenUnlockEpoch = 2 }
         bench.rotate(.unlock)
         bench.rotate(.unlock)
-        bench.change { $0.seenUnlockEpoch = 3 }
+        let late = bench.door.manager.commit(.changeCluster(ChangeCluster { $0.seenUnlockEpoch = 3 }))
+        #expect(late.outcome.failure?.code == .conflict)
         #expect(bench.cluster.lock?.epoch == 4 && bench.cluster.lock?.previousKey == seen)
         bench.change { $0.seenUnlockEpoch = 4 }
         #expect(bench.cluster.lock?.previousKey.isEmpty == true)

@@ -276,7 +276,7 @@ extension PeerJudgeTests {
         let provisional = PeerJudge.Review.keep(PeerJudge.Admission(.manager, isProvisional: true))
         #expect(try bench.review(verdict) == provisional)
         bench.heardLeader = elsewhere
-        #expect(try bench.review(verdict) == .close("this manager's table does not have that certificate"))
+        #expect(try bench.review(verdict) == .postpone)
         bench.heardLeader = guest.row.id
         #expect(try bench.review(verdict) == provisional)
         bench.tableIndex = Index(11)

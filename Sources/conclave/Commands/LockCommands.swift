@@ -68,6 +68,7 @@ enum LockCommands {
             let seen = ChangeCluster { $0.seenUnlockEpoch = UInt32(clamping: reply.version) }
             _ = try session.askDaemon(.changeCluster(seen))
         } catch {
+            if error.code == .conflict { throw error }
             throw Failure(
                 error.code, "the key above is valid, but the managers may not be locked by it yet", why: error.message,
                 try: "conclave swarm unlock-key, once more")
