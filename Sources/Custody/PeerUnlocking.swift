@@ -20,7 +20,19 @@ package struct PeerUnlocking {
     /// When each manager last asked.
     private var askedAt: [NodeID: Moment] = [:]
 
-    package init() {}
+    /// Whether another manager has asked under a newer unlock key: this one has then missed a turn, perhaps a removal.
+    private var isOutdated = false
+    private let startedAt: Moment
+
+    /// The time after a start in which running managers link, and locked ones ask; only then does their absence count.
+    package static let settling = Duration.seconds(3)
+
+    package init(at now: Moment) { startedAt = now }
+
+    /// Notes the epoch in a locked manager's hello. Nothing has proved it, so it can only withhold a part.
+    package mutating func noteHello(of node: NodeID, epoch: UInt32, lock: LockPolicy?, _ view: some ManagerView) {
+        if epoch > lock?.epoch ?? 0, view.identity.managers.contains(where: { $0.nodeID == node }) { isOutdated = true }
+    }
 
     /// Judges a manager that has proved its key.
     package mutating func judgeAsker(_ node: NodeID, lock: LockPolicy?, _ view: some ManagerView) -> Verdict {
@@ -33,7 +45,11 @@ package struct PeerUnlocking {
         }
         let isKnown = view.identity.managers.contains { $0.nodeID == node }
         if isKnown { askedAt[node] = view.now }
+        guard view.now - startedAt >= Self.settling else {
+            return .refuse(Failure(.unavailable, "it has just started"))
+        }
         if view.isLed { return .askMajority }
+        guard !isOutdated else { return .refuse(Failure(.unavailable, "it has missed a turn of the unlock key")) }
         guard isVouchedFor, isKnown else { return .refuse(Failure(.unavailable, "it has no leader")) }
         if !unrecorded.contains(node) { unrecorded.append(node) }
         return .handOver

@@ -126,6 +126,12 @@ extension Manager {
 // MARK: - Unlocking other managers
 
 extension Manager {
+    /// The key with which a locked manager proves itself; `nil`: this manager lacks the unlock key of that epoch.
+    package func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox? {
+        unlocking.noteHello(of: node, epoch: epoch, lock: keys.holder.keyring.lock, self)
+        return keys.unlockKey(epoch)?.proof(of: node)
+    }
+
     package func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {
         func answer(_ failure: Failure?) {
             let part = failure == nil ? keys.unlockKey(epoch)?.part(of: node) : nil

@@ -34,7 +34,7 @@ package final class Manager {
     /// The availability that a founder's first row gets, and the cluster's first settings.
     package var foundingAvailability = Availability.active
     package var foundingSpec = ClusterSpec()
-    package var unlocking = PeerUnlocking()
+    package var unlocking: PeerUnlocking
     /// Exists while this manager leads and has applied everything that was committed before.
     package private(set) var leading: Leading?
     /// A manager never outlives its member ID, so every Raft message is spared a copy of the identity.
@@ -106,6 +106,7 @@ package final class Manager {
         requests = RequestBook(generator: environment.makeGenerator())
         enrolment = Enrolment(generator: environment.makeGenerator())
         purge = Purge(generator: environment.makeGenerator())
+        unlocking = PeerUnlocking(at: environment.time.now)
         keys = ManagerKeys(holder)
         memberID = holder.identity.member
         let (identity, keyring) = (holder.identity, holder.keyring)

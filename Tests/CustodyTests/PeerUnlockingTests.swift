@@ -9,9 +9,11 @@ import Wire
 private final class UnlockingBench {
     let manager = TestManager()
     let asker: NodeID
-    var unlocking = PeerUnlocking()
+    var unlocking: PeerUnlocking
 
     init() {
+        unlocking = PeerUnlocking(at: manager.now)
+        manager.advance(by: PeerUnlocking.settling)
         asker = manager.addNode(2, .manager).id
         manager.identity.managers = manager.store.managerAddresses
     }
@@ -56,6 +58,28 @@ struct PeerUnlockingTests {
         #expect(bench.takeUnrecorded() == [bench.asker] && bench.judge().refusal == .unavailable)
         bench.unlocking.recordFailed(bench.asker)
         #expect(bench.takeUnrecorded() == [bench.asker] && bench.takeUnrecorded().isEmpty)
+    }
+
+    @Test(arguments: [false, true])
+    func `a manager that has just started hands nothing over, since a running twin may not have linked yet`(isLed: Bool)
+    {
+        bench.unlocking = PeerUnlocking(at: bench.manager.now)
+        (bench.manager.isLed, bench.unlocking.isVouchedFor) = (isLed, true)
+        #expect(bench.judge().refusal == .unavailable)
+        bench.manager.advance(by: PeerUnlocking.settling)
+        #expect(bench.judge().refusal == nil)
+    }
+
+    @Test func `a manager that has missed a turn of the unlock key leaves the decision to a majority`() {
+        (bench.manager.isLed, bench.unlocking.isVouchedFor) = (false, true)
+        let lock = LockPolicy { $0.epoch = 2 }
+        bench.unlocking.noteHello(of: bench.asker, epoch: 2, lock: lock, bench.manager)
+        bench.unlocking.noteHello(of: NodeID(high: 9, low: 9), epoch: 3, lock: lock, bench.manager)
+        #expect(bench.judge() == .handOver)
+        bench.unlocking.noteHello(of: bench.asker, epoch: 3, lock: lock, bench.manager)
+        #expect(bench.judge().refusal == .unavailable)
+        bench.manager.isLed = true
+        #expect(bench.judge() == .askMajority)
     }
 
     @Test func `a manager counts as locked for five seconds after it asked`() {

@@ -77,6 +77,7 @@ extension ClusterStatus {
     /// - Throws: `unavailable` if the reply does not describe the cluster's keys.
     init(leaders reply: Reply) throws(Failure) {
         guard case .status(let status)? = reply.result else { throw .unexpected }
+        guard !status.locked else { throw .locked }
         guard status.keys != nil else {
             throw status.role == .manager
                 ? Failure(.unavailable, "the leader has not listed the cluster's keys yet", try: "conclave status")
