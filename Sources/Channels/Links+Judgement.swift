@@ -25,6 +25,7 @@ extension Links {
         }
     }
 
+    package var anchor: Anchor? { events.map { PeerJudge(own: identity).anchor($0) } }
     package var isWorker: Bool { events?.isManager != true }
 
     package func isFreshOpening(_ ephemeral: Bytes) -> Bool { gate.isFreshOpening(ephemeral, at: environment.time.now) }
@@ -84,7 +85,7 @@ extension Links {
         }
         guard let events else { throw .refused }
         let verdict = PeerJudge(own: identity).judgeInitiator(
-            payload, key: key, ticket: hello.handle, events, at: environment.time.wallClock)
+            payload, key: key, ticket: hello.handle, chain: peer.checkedChain, events, at: environment.time.wallClock)
         if case .failure = verdict.admission, let certified = verdict.certified, certified.role == .manager,
             events.row(of: certified.nodeID) == nil, [.none, identity.nodeID].contains(payload.expected)
         {

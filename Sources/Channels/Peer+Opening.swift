@@ -1,4 +1,5 @@
 import Bytes
+import Identity
 import Link
 import Model
 import Seams
@@ -21,18 +22,24 @@ extension Peer {
     ) {
         guard let handshake else { return }
         isComputing = true
+        let (anchor, time) = (
+            hello?.purpose == .node && !isDialler ? authority?.anchor : nil, environment.time.wallClock
+        )
         environment.work.job(
-            { () -> (LinkHandshake, Result<LinkHandshake.Question?, LinkError>) in
+            { () -> (LinkHandshake, Result<LinkHandshake.Question?, LinkError>, PeerJudge.Chain?) in
                 var handshake = handshake
                 do throws(LinkError) {
                     let question = try step(&handshake)
-                    return (handshake, .success(question))
+                    guard let anchor, case .initiator(let payload, _)? = question else {
+                        return (handshake, .success(question), nil)
+                    }
+                    return (handshake, .success(question), PeerJudge.checkChain(of: payload, anchor, at: time))
                 } catch {
-                    return (handshake, .failure(error))
+                    return (handshake, .failure(error), nil)
                 }
             },
-            done: { [self] (handshake, result) in
-                isComputing = false
+            done: { [self] (handshake, result, chain) in
+                (isComputing, checkedChain) = (false, chain)
                 guard !isClosed else { return }
                 self.handshake = handshake
                 writeHandshake()

@@ -12,6 +12,8 @@ package protocol LinkAuthority: AnyObject {
     var localKey: AgreementKey { get }
     /// Whether this end is a worker, which may send only small frames.
     var isWorker: Bool { get }
+    /// The roots against which a dialler's chain is checked; `nil`: this end accepts no diallers.
+    var anchor: Anchor? { get }
     /// The pre-shared key that a hello names, and this end's handshake payload; `nil`: refused.
     func answerHello(_ hello: LinkHello) -> (SecretBox, ResponderPayload)?
     /// Checks the identity of the dialled peer, and returns this end's handshake payload.
@@ -24,6 +26,10 @@ package protocol LinkAuthority: AnyObject {
     func dialBulk(beside control: Peer)
     /// Recounts the bytes that a channel holds; called once a second.
     func weighChannel(_ peer: Peer)
+}
+
+extension LinkAuthority {
+    package var anchor: Anchor? { nil }
 }
 
 /// A channel over a connection: drives the handshake, records and frames.
@@ -63,6 +69,8 @@ package final class Peer: Port, ConnectionEvents {
     private(set) var goodbye: Failure?
     /// The certificate that the peer presented, whether admitted or not.
     var certified: CertifiedNode?
+    /// The dialler's chain, checked off the loop together with the handshake's last message.
+    var checkedChain: PeerJudge.Chain?
     /// Whether the peer has not been compared with its row yet.
     var isProvisional = false
     /// A joiner's enrolment request, from its handshake.

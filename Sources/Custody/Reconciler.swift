@@ -60,6 +60,8 @@ package struct Reconciler {
 
     /// The size of the observations in one command: a third of an entry.
     private static let commandBytes = 512 * 1024
+    /// Nodes that are marked down at once; their entries are applied in one turn. Later ticks find the others.
+    private static let mostMarkedDown = 256
     /// The wait after a refusal: a full disk would otherwise cost a proposal for every node at every tick.
     static let refusalPause = Duration.milliseconds(500)
 
@@ -158,6 +160,7 @@ package struct Reconciler {
         var rest: [NodeObservation] = []
         for row in rows {
             guard let observation = NodeObservation(correcting: row, to: view.presence(of: row.id), at: time),
+                observation.status?.state != .down || observing.count < Self.mostMarkedDown,
                 observing.insert(row.id).inserted
             else { continue }
             rest.append(observation)

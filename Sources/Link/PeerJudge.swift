@@ -45,6 +45,8 @@ package struct PeerJudge {
         }
     }
 
+    package typealias Chain = Result<CertifiedNode, IdentityError>
+
     package struct Verdict {
         /// The certificate that the peer proved, whether it is admitted or not; `nil`: it proved none.
         package var certified: CertifiedNode?
@@ -71,7 +73,8 @@ package struct PeerJudge {
     package func judgeResponder(
         _ payload: ResponderPayload, key: PublicKey, expected: NodeID, _ table: some NodeTable, at time: Timestamp
     ) -> Verdict {
-        verdict(on: payload.certificate, payload.issuer, payload.roots, key: key, table, at: time) {
+        let anchor = anchor(table).extended(by: payload.roots)
+        return verdict(on: Self.checkChain(payload.certificate, payload.issuer, anchor, at: time), key: key) {
             peer throws(LinkError) in
             guard peer.role == .manager else { throw .unauthorised("it is not a manager") }
             let known = own.managers.first { $0.nodeID == peer.nodeID }
@@ -92,11 +95,22 @@ package struct PeerJudge {
         }
     }
 
+    /// The roots that this node trusts before a peer offers newer ones.
+    package func anchor(_ table: some NodeTable) -> Anchor { Anchor(own).extended(by: table.tableRoots) }
+
+    /// Checks the signatures of a dialler's chain: most of a judgement's work, and none that needs the table.
+    package static func checkChain(of payload: InitiatorPayload, _ anchor: Anchor, at time: Timestamp) -> Chain {
+        checkChain(payload.certificate, payload.issuer, anchor.extended(by: payload.roots), at: time)
+    }
+
     /// Judges a node that dialled this manager with the link ticket `ticket`.
+    ///
+    /// - Parameter chain: the result of `checkChain` for this payload, if that was done off the loop.
     package func judgeInitiator(
-        _ payload: InitiatorPayload, key: PublicKey, ticket: Handle, _ table: some NodeTable, at time: Timestamp
+        _ payload: InitiatorPayload, key: PublicKey, ticket: Handle, chain: Chain? = nil, _ table: some NodeTable,
+        at time: Timestamp
     ) -> Verdict {
-        verdict(on: payload.certificate, payload.issuer, payload.roots, key: key, table, at: time) {
+        verdict(on: chain ?? Self.checkChain(of: payload, anchor(table), at: time), key: key) {
             peer throws(LinkError) in
             guard payload.expected == .none || payload.expected == own.nodeID else {
                 throw .unauthorised("it expected a different node")
@@ -151,14 +165,17 @@ package struct PeerJudge {
 // MARK: - Rules
 
 extension PeerJudge {
-    /// Checks the chain, then applies `rules` to the node that it certifies.
-    private func verdict(
-        on certificate: Bytes, _ issuer: Bytes, _ roots: [RootTransition], key: PublicKey, _ table: some NodeTable,
-        at time: Timestamp, rules: (CertifiedNode) throws(LinkError) -> Admission
-    ) -> Verdict {
+    private static func checkChain(_ certificate: Bytes, _ issuer: Bytes, _ anchor: Anchor, at time: Timestamp) -> Chain
+    {
+        Result { () throws(IdentityError) in try anchor.checkChain(certificate: certificate, issuer: issuer, at: time) }
+    }
+
+    /// Applies `rules` to the node that a checked chain certifies.
+    private func verdict(on chain: Chain, key: PublicKey, rules: (CertifiedNode) throws(LinkError) -> Admission)
+        -> Verdict
+    {
         do throws(IdentityError) {
-            let anchor = Anchor(own).extended(by: table.tableRoots).extended(by: roots)
-            let peer = try anchor.checkChain(certificate: certificate, issuer: issuer, at: time)
+            let peer = try chain.get()
             guard peer.key == key else { throw .certificate("the certificate's key differs from the handshake's") }
             guard peer.nodeID != own.nodeID else { throw .certificate("it is this node itself") }
             return Verdict(certified: peer, admission: Result { () throws(LinkError) in try rules(peer) })

@@ -17,6 +17,9 @@ extension Manager {
 
     func tickKeys() {
         stepPurge(.tick)
+        let delay = purge.delay(at: now)
+        if let delay, !isPurgeDelayLogged { logger.warning(delay) }
+        isPurgeDelayLogged = delay != nil
         if leaderLink?.channel != lastKeyReport?.channel || now >= (lastKeyReport?.at ?? .zero) + Self.reportPause {
             reportKeys()
         }

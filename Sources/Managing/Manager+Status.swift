@@ -111,6 +111,7 @@ extension Manager {
         status.recoveringThrough = consensus.doubt?.index ?? .zero
         status.full = member.persistence.isFull
         status.memoryLocked = SecretArena.shared.isLocked
+        status.warnings += purge.delay(at: now).map { [$0] } ?? []
         status.backups = store.cluster?.backups
         status.careful += environment.caution.notices(of: identity.name, store)
         return status

@@ -52,6 +52,7 @@ package final class Manager {
     var watchers = EventWatchers()
     var enrolment: Enrolment
     var purge: Purge
+    var isPurgeDelayLogged = false
     private var dialler = ManagerDialler()
 
     let requestEffects = EffectQueue<RequestBook.Effect>()

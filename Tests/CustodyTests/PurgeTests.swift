@@ -40,6 +40,8 @@ private final class PurgeBench {
         }
     }
 
+    var delay: String? { purge.delay(at: now) }
+
     func finishWrite(isDone: Bool = true) -> Step? {
         if isDone { write?(&keyring) }
         return step(.stored(isDone: isDone))
@@ -54,6 +56,13 @@ private final class PurgeBench {
 
 struct PurgeTests {
     private let bench = PurgeBench()
+
+    @Test func `a turn that the log does not finish is reported after 15 seconds, until it ends`() {
+        #expect(bench.step(.tick) == .store && bench.finishWrite() == .turnLog)
+        #expect(bench.step(.tick, after: .seconds(14)) == nil && bench.delay == nil)
+        #expect(bench.step(.tick, after: .seconds(1)) == nil && bench.delay?.contains("free space") == true)
+        #expect(bench.step(.logTurned) == .store && bench.delay == nil)
+    }
 
     @Test func `old keys are destroyed only after the log has turned, and keys of later epochs stay`() {
         bench.begin()

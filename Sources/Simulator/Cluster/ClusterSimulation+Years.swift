@@ -85,7 +85,10 @@ extension ClusterSimulation {
                 switchOff(node)
                 node.host.move()
             }
-            let peers = managers.map { ($0.host.name, $0.address) }
+            // Under every name, since a worker may have missed a change of roles.
+            let peers =
+                managers.count == 1
+                ? nodes.map { ($0.host.name, managers[0].address) } : managers.map { ($0.host.name, $0.address) }
             for node in nodes { node.peers = peers }
         case .replacement:
             guard let one = operators.first else { return }
@@ -133,11 +136,12 @@ extension ClusterSimulation {
             try advanceSeconds(1)
         }
         (workers[up], managers[down]) = (demoted, promoted)
-        // A worker that was cut off throughout knows only a manager that is none any more, and must be told.
+        // A worker that was cut off, or whose disk was full, knows only the former manager, and must be told.
         guard managers.count == 1 else { return }
-        for node in workers where node.daemon?.agent?.isActive != true {
-            node.kill()
+        for node in workers {
             node.peers = nodes.map { ($0.host.name, promoted.address) }
+            guard node.daemon?.agent?.isActive != true else { continue }
+            node.kill()
             boot(node)
         }
     }
