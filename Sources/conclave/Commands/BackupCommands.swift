@@ -186,6 +186,11 @@ enum BackupCommands {
 
             "conclave swarm join-token worker" or "conclave swarm join-token manager" shows the token.
             """)
+        // The key is the one from the time of the backup; the operator may only have a later one.
+        if let key = joined.unlockKey {
+            session.print("")
+            LockCommands.printUnlockBlock(key, session)
+        }
         return 0
     }
 
