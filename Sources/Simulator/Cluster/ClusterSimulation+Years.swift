@@ -140,7 +140,9 @@ extension ClusterSimulation {
         guard managers.count == 1 else { return }
         for node in workers {
             node.peers = nodes.map { ($0.host.name, promoted.address) }
-            guard node.daemon?.agent?.isActive != true else { continue }
+            guard node.keys?.identity.managers.contains(where: { $0.address == promoted.address }) != true else {
+                continue
+            }
             node.kill()
             boot(node)
         }
