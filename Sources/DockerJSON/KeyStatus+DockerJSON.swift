@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Text
 
@@ -17,6 +18,6 @@ extension KeyStatus {
 
     /// `ed25519:` and the root's public key in hexadecimal; empty without a key.
     package var rootKeyText: String {
-        rootKey.isEmpty ? "" : "ed25519:" + rootKey.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        rootKey.isEmpty ? "" : "ed25519:" + Hex.text(rootKey)
     }
 }

@@ -9,6 +9,7 @@ import Primitives
 import Raft
 import Sealing
 import Seams
+import Segments
 import Store
 import Wire
 
@@ -19,7 +20,7 @@ import Wire
 extension Manager {
     package func receiveRaft(_ frame: FramedMessage, from port: Port) {
         // A message of consensus counts only on its sender's own channel. The index is asked first: it copies no row.
-        guard let message = try? RaftMessage.decode(frame.body), message.to == memberID,
+        guard let message = try? RaftMessage.decode(frame.body), message.to == member.identity.member,
             store.nodeID(of: message.from) == port.node
                 || message.from == store.node(port.node)?.member ?? port.claimedMember
         else { return }

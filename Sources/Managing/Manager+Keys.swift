@@ -34,13 +34,13 @@ extension Manager {
 
     /// Followers get the lock policy with the keys; the leader takes it from its store.
     func adoptOwnLock() {
-        guard isLeading, !isStoringKeys, let lock = store.cluster?.lock, lock != keys.holder.keyring.lock else {
+        guard isLeading, !isStoringLock, let lock = store.cluster?.lock, lock != keys.holder.keyring.lock else {
             return
         }
-        isStoringKeys = true
+        isStoringLock = true
         changeKeyring({ $0.adoptLock(lock) }) { manager, isDone in
             manager.environment.time.after(isDone ? .zero : .seconds(1)) { [weak manager] in
-                manager?.isStoringKeys = false
+                manager?.isStoringLock = false
             }
         }
     }

@@ -37,8 +37,6 @@ package final class Manager {
     package var unlocking: PeerUnlocking
     /// Exists while this manager leads and has applied everything that was committed before.
     package private(set) var leading: Leading?
-    /// A manager never outlives its member ID, so every Raft message is spared a copy of the identity.
-    let memberID: MemberID
     let environment: any Environment
     let logger: Logger
     let links: Links
@@ -77,8 +75,8 @@ package final class Manager {
     var ownAgentPort: Port?
     /// The commitment that came with the last keys from a leader, once they are on disk.
     var storedCommitment = Bytes()
-    /// Whether keys from another manager, or the leader's own lock policy, are being written.
-    var isStoringKeys = false
+    /// Whether the leader's own lock policy is being written.
+    var isStoringLock = false
     /// The leader that was last sent `ClusterKeysStored`, and when.
     var lastKeyReport: (channel: ChannelID, at: Moment)?
     /// Since when this manager has been elected without all of the cluster's keys.
@@ -109,7 +107,6 @@ package final class Manager {
         purge = Purge(generator: environment.makeGenerator())
         unlocking = PeerUnlocking(at: environment.time.now)
         keys = ManagerKeys(holder)
-        memberID = holder.identity.member
         let (identity, keyring) = (holder.identity, holder.keyring)
         guard keyring.logKeys.contains(where: { $0.key != nil }) else {
             throw Failure(.integrity, "the keyring has no log key")

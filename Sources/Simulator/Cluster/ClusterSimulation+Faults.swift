@@ -9,7 +9,6 @@ extension ClusterSimulation {
         let phase = healings
         world.plan(after: 50_000 + world.below(1_500_000)) { [self] in
             guard phase == healings else { return }
-            guard !isHealed else { return }
             injectFault()
             planFault()
         }
@@ -125,7 +124,6 @@ extension ClusterSimulation {
     /// Ends all faults: every node runs, reaches every other, and has disk space.
     func heal() {
         noteInStory("all is healed")
-        isHealed = true
         healings += 1
         world.cuts = []
         world.isRough = false

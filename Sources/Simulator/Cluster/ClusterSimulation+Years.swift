@@ -43,7 +43,6 @@ extension ClusterSimulation {
         for _ in 0..<episodes {
             let episode = world.pick(Episode.allCases)
             noteInStory("episode: \(episode)")
-            isHealed = false
             planFault()
             try play(episode)
             heal()

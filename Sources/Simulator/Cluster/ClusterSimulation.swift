@@ -37,7 +37,6 @@ package final class ClusterSimulation {
     var thinking: UInt64
     /// The kinds of request that users send.
     var load = SimulatedUser.Load.all
-    var isHealed = true
     var healings = 0
     /// Whether there are no current or recent faults, so every request must be answered at the first attempt.
     private(set) var isCalm = false
@@ -103,7 +102,6 @@ package final class ClusterSimulation {
     /// Builds the cluster, runs `seconds` of faults and load, heals everything and waits until it settles.
     package func run(seconds: UInt64) throws(Failure) {
         try startCluster("--cluster --seed \(seed) --seconds \(seconds)")
-        isHealed = false
         planFault()
         for one in operators { one.planReplacement() }
         try advanceSeconds(seconds)
