@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -240,6 +241,33 @@ int cl_source_address(const char *ip, char *out, size_t size) {
     if (getsockname(fd, (struct sockaddr *)&address, &length) != 0) return fail(fd);
     close(fd);
     return getnameinfo((struct sockaddr *)&address, length, out, size, NULL, 0, NI_NUMERICHOST) == 0 ? 0 : -EINVAL;
+}
+
+int cl_epoll_create(void) {
+    int set = epoll_create1(EPOLL_CLOEXEC);
+    return set < 0 ? -errno : set;
+}
+
+int cl_epoll_change(int set, int fd, int before, int events) {
+    struct epoll_event event = {.data.fd = fd};
+    event.events = (events & CL_READABLE ? EPOLLIN : 0) | (events & CL_WRITABLE ? EPOLLOUT : 0) |
+                   (events & CL_DISCONNECT ? EPOLLRDHUP : 0);
+    int operation = events == 0 ? EPOLL_CTL_DEL : before == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
+    return epoll_ctl(set, operation, fd, &event) == 0 ? 0 : -errno;
+}
+
+int cl_epoll_take(int set, struct cl_ready *out) {
+    struct epoll_event found[CL_EPOLL_BATCH];
+    int count = epoll_wait(set, found, CL_EPOLL_BATCH, 0);
+    for (int i = 0; i < count; i++) {
+        uint32_t events = found[i].events;
+        if (events & EPOLLHUP) events |= EPOLLIN | EPOLLOUT | EPOLLRDHUP;
+        out[i].fd = found[i].data.fd;
+        out[i].failed = events & EPOLLERR;
+        out[i].events = (events & EPOLLIN ? CL_READABLE : 0) | (events & EPOLLOUT ? CL_WRITABLE : 0) |
+                        (events & EPOLLRDHUP ? CL_DISCONNECT : 0);
+    }
+    return count < 0 ? -errno : count;
 }
 
 int cl_is_socket(int fd) {

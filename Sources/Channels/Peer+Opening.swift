@@ -101,6 +101,7 @@ extension Peer {
             isDialler ? .dialler : .acceptor, lane: isBulk ? .bulk : .control,
             frameBytes: role == .worker ? Limits.workerFrameBytes : Limits.frameBytes, at: environment.time.now)
         if role == .manager { multiplexer.mostRequests = Multiplexer.requestsOfManager }
+        if role == .worker { connection.moveToBackground() }
         if authority?.isWorker == true { multiplexer.sentFrameBytes = Limits.workerFrameBytes }
         scheduleKeepalive()
         onOpen?()
@@ -121,7 +122,7 @@ extension Peer {
                 if isBulk, isDialler, multiplexer.idleTime(at: environment.time.now) >= idleLimit {
                     return closeChannel()
                 }
-                flushSoon()
+                if multiplexer.queuedBytes > 0 { flushSoon() }
                 authority?.weighChannel(self)
                 scheduleKeepalive()
             } catch {

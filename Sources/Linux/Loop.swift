@@ -18,6 +18,7 @@ package final class Loop {
     private let posted = Mutex<[Posted]>([])
     private var isStopping = false
     private(set) lazy var names = NameLookup(self)
+    private(set) lazy var background = BackgroundPolls(self)
     /// The one buffer that all streams of the loop use for sending and reading.
     let scratch = UnsafeMutableRawBufferPointer.allocate(byteCount: 262_144, alignment: 16)
 

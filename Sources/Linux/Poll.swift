@@ -1,3 +1,4 @@
+import CLinux
 import CUV
 import Glibc
 import Seams
@@ -10,6 +11,8 @@ final class Poll {
     /// Freed by libuv's close callback; `nil` once closing has begun.
     private var uv: UnsafeMutablePointer<uv_poll_t>?
     private var events: Int32 = 0
+    /// The set that watches the descriptor in libuv's place, if one does.
+    private var background: BackgroundPolls?
     /// Called with readiness for reading and for writing.
     var ready: ((_ readable: Bool, _ writable: Bool) -> Void)?
 
@@ -34,39 +37,54 @@ final class Poll {
 
     /// Sets the events to wait for. `end`: the peer's hang-up, detected without reading.
     func setInterest(read: Bool, write: Bool, end: Bool = false) {
-        guard let uv = unsafe uv else { return }
-        let wanted =
-            (read ? Int32(UV_READABLE.rawValue) : 0) | (write ? Int32(UV_WRITABLE.rawValue) : 0)
-            | (end ? Int32(UV_DISCONNECT.rawValue) : 0)
-        guard wanted != events else { return }
+        watchEvents((read ? CL_READABLE : 0) | (write ? CL_WRITABLE : 0) | (end ? CL_DISCONNECT : 0))
+    }
+
+    /// From now on the descriptor is served only within the background's share of a turn.
+    func moveToBackground() {
+        let wanted = events
+        watchEvents(0)
+        background = loop.background
+        watchEvents(wanted)
+    }
+
+    private func watchEvents(_ wanted: Int32) {
+        guard let uv = unsafe uv, wanted != events else { return }
+        let before = events
         events = wanted
+        if let background {
+            if background.changeEvents(of: self, from: before, to: wanted) { return }
+            // The kernel's limit of watches is reached; libuv takes the descriptor back.
+            background.changeEvents(of: self, from: before, to: 0)
+            self.background = nil
+        }
         if wanted == 0 {
             unsafe uv_poll_stop(uv)
             return
         }
         unsafe uv_poll_start(uv, wanted) { handle, status, events in
-            let poll = unsafe Unmanaged<Poll>.fromOpaque(handle!.pointee.data).takeUnretainedValue()
-            poll.loop.beginTurn()
-            // The next read or write reports the error; libuv has stopped watching.
-            let failed = status < 0
-            let wanted = poll.events
-            if failed { poll.events = 0 }
-            poll.ready?(
-                failed || events & Int32(UV_READABLE.rawValue) != 0,
-                failed || events & Int32(UV_WRITABLE.rawValue) != 0)
-            if wanted & Int32(UV_DISCONNECT.rawValue) != 0, failed || events & Int32(UV_DISCONNECT.rawValue) != 0 {
-                poll.disturbed?()
-            }
+            unsafe Unmanaged<Poll>.fromOpaque(handle!.pointee.data).takeUnretainedValue()
+                .deliverEvents(events, hasFailed: status < 0)
         }
+    }
+
+    /// - Parameter hasFailed: the next read or write reports the error; until a new `setInterest` nothing is watched.
+    func deliverEvents(_ found: Int32, hasFailed: Bool) {
+        loop.beginTurn()
+        let wanted = events
+        let found = hasFailed ? CL_READABLE | CL_WRITABLE | wanted : found & wanted
+        if hasFailed { watchEvents(0) }
+        ready?(found & CL_READABLE != 0, found & CL_WRITABLE != 0)
+        if found & CL_DISCONNECT != 0 { disturbed?() }
     }
 
     /// Stops and closes the descriptor, unless it is `kept`.
     func close(keeping kept: Bool = false) {
         guard let handle = unsafe uv else { return }
+        watchEvents(0)
         unsafe uv = nil
         ready = nil
         disturbed = nil
-        unsafe uv_poll_stop(handle)
         unsafe handle.closeHandle()
         if !kept { loop.closeDescriptor(descriptor) }
     }

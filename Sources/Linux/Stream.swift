@@ -107,6 +107,8 @@ final class Stream: Connection {
         updateInterest()
     }
 
+    func moveToBackground() { poll.moveToBackground() }
+
     func endWriting() {
         guard !isEnding, !isClosing, !isClosed else { return }
         isEnding = true

@@ -108,10 +108,17 @@ package protocol Connection: AnyObject {
     func write(wiping pieces: [Bytes])
     func pause()
     func resume()
+    /// Marks this connection as one of thousands, which together get only a share of each turn of the loop.
+    func moveToBackground()
     /// Sends the queued bytes, then tells the peer that no more will come; reading continues.
     func endWriting()
     /// Sends the queued bytes, then closes.
     func close()
     /// Closes at once; TCP sends a reset.
     func abort()
+}
+
+extension Connection {
+    /// Only connections that compete for a real processor have a use for a background.
+    package func moveToBackground() {}
 }

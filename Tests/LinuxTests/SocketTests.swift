@@ -54,6 +54,43 @@ import Testing
         listener.close()
     }
 
+    @Test func `busy connections in the background are served a few in each turn, and none starves`() throws {
+        /// Takes a millisecond for each read.
+        final class SlowReader: Recorder {
+            override func bytesReceived(_ bytes: Bytes) {
+                usleep(1000)
+                super.bytesReceived(bytes)
+            }
+        }
+        let loop = Loop()
+        let pairs = try (0..<100).map { _ in try pair(loop, .tcp(host: "127.0.0.1", port: 0)) }
+        let readers = pairs.map { _ in SlowReader() }
+        for pair in pairs {
+            pair.listener.close()
+            pair.client.startEvents(Recorder())
+            pair.client.write([Bytes([1])])
+        }
+        try #require(loop.run { pairs.allSatisfy { $0.client.pendingBytes == 0 } })
+        for (pair, reader) in zip(pairs, readers) {
+            pair.server.startEvents(reader)
+            pair.server.moveToBackground()
+        }
+        var served = [0]
+        try #require(
+            loop.run {
+                served.append(readers.count { !$0.content.isEmpty })
+                return served.last == pairs.count
+            })
+        #expect(zip(served, served.dropFirst()).allSatisfy { $1 - $0 <= 16 }, "\(served)")
+
+        // An end and a reset are noticed in the background too, the reset even by a paused reader.
+        pairs[1].server.pause()
+        pairs[0].client.close()
+        for pair in pairs.dropFirst() { pair.client.abort() }
+        try #require(loop.run { readers[0].hasEnded && readers.dropFirst().allSatisfy { $0.reason != nil } })
+        pairs[0].server.close()
+    }
+
     @Test func `bytes for a paused peer stay pending, and the writer is told when they have drained`() throws {
         let loop = Loop()
         let (listener, server, client) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))

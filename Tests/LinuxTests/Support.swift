@@ -9,7 +9,7 @@ let isRoot = geteuid() == 0
 let needsRoot: Comment = "needs root: makes control groups, mounts or files of other owners"
 
 /// Records the events that a connection delivers.
-final class Recorder: ConnectionEvents {
+class Recorder: ConnectionEvents {
     var content: [UInt8] = []
     var hasEnded = false
     var drains = 0

@@ -27,6 +27,22 @@ int cl_addresses(char *out, size_t size);
 // The host's own address on the route to the numeric `ip`. No packet is sent.
 int cl_source_address(const char *ip, char *out, size_t size);
 
+// A level-triggered epoll set. The events have libuv's values.
+#define CL_READABLE 1
+#define CL_WRITABLE 2
+#define CL_DISCONNECT 4
+#define CL_EPOLL_BATCH 16
+struct cl_ready {
+    int fd;
+    int events;
+    bool failed;
+};
+int cl_epoll_create(void);
+// Waits for `events` of `fd` in place of `before`; no events: `fd` is not in the set.
+int cl_epoll_change(int set, int fd, int before, int events);
+// Stores at most CL_EPOLL_BATCH ready descriptors, without waiting, and returns their number.
+int cl_epoll_take(int set, struct cl_ready *out);
+
 int cl_is_socket(int fd);
 int cl_set_nonblocking(int fd);
 int cl_random(void *out, size_t count);
