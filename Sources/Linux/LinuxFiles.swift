@@ -51,20 +51,6 @@ package final class LinuxFiles: Files {
         }
     }
 
-    package func wipe(_ path: String) throws(SystemError) {
-        let file = try LinuxFile(path, O_RDWR | O_NOFOLLOW)
-        var left = try file.size()
-        var offset: UInt64 = 0
-        let zeros = Bytes([UInt8](repeating: 0, count: 65_536))
-        while left > 0 {
-            let count = min(left, 65_536)
-            try file.write([zeros.slice(0..<Int(count))], at: offset)
-            offset += count
-            left -= count
-        }
-        try remove(path)
-    }
-
     package func makeDirectory(_ path: String, mode: UInt32) throws(SystemError) {
         try checkResult(unsafe mkdir(path, 0o700), "make the directory", path)
         try setMode(path, mode)

@@ -227,7 +227,7 @@ final class StateDirectory {
             else { continue }
             self.unlock = unlock
             for half in keys where half.content != key {
-                try? wipeFile(half.path)
+                try? KeyringFile.destroy(half.path, files)
                 try? files.createSecret(half.path, unlock, mode: 0o600, uid: 0, gid: 0)
             }
             return keyring
@@ -272,11 +272,6 @@ final class StateDirectory {
     /// The failure to report when the node's state can't be written.
     static func unwritable(_ error: some Error) -> Failure {
         Failure(.unspecified, "the node's state can't be written", why: "\(error)")
-    }
-
-    /// Overwrites and removes a file; it is removed even if it can't be overwritten.
-    private func wipeFile(_ path: String) throws(SystemError) {
-        do throws(SystemError) { try files.wipe(path) } catch { try files.remove(path) }
     }
 
     /// Synchronises small files, their copies and the folder itself.
@@ -336,7 +331,7 @@ final class StateDirectory {
             try files.syncDirectory(path)
         }
         for name in try files.list(path) where name.hasPrefix("keyring") || name.hasPrefix("unlock") {
-            try wipeFile(pathOf(name))
+            try KeyringFile.destroy(pathOf(name), files)
         }
         if try files.status(pathOfCopy("identity")) != nil { try files.remove(pathOfCopy("identity")) }
         for folder in Self.folders where try files.status(pathOf(folder)) != nil {

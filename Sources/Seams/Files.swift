@@ -28,8 +28,6 @@ package protocol Files: AnyObject, Sendable {
     /// tmpfs.
     func createSecret(_ path: String, _ content: SecretBox, mode: UInt32, uid: UInt32, gid: UInt32)
         throws(SystemError)
-    /// Overwrites the content with zeros in place, then removes it.
-    func wipe(_ path: String) throws(SystemError)
     /// Makes a directory whose parent exists, with exactly `mode`; `EEXIST` when the path is taken.
     func makeDirectory(_ path: String, mode: UInt32) throws(SystemError)
     /// The names in a directory, except `.` and `..`, sorted.

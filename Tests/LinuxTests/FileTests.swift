@@ -75,7 +75,7 @@ import Testing
     }
 
     @Test(.enabled(if: isRoot, needsRoot))
-    func `a secret's file has its owner and mode, is never replaced, and is gone when wiped`() throws {
+    func `a secret's file has its owner and mode, and is never replaced`() throws {
         let scratch = TemporaryFolder()
         try files.createSecret(scratch["s"], secret("hunter2"), mode: 0o440, uid: 1234, gid: 2345)
         let status = try files.status(scratch["s"])
@@ -85,14 +85,6 @@ import Testing
         } throws: {
             ($0 as? SystemError)?.code == EEXIST
         }
-        let reader = unsafe open(scratch["s"], O_RDONLY | O_CLOEXEC)
-        defer { close(reader) }
-        try files.wipe(scratch["s"])
-        #expect(try files.status(scratch["s"]) == nil)
-        var content = [UInt8](repeating: 1, count: 7)
-        let count = unsafe read(reader, &content, 7)
-        // A process that still has the file open reads zeros.
-        #expect(count == 7 && content == [UInt8](repeating: 0, count: 7))
     }
 
     @Test(.enabled(if: isRoot, needsRoot))

@@ -68,15 +68,6 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
         }
     }
 
-    package func wipe(_ path: String) throws(SystemError) {
-        try at("wipe", path) { () throws(FileError) in
-            let file = try disk.file(path)
-            let zeros = Bytes([UInt8](repeating: 0, count: file.count))
-            unsafe try Self.borrow(zeros) { (bytes) throws(FileError) in unsafe try disk.write(file, at: 0, bytes) }
-            try disk.remove(path)
-        }
-    }
-
     // MARK: - Names
 
     package func makeDirectory(_ path: String, mode: UInt32) throws(SystemError) {
