@@ -139,7 +139,7 @@ extension Links {
 
     /// Checks the channels to managers that were admitted ahead of the table.
     package func recheckProvisional() {
-        for node in peers.filter(\.value.isProvisional).keys.sorted() { recheck(node) }
+        for node in managerPeers.filter(\.isProvisional).map(\.node).sorted() { recheck(node) }
     }
 }
 

@@ -36,6 +36,8 @@ package final class Links: LinkAuthority {
     package var localKey: AgreementKey { holder.nodeKey }
     /// The newest open channel to each node; its bulk connection, if there is one, is beside it.
     package private(set) var peers: [NodeID: Peer] = [:]
+    /// The nodes in `peers` that were admitted as managers: they are looked at in every tick, among thousands.
+    private var managerNodes: Set<NodeID> = []
     /// Connections that this end dialled and that are not open yet.
     private var opening: [UInt64: Peer] = [:]
     /// Accepted connections whose peers have not authenticated yet.
@@ -81,7 +83,7 @@ package final class Links: LinkAuthority {
     package func closeAllLinks() {
         isStopped = true
         resetLinks()
-        (peers, opening, strangers) = ([:], [:], [:])
+        (peers, managerNodes, opening, strangers) = ([:], [], [:], [:])
     }
 
     /// Closes all channels, because this node's role has changed; new ones may open.
@@ -238,6 +240,7 @@ package final class Links: LinkAuthority {
         dialFailures[peer.node] = nil
         // Of two channels to one node, the newer one stays.
         let old = peers.updateValue(peer, forKey: peer.node)
+        if peer.role == .manager { managerNodes.insert(peer.node) }
         events?.linkOpened(peer)
         old?.closeChannel()
     }
@@ -262,7 +265,10 @@ package final class Links: LinkAuthority {
         peer.weight = 0
         logLinkEnd(peer)
         guard !peer.isGuest else { return }
-        if peers[peer.node] === peer { peers[peer.node] = nil }
+        if peers[peer.node] === peer {
+            peers[peer.node] = nil
+            managerNodes.remove(peer.node)
+        }
         events?.linkClosed(peer)
         peers[peer.node]?.lostBulk(peer)
     }
@@ -291,5 +297,7 @@ package final class Links: LinkAuthority {
     }
 
     /// The channels to other managers, oldest first.
-    package var managerPeers: [Peer] { peers.values.filter { $0.role == .manager }.sorted { $0.number < $1.number } }
+    package var managerPeers: [Peer] {
+        managerNodes.compactMap { peers[$0] }.filter { $0.role == .manager }.sorted { $0.number < $1.number }
+    }
 }

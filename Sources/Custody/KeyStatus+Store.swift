@@ -16,15 +16,18 @@ extension KeyStatus {
             lock.autolock, lock.autolock && !lock.noPeerUnlock, lock.passphrase != nil
         )
         certificateSeconds = cluster.certificateSeconds
-        for row in store.allNodes where !row.pending {
-            let held = row.confirmedCredential
-            let (isOnRoot, isOnLink) = (held.rootEpoch == rootEpoch, held.ticketEpoch == linkEpoch)
-            nodes += 1
-            if isOnRoot { nodesOnRoot += 1 }
-            if isOnLink { nodesOnLink += 1 }
-            if isOnRoot, isOnLink { continue }
-            if row.status?.state != .ready { nodesAway += 1 }
-            if behind.count < 20 { behind.append(store.shownName(row)) }
+        let (root, link) = (rootEpoch, linkEpoch)
+        func isBehind(_ node: NodeStanding) -> Bool {
+            !node.isPending && (node.rootEpoch != root || node.linkEpoch != link)
+        }
+        nodes = store.countNodes { !$0.isPending }
+        nodesOnRoot = store.countNodes { !$0.isPending && $0.rootEpoch == root }
+        nodesOnLink = store.countNodes { !$0.isPending && $0.linkEpoch == link }
+        nodesAway = store.countNodes { isBehind($0) && !$0.isReady }
+        let named = Int(min(20, store.countNodes(where: isBehind)))
+        store.nodes.scan(from: .none) { _, row in
+            if isBehind(NodeStanding(row)) { behind.append(store.shownName(row)) }
+            return behind.count < named
         }
     }
 }

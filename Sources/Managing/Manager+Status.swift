@@ -40,7 +40,7 @@ extension Manager {
             status.members.append(shown)
         }
         status.nodes = UInt64(store.nodes.count)
-        status.nodesReady = UInt64(store.allNodes.count { $0.status?.state == .ready })
+        status.nodesReady = store.countNodes(where: \.isReady)
         status.services = UInt64(store.services.count)
         status.secrets = UInt64(store.secrets.count)
         status.tasksRunning = UInt64(leading?.dispatcher.observed.values.count { $0.state == .running } ?? 0)

@@ -134,12 +134,14 @@ extension Planner {
         wakes = [:]
         watched = []
         due = Set(store.allServices.map(\.id))
+        var busyNodes: Set<NodeID> = []
         for (id, task) in store.tasks {
             due.insert(task.serviceID)
+            busyNodes.insert(task.nodeID)
             noticeTask(id, task)
         }
         crowdedOut = []
-        for node in store.allNodes {
+        for node in busyNodes.lazy.compactMap(store.node) {
             crowdedOut.formUnion(ConstraintEnforcer.crowdedOutTasks(on: node, store.tasks(on: node.id)))
         }
     }

@@ -40,6 +40,7 @@ struct Indexes: Sendable {
     var nodesByKey: [Bytes: [NodeID]] = [:]
     /// The number of rows whose role is worker.
     var workerRows = 0
+    var standings: [NodeStanding: Int] = [:]
     @usableFromInline var nodesByMember: [MemberID: NodeID] = [:]
     /// The number of services and live tasks that use each user ordinal.
     var ordinals: [UInt32: Int] = [:]
@@ -57,10 +58,12 @@ struct Indexes: Sendable {
             let others = nodesByKey[old.key]?.filter { $0 != old.id } ?? []
             nodesByKey[old.key] = others.isEmpty ? nil : others
             if old.role == .worker { workerRows -= 1 }
+            standings.addCount(-1, of: NodeStanding(old))
         }
         if let new {
             nodesByKey[new.key] = (nodesByKey[new.key, default: []] + [new.id]).sorted()
             if new.role == .worker { workerRows += 1 }
+            standings.addCount(1, of: NodeStanding(new))
         }
     }
 
@@ -68,11 +71,8 @@ struct Indexes: Sendable {
         footprint.replace(spec: old?.spec, new?.spec)
         if let old { secretNames[old.name.folded] = nil }
         if let new { secretNames[new.name.folded] = new.id }
-        for version in new?.versions ?? [] { payloadEpochs[ValueEnvelope.epoch(of: version.sealed), default: 0] += 1 }
-        for version in old?.versions ?? [] {
-            let epoch = ValueEnvelope.epoch(of: version.sealed)
-            payloadEpochs[epoch] = payloadEpochs[epoch].flatMap { $0 > 1 ? $0 - 1 : nil }
-        }
+        for version in new?.versions ?? [] { payloadEpochs.addCount(1, of: ValueEnvelope.epoch(of: version.sealed)) }
+        for version in old?.versions ?? [] { payloadEpochs.addCount(-1, of: ValueEnvelope.epoch(of: version.sealed)) }
     }
 
     mutating func replace(_ old: Config?, _ new: Config?) {
@@ -87,13 +87,13 @@ struct Indexes: Sendable {
             serviceNames[old.name.folded] = nil
             for id in old.namedSecrets { servicesBySecret[Joint(id, old.id)] = nil }
             for id in old.namedConfigs { servicesByConfig[Joint(id, old.id)] = nil }
-            countOrdinal(old.userOrdinal, -1)
+            ordinals.addCount(-1, of: old.userOrdinal)
         }
         if let new {
             serviceNames[new.name.folded] = new.id
             for id in new.namedSecrets { servicesBySecret[Joint(id, new.id)] = Present() }
             for id in new.namedConfigs { servicesByConfig[Joint(id, new.id)] = Present() }
-            countOrdinal(new.userOrdinal, 1)
+            ordinals.addCount(1, of: new.userOrdinal)
         }
     }
 
@@ -111,12 +111,15 @@ struct Indexes: Sendable {
         guard wasAlive != isAlive, let task = new ?? old else { return }
         for id in task.spec.secretIDs { tasksBySecret[Joint(id, task.id)] = isAlive ? Present() : nil }
         for id in task.spec.configIDs { tasksByConfig[Joint(id, task.id)] = isAlive ? Present() : nil }
-        countOrdinal(task.userOrdinal, isAlive ? 1 : -1)
+        ordinals.addCount(isAlive ? 1 : -1, of: task.userOrdinal)
     }
+}
 
-    private mutating func countOrdinal(_ ordinal: UInt32, _ change: Int) {
-        let count = (ordinals[ordinal] ?? 0) + change
-        ordinals[ordinal] = count == 0 ? nil : count
+extension Dictionary where Value == Int {
+    /// A key whose count reaches zero is removed.
+    fileprivate mutating func addCount(_ change: Int, of key: Key) {
+        let count = self[key, default: 0] + change
+        self[key] = count == 0 ? nil : count
     }
 }
 

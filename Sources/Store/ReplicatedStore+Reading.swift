@@ -24,7 +24,7 @@ extension ReplicatedStore {
     package var allTasks: [StoredTask] { tasks.values }
 
     /// The rows that a duty examines in one tick: a few milliseconds of work.
-    package static let nodesPerTick = 1000
+    package static let nodesPerTick = 500
 
     /// The next `nodesPerTick` nodes, ordered by ID. Moves `cursor` to the node after them, or to `.none` at the end.
     package func nextNodes(from cursor: inout NodeID) -> [Node] {
@@ -36,6 +36,11 @@ extension ReplicatedStore {
         }
         cursor = next
         return rows
+    }
+
+    /// The number of nodes of such a standing. Cheap, however many there are.
+    package func countNodes(where matches: (NodeStanding) -> Bool) -> UInt64 {
+        UInt64(indexes.standings.reduce(0) { $0 + (matches($1.key) ? $1.value : 0) })
     }
 
     /// The rows with this key, ordered by ID.

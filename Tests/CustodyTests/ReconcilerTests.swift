@@ -156,8 +156,8 @@ struct ReconcilerStatusTests {
         #expect(bench.status(of: worker)?.state == .down)
     }
 
-    @Test func `the statuses of a thousand nodes are split over several commands`() {
-        let description = NodeDescription { $0.version = String(repeating: "x", count: 1000) }
+    @Test func `the statuses of hundreds of nodes are split over several commands`() {
+        let description = NodeDescription { $0.version = String(repeating: "x", count: 2000) }
         let nodes = (1..<ReplicatedStore.nodesPerTick).map { NodeID(high: 2, low: UInt64($0)) }
         for (number, id) in nodes.enumerated() {
             let key = Bytes([UInt8(number / 256), UInt8(number % 256)] + [UInt8](repeating: 1, count: 30))

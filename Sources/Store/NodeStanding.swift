@@ -1,0 +1,16 @@
+import Model
+
+/// The parts of a node's row by which `status` counts nodes.
+package struct NodeStanding: Hashable, Sendable {
+    /// The epochs of the credential that the node has confirmed.
+    package let rootEpoch: UInt32
+    package let linkEpoch: UInt32
+    package let isReady: Bool
+    package let isPending: Bool
+
+    package init(_ row: Node) {
+        let held = row.confirmedCredential
+        (rootEpoch, linkEpoch) = (held.rootEpoch, held.ticketEpoch)
+        (isReady, isPending) = (row.status?.state == .ready, row.pending)
+    }
+}
