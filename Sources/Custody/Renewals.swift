@@ -23,6 +23,9 @@ package struct Renewals {
         case turnedAway(NodeID)
         /// - Parameter proven: the credential of the node's handshake, if it dialled.
         case asked(Renew, by: NodeID, proven: Credential?)
+        /// The node has dialled with this certificate. It uses one only once it is stored, so that confirms it. Waiting
+        /// for `Renew` would let a thief of the previous key keep it valid, by replacing the node's link again and again.
+        case linked(NodeID, with: Serial)
         /// The answer to `probe`: why the address can't be reached; `nil`: it can.
         case probed(NodeID, error: String?)
         case concluded(NodeID, Failure?)
@@ -85,6 +88,9 @@ package struct Renewals {
             guard let row = view.store.node(node), underWay[node] == nil else { return [] }
             asked[node] = (view.now, true)
             return renewReceived(renew, row, proven, cluster, keys, view)
+        case .linked(let node, let serial):
+            guard let row = view.store.node(node), underWay[node] == nil else { return [] }
+            return confirmCertificate(serial, of: row)
         case .probed(let node, let error):
             guard var command = underWay[node] else { return [] }
             command.promote = error == nil
@@ -221,12 +227,7 @@ extension Renewals {
         _ view: some ManagerView
     ) -> [Effect] {
         failures[row.id] = renew.problem.isEmpty ? nil : renew.problem.prefix(bytes: Limits.sentenceBytes)
-        var command = RenewNode { ($0.id, $0.expected) = (row.id, row.serial) }
-        guard let key = PublicKey(renew.key), key != .zero else {
-            guard renew.held == row.serial, row.previous != nil else { return [] }
-            underWay[row.id] = command
-            return [.propose(command)]
-        }
+        guard let key = PublicKey(renew.key), key != .zero else { return confirmCertificate(renew.held, of: row) }
         // The answer was lost. A second serial for the same key could end the one that the node is just storing (K2).
         if renew.key == row.key, row.previous != nil {
             return [issueIdentity(for: row, keys, view)]
@@ -242,6 +243,7 @@ extension Renewals {
         else {
             return [.answer(row.id, Renewed())]
         }
+        var command = RenewNode { ($0.id, $0.expected) = (row.id, row.serial) }
         command.next = Credential(key: renew.key, in: cluster, from: &generator)
         (command.previous, command.end) = (held, cluster.certificateEnd(from: view.wallClock))
         underWay[row.id] = command
@@ -251,6 +253,14 @@ extension Renewals {
             return step(.probed(row.id, error: "that is not an address"), keys: keys, view)
         }
         return [.probe(row.id, address)]
+    }
+
+    /// Ends the previous credential, if the node holds the present one.
+    private mutating func confirmCertificate(_ held: Serial, of row: Node) -> [Effect] {
+        guard held == row.serial, row.previous != nil else { return [] }
+        let command = RenewNode { ($0.id, $0.expected) = (row.id, row.serial) }
+        underWay[row.id] = command
+        return [.propose(command)]
     }
 
     private mutating func issueIdentity(for row: Node, _ keys: ManagerKeys, _ view: some ManagerView) -> Effect {

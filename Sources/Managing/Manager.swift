@@ -195,13 +195,7 @@ extension Manager {
 
     package func linkOpened(_ peer: Peer) {
         registerPort(peer)
-        // A node uses a certificate only once it is stored, so the handshake confirms it. Waiting for `Renew` would let
-        // a thief of the previous key keep that key valid, by replacing the node's link again and again.
-        if let leading, let proven = peer.provenCredential, let row = store.node(peer.node), row.previous != nil,
-            row.serial == proven.serial
-        {
-            leading.stepRenewals(.asked(Renew { $0.held = proven.serial }, by: peer.node, proven: proven))
-        }
+        if let proven = peer.provenCredential { leading?.stepRenewals(.linked(peer.node, with: proven.serial)) }
         guard peer.role == .manager else { return }
         // The other manager first learns how far its log once reached: that exposes a start from an old copy.
         if peer.parameters.member != .none { member.memberReached(peer.parameters.member) }

@@ -127,6 +127,23 @@ struct RenewalsTests {
         try bench.listedCertificate(of: node)
     }
 
+    @Test func `a handshake with the new certificate ends the previous credential`() throws {
+        let renew = try request()
+        bench.commit(bench.send(renew, from: node))
+        #expect(bench.step(.linked(node.id, with: renew.held)).isEmpty && bench.row(node).previous != nil)
+        bench.commit(bench.step(.linked(node.id, with: bench.row(node).serial)))
+        #expect(bench.row(node).previous == nil && bench.step(.linked(node.id, with: bench.row(node).serial)).isEmpty)
+    }
+
+    @Test func `the status counts and names the nodes that have not followed a new root`() throws {
+        let other = try bench.join()
+        bench.rotate(.root)
+        bench.renew(other)
+        let status = KeyStatus(manager.store)
+        #expect(status.nodes == 3 && status.nodesOnRoot == 1 && status.nodesOnLink == 3)
+        #expect(status.behind.count == 2 && status.behind.contains(manager.store.shownName(bench.row(node))))
+    }
+
     @Test func `a restored row accepts the credential that the handshake proved`() throws {
         let backup = manager.store
         manager.advance(by: .seconds(life))
