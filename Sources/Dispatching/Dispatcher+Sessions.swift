@@ -24,7 +24,7 @@ extension Dispatcher {
         forgetObserved(of: node, store, but: Set(register.tasks.map(\.taskID)))
         var session = WorkerSession(
             id: SessionID(random: &generator), channel: channel, sealKey: register.sealKey.copied())
-        session.lapse = now + lease + Self.leaseMargin
+        session.lapse = lapse(of: node, store, heardAt: now)
         session.restedAt = restedAt
         session.claims = (address, register.description)
         if sessions[node] == nil {
@@ -35,12 +35,14 @@ extension Dispatcher {
         sessions[node] = session
         unsettled.insert(node)
         firstLapse = min(firstLapse ?? session.lapse, session.lapse)
-        awaited[node] = nil
+        if awaited.removeValue(forKey: node) != nil { arrivals.end = min(now + lease, arrivals.latestEnd) }
+        excused.remove(node)
 
+        let managers = listManagers(store)
         let answer = Registered {
             $0.session = session.id
             $0.leaseMilliseconds = lease.milliseconds
-            $0.managers = store.managerAddresses
+            $0.managers = managers
         }
         effects.append(.send(channel, .registered(answer)))
 
@@ -86,15 +88,34 @@ extension Dispatcher {
         _ effects: inout [Effect]
     ) {
         guard requireSession(node, channel, heartbeat.session, &effects) != nil else { return }
-        let lapse = now + lease + Self.leaseMargin
+        let lapse = lapse(of: node, store, heardAt: now)
         sessions[node]?.lapse = lapse
         firstLapse = min(firstLapse ?? lapse, lapse)
+        let managers = listManagers(store)
         let answer = HeartbeatAnswer {
             $0.session = heartbeat.session
             $0.leaseMilliseconds = lease.milliseconds
-            $0.managers = store.managerAddresses
+            $0.managers = managers
         }
         effects.append(.send(channel, .heartbeatAnswer(answer)))
+    }
+
+    private mutating func listManagers(_ store: ReplicatedStore) -> [ManagerAddress] {
+        if listed?.index != store.index { listed = (store.index, store.managerAddresses) }
+        return listed?.managers ?? []
+    }
+
+    private func lapse(of node: NodeID, _ store: ReplicatedStore, heardAt now: Moment) -> Moment {
+        now + lease + (store.node(node)?.isChangingRole == true ? Self.roleChangeTime : Self.leaseMargin)
+    }
+
+    /// Only once: a node that can never store its new certificate gets no assignments, and must count as down.
+    mutating func excuseRoleChange(of node: NodeID, _ store: ReplicatedStore, _ now: Moment) {
+        guard store.node(node)?.isChangingRole == true, presence(of: node) != .absent, excused.insert(node).inserted
+        else { return }
+        let end = lapse(of: node, store, heardAt: now)
+        sessions[node]?.lapse = end
+        awaited[node] = awaited[node].map { max($0, end) }
     }
 
     /// The session that the message claims; if there is none, `nil`, and the agent is told to register again.
@@ -115,7 +136,7 @@ extension Dispatcher {
         defer { seenAt = now }
         guard now > seenAt + Self.longestPause else { return }
         let end = now + lease * 2
-        for node in order { sessions[node]?.lapse = end }
+        for node in order where sessions[node]?.lapse ?? end < end { sessions[node]?.lapse = end }
         awaited = awaited.mapValues { max($0, end) }
         firstLapse = firstLapse.map { min($0, end) }
     }
@@ -132,14 +153,16 @@ extension Dispatcher {
         }
         let gone = Set(down)
         order.removeAll { gone.contains($0) }
-        down += awaited.filter { $0.value <= now }.keys.sorted()
+        if arrivals.end <= now { down += awaited.filter { $0.value <= now }.keys.sorted() }
         for node in down {
             awaited[node] = nil
+            excused.remove(node)
             // A ready node's observations are dropped once the store lists it as down. Any earlier, the planner would
             // conclude that its tasks never started.
             if store.node(node)?.status?.state != .ready { forgetObserved(of: node, store) }
         }
-        firstLapse = (sessions.values.map(\.lapse) + awaited.values).min()
+        let firstWaitEnd = awaited.values.min().map { max($0, arrivals.end) }
+        firstLapse = [sessions.values.lazy.map(\.lapse).min(), firstWaitEnd].compactMap(\.self).min()
         if !down.isEmpty { effects.append(.presenceChanged(down)) }
     }
 
@@ -169,4 +192,11 @@ extension Dispatcher {
 
     /// The channel of a node's session, for `exec` and logs.
     package func channel(of node: NodeID) -> ChannelID? { sessions[node]?.channel }
+}
+
+extension Node {
+    /// Whether the node was promoted or demoted, and has yet to confirm its certificate or to get its vote.
+    fileprivate var isChangingRole: Bool {
+        roleSince != .zero && (certifiedAt < roleSince || previous != nil || memberState == .learner)
+    }
 }

@@ -22,6 +22,8 @@ package struct Dispatcher {
         case applied(NodeID, ChannelID, AssignmentApplied)
         case reported(NodeID, ChannelID, ReportTasks)
         case channelLost(NodeID, ChannelID)
+        /// The node spoke of its certificate, or was told to renew it before it registers.
+        case renewing(NodeID)
         /// The store changed these nodes' assignments.
         case changed([NodeID])
         /// Another version of a secret is current.
@@ -99,8 +101,14 @@ package struct Dispatcher {
     var pacing = Pacing()
     /// Nodes that were ready under the last leader and have not registered yet, with the time when they count as down.
     var awaited: [NodeID: Moment] = [:]
+    /// No awaited node counts as down before this moment, since others are still arriving; and the bound of that.
+    var arrivals: (end: Moment, latestEnd: Moment)
+    /// Nodes that were given time for a change of role since they last registered.
+    var excused: Set<NodeID> = []
     /// Nodes whose down status is being committed.
     var fenced: Set<NodeID> = []
+    /// The managers as of an entry; the answer to every heartbeat names them.
+    var listed: (index: Index, managers: [ManagerAddress])?
     /// When the leader's process was last known to run.
     var seenAt: Moment
     /// The statuses that agents reported for tasks that have not ended.
@@ -113,7 +121,8 @@ package struct Dispatcher {
     package internal(set) var trace = DeliveryTrace()
 
     /// Creates the dispatcher of a term that begins at `now`. Nodes that were ready have two leases to come back, or at
-    /// least a minute if they have to find a manager other than those they knew.
+    /// least a minute if they have to find a manager other than those they knew. Thousands may take longer, as long as
+    /// some of them arrive in each lease.
     package init(
         lease: Duration, store: ReplicatedStore, at now: Moment,
         generator: any RandomNumberGenerator & Sendable, caution: Caution = Caution()
@@ -125,11 +134,17 @@ package struct Dispatcher {
         let patience = store.hasJustBegunAnew ? max(lease * 2, .seconds(60)) : lease * 2
         for (id, node) in store.nodes where node.status?.state == .ready { awaited[id] = now + patience }
         firstLapse = awaited.isEmpty ? nil : now + patience
+        arrivals = (now, now + patience + Self.arrivalTime * awaited.count)
     }
 
     /// How much longer than the lease a session outlasts its last sign of life, so that the agent's lease ends first
     /// (D2).
     static let leaseMargin = Duration.milliseconds(300)
+    /// The most that each awaited node adds to the wait for all: ten times the processor time of its handshake.
+    static let arrivalTime = Duration.milliseconds(10)
+    /// How much longer a node may be silent while it changes its role. It drops its links and makes dozens of durable
+    /// writes, and its tasks must not be replaced because its disk is slow.
+    static let roleChangeTime = Duration.seconds(45)
     /// A node may register this many times in a burst, then once per `registrationPause`: each registration seals all
     /// of the node's values again, and may commit its description.
     static let registrationsAtOnce = 8
@@ -157,6 +172,7 @@ package struct Dispatcher {
         case .channelLost(let node, let channel):
             // The session goes on until its lease ends: a restarted connection stops no task.
             if sessions[node]?.channel == channel { sessions[node]?.channel = nil }
+        case .renewing(let node): excuseRoleChange(of: node, store, now)
         case .changed(let nodes):
             for node in nodes { markDirty(node) }
         case .secretChanged(let secret):

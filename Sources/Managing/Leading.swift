@@ -53,9 +53,7 @@ package final class Leading {
 
     func stopLeading() {
         isStopped = true
-        // Every agent with a session here must look for the next leader.
-        let redirect = Redirect { $0.managers = manager.store.managerAddresses }
-        for channel in sessionPorts.keys.sorted() { sessionPorts[channel]?.sendFrame(.redirect, redirect.encoded()) }
+        manager.redirectAgents(sessionPorts.keys.sorted()[...])
         sessionPorts = [:]
     }
 

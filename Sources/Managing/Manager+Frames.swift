@@ -73,6 +73,19 @@ extension Manager {
         }
     }
 
+    /// Tells the agents that had sessions here to look for the next leader; thousands take many turns.
+    func redirectAgents(_ channels: ArraySlice<ChannelID>) {
+        let redirect = Redirect { $0.managers = store.managerAddresses }.encoded()
+        for channel in channels.prefix(Self.redirectsPerTurn) { ports[channel]?.sendFrame(.redirect, redirect) }
+        guard channels.count > Self.redirectsPerTurn else { return }
+        environment.time.after(.milliseconds(1)) { [weak self] in
+            if self?.leading == nil { self?.redirectAgents(channels.dropFirst(Self.redirectsPerTurn)) }
+        }
+    }
+
+    /// A few milliseconds of writes.
+    private static let redirectsPerTurn = 128
+
     private var redirect: Redirect {
         // A manager that knows no leader may be behind, so it names no managers.
         guard let leader else { return Redirect() }
@@ -89,6 +102,7 @@ extension Manager {
     package func receiveRegister(_ frame: FramedMessage, from port: Port) {
         if port is LocalPort { ownAgentPort = port }
         if let leading, port.access != .full || store.node(port.node).map({ Renewals.isBarred($0, self) }) == true {
+            leading.stepDispatcher(.renewing(port.node))
             return leading.stepRenewals(.turnedAway(port.node))
         }
         receiveSession(frame, from: port) { .registered($0, $1, from: port.host, $2) }
@@ -98,6 +112,7 @@ extension Manager {
         guard let leading else { return port.sendFrame(.redirect, redirect.encoded()) }
         guard let renew = try? Renew.decode(frame.body) else { return port.closeChannel() }
         if port is Peer { links.noteClock(of: port.node, renew.time) }
+        leading.stepDispatcher(.renewing(port.node))
         leading.stepRenewals(.asked(renew, by: port.node, proven: (port as? Peer)?.provenCredential))
     }
 }

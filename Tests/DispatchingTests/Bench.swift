@@ -77,6 +77,19 @@ struct Bench {
         row.role = .manager
         row.member = MemberID(1)
         row.address = "192.0.2.1:7377"
+        store.index = store.index.next
+        store.put(row, place, spec: true)
+    }
+
+    mutating func demote(_ node: NodeID) {
+        guard var row = store.node(node) else { preconditionFailure("no such node") }
+        (row.role, row.roleSince) = (.worker, Index(1))
+        store.put(row, place, spec: true)
+    }
+
+    mutating func copyNode(_ node: NodeID, as id: NodeID) {
+        guard var row = store.node(node) else { preconditionFailure("no such node") }
+        row.id = id
         store.put(row, place, spec: true)
     }
 

@@ -106,6 +106,41 @@ import Wire
         #expect(bench.expireLeases() == [bench.one, bench.two])
     }
 
+    @Test func `thousands of nodes are awaited while some still arrive, but not for ever`() {
+        var bench = Bench(ready: true)
+        let nodes = (0..<998).map { NodeID(high: 5, low: $0) }
+        for node in nodes { bench.copyNode(bench.one, as: node) }
+        bench.dispatcher = bench.another()
+        var stalled = bench
+        for second in 1...15 {
+            bench.now = Moment(milliseconds: UInt64(second) * 1000)
+            #expect(!bench.expireLeases().contains(bench.one))
+            _ = bench.register(nodes[second], UInt64(second))
+            if second == 8 { stalled = bench }
+        }
+        bench.now = Moment(milliseconds: 16_000)
+        #expect(bench.expireLeases().contains(bench.one))
+        stalled.now = Moment(milliseconds: 11_000)
+        #expect(stalled.expireLeases().contains(bench.one))
+    }
+
+    @Test(arguments: [true, false])
+    func `a demoted node that asks for its certificate may be silent for longer, once`(hasSession: Bool) {
+        var bench = Bench(ready: true)
+        if hasSession { _ = bench.register(bench.one, 1) }
+        bench.demote(bench.one)
+        var dead = bench
+        _ = bench.step(.renewing(bench.one))
+        _ = bench.step(.renewing(bench.two))
+        bench.now = Moment(milliseconds: 47_999)
+        #expect(bench.expireLeases() == [bench.two])
+        _ = bench.step(.renewing(bench.one))
+        bench.now = Moment(milliseconds: 48_000)
+        #expect(bench.expireLeases() == [bench.one])
+        dead.now = Moment(milliseconds: 6_000)
+        #expect(dead.expireLeases() == [bench.one, bench.two])
+    }
+
     @Test func `the nodes of a restored cluster have a minute to find it`() {
         var bench = Bench(ready: true)
         bench.store.index = Index(3_000_000_002)
