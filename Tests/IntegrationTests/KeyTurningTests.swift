@@ -18,7 +18,7 @@ struct KeyTurningTests {
         let service = try PinnedService("web", on: "w1", in: cluster, through: "m1")
         let processes = service.processes
         cluster.kill("w2")
-        let writer = try Writer(cluster, managers)
+        let writer = try SecretWriter(cluster, managers)
         defer { writer.end() }
 
         for rotation in rotations {
@@ -33,7 +33,7 @@ struct KeyTurningTests {
             let leader = try #require(try cluster.leader("m1"))
             let others = managers.filter { $0 != leader }
             let victim = round % 3 == 2 ? others[1] : leader
-            let before = try epochs(cluster)
+            let before = try cluster.keyEpochs("m1")
             try cluster.must(others[0], "swarm", "rotate-keys", "--detach", "--payload", "--link", "--log")
             try cluster.must(others[0], "swarm", "ca", "--rotate", "--detach")
             let start = try applied(victim, cluster)
@@ -44,7 +44,7 @@ struct KeyTurningTests {
             try cluster.waitVoters(managers)
             // A worker that loses one leader after another without a session in between loses its lease and its tasks.
             try cluster.waitReady("m1", ["w1"])
-            try cluster.waitUntil("each key is new") { try zip(epochs(cluster), before).count { $0 > $1 } == 3 }
+            try cluster.waitUntil("each key is new") { try zip(cluster.keyEpochs("m1"), before).count { $0 > $1 } == 3 }
         }
 
         try cluster.start("w2")
@@ -60,20 +60,7 @@ struct KeyTurningTests {
         for node in managers { cluster.kill(node) }
         for node in managers { try cluster.start(node) }
         try cluster.must("m3", "swarm", "unlock", input: key)
-        let names = writer.created + ["web"]
-        for first in stride(from: 0, to: names.count, by: 50) {
-            let batch = names.dropFirst(first).prefix(50)
-            try cluster.must(
-                "m3",
-                arguments: ["service", "create", "--detach", "--name", "reader-\(first)"]
-                    + batch.flatMap { ["--secret", $0] }
-                    + ["--constraint", "node.hostname==w2", "--process", "--", "/bin/sleep", "1000000"])
-            let command = ["exec", "reader-\(first).1", "cat"] + batch.map { "/run/secrets/\($0)" }
-            let values = batch.map { $0 == "web" ? service.value : "value of \($0)" }.joined()
-            try cluster.waitUntil("a new task reads the secrets from number \(first) on") {
-                try cluster.conclave("m3", arguments: command).output == values
-            }
-        }
+        try writer.waitAllReadable(on: "w2", in: cluster, through: "m3")
     }
 
     @Test func `after secret rm no keyring that is left opens a record or snapshot with the value`() throws {
@@ -121,57 +108,7 @@ struct KeyTurningTests {
 
     // MARK: - Parts
 
-    /// The epochs of the root, payload and link keys.
-    private func epochs(_ cluster: TestCluster) throws -> [Int] {
-        try cluster.status("m1", "{{.Keys.RootEpoch}} {{.Keys.PayloadEpoch}} {{.Keys.LinkEpoch}}")
-            .split(separator: " ").compactMap { Int($0) }
-    }
-
     private func applied(_ node: String, _ cluster: TestCluster) throws -> Int {
         try Int(cluster.ownStatus(node, "{{.Applied}}")) ?? 0
-    }
-
-    /// A client that creates one secret after another, at each manager in turn.
-    ///
-    /// It tries the next manager when one is down (exit 6), locked (7) or dies (8). A try may have been committed, so a
-    /// retry may find the name taken (5). Any other error is a failure.
-    private final class Writer {
-        private let running: Running
-        private var finished: Finished?
-
-        init(_ cluster: TestCluster, _ managers: [String]) throws {
-            let script = """
-                sockets=("$@") turn=0
-                for ((number = 1; ; number++)); do
-                    for ((try = 0; ; try++)); do
-                        socket=${sockets[turn++ % $#]}
-                        said=$(printf "value of load-$number" |
-                            "$0" --host "unix://$socket" secret create "load-$number" - 2>&1)
-                        code=$? said=${said//$'\\n'/ }
-                        if ((code == 0 || code == 5 && try > 0)); then echo "created load-$number"; break; fi
-                        if ((code >= 6 && code <= 8)) && ((try < $#)); then echo "retry $number: $said"; continue; fi
-                        echo "failure exit $code: $said"; break
-                    done
-                done
-                """
-            running = try Running(
-                "/bin/bash",
-                ["-c", script, productsFolder.appending(path: "conclave").path] + managers.map(cluster.socket))
-        }
-
-        var created: [String] { lines("created ") }
-        var retries: [String] { lines("retry ") }
-        var failures: [String] { lines("failure ") }
-
-        func end() {
-            guard finished == nil else { return }
-            kill(running.pid, SIGKILL)
-            finished = running.wait()
-        }
-
-        private func lines(_ prefix: String) -> [String] {
-            (finished?.output ?? running.output).split(separator: "\n").filter { $0.hasPrefix(prefix) }
-                .map { String($0.dropFirst(prefix.count)) }
-        }
     }
 }

@@ -43,6 +43,24 @@ struct RolesTests {
         #expect(services.map(\.processes) == processes)
     }
 
+    @Test func `a node whose disk is slow keeps its task through a promotion and a demotion`() throws {
+        let cluster = try TestCluster("slow-role")
+        defer { cluster.tearDown() }
+        let delays = try Preload.slowDisks(for: cluster)
+        try cluster.form(managers: ["m1", "m2"], workers: ["slow"])
+        let service = try PinnedService("web", on: "slow", in: cluster, through: "m1")
+        let processes = service.processes
+        try delays.store(300, for: "slow")
+        try cluster.must("m1", "node", "promote", "slow")
+        try cluster.waitVoters(["m1", "m2", "slow"])
+        try service.waitReadable(through: "m1")
+        #expect(service.processes == processes)
+        try cluster.must("m1", "node", "demote", "slow")
+        try waitWorker("slow", cluster)
+        try service.waitReadable(through: "m1")
+        #expect(service.processes == processes)
+    }
+
     @Test func `a demotion that would cost the quorum is refused and names the missing manager`() throws {
         let cluster = try TestCluster("quorum")
         defer { cluster.tearDown() }

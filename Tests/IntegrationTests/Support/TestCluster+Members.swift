@@ -29,6 +29,12 @@ extension TestCluster {
         try conclave(node, "status", "--local", "--format", template).lines.joined(separator: "\n")
     }
 
+    /// The epochs of the root, payload and link keys.
+    func keyEpochs(_ node: String) throws -> [Int] {
+        try status(node, "{{.Keys.RootEpoch}} {{.Keys.PayloadEpoch}} {{.Keys.LinkEpoch}}")
+            .split(separator: " ").compactMap { Int($0) }
+    }
+
     /// Waits until the members are exactly `names`, and all of them vote and are reachable.
     func waitVoters(_ names: [String], sourceLocation: SourceLocation = #_sourceLocation) throws {
         let wanted = names.map { "\($0) true true" }.sorted()
@@ -51,11 +57,13 @@ extension TestCluster {
 
     /// Waits until no key is turning, no old key is left, and every manager has purged its disk.
     func waitKeysSettled(_ asked: String, sourceLocation: SourceLocation = #_sourceLocation) throws {
-        try waitUntil("all keys have turned", sourceLocation: sourceLocation) {
-            let shown = try conclave(asked, "status")
-            return shown.code == 0
-                && !["turning", "waits", "being retired", "not purged"].contains { shown.output.contains($0) }
-        }
+        try waitUntil("all keys have turned", sourceLocation: sourceLocation) { try areKeysSettled(asked) }
+    }
+
+    func areKeysSettled(_ asked: String) throws -> Bool {
+        let shown = try conclave(asked, "status")
+        return shown.code == 0
+            && !["turning", "waits", "being retired", "not purged"].contains { shown.output.contains($0) }
     }
 }
 
