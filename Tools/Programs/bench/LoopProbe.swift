@@ -11,18 +11,18 @@ import Wire
 ///
 /// The probe has a thread of its own, so the benchmark's busy loop does not delay it.
 final class LoopProbe: Sendable {
-    struct Stalls: Sendable {
-        /// From each ping to its pong, which includes the time for which either end waited for a processor.
-        var waits = Sample()
-        /// The processor time that the daemon's loop used during each of those waits.
-        var work = Sample()
+    struct Exchange: Sendable {
+        /// From the ping to its pong, which includes the time for which the daemon waited for a processor.
+        var span: Range<UInt64>
+        /// The processor time that the daemon's loop used meanwhile.
+        var work: UInt64
     }
 
     private let isStopped = Atomic(false)
     private static let pauseMicroseconds: UInt32 = 2000
 
     /// Starts the pings; `done` is called on the loop after `stopProbing`, with `nil` if the daemon did not answer.
-    init(_ loop: Loop, socket path: String, pid: Int32, done: @escaping (Stalls?) -> Void) {
+    init(_ loop: Loop, socket path: String, pid: Int32, done: @escaping ([Exchange]?) -> Void) {
         let thread = loop.makeSerial("probe", bound: 1)
         thread.submit({ self.sendPings(path, pid) }, done: done)
         thread.finishThread {}
@@ -30,7 +30,9 @@ final class LoopProbe: Sendable {
 
     func stopProbing() { isStopped.store(true, ordering: .relaxed) }
 
-    private func sendPings(_ path: String, _ pid: Int32) -> Stalls? {
+    private func sendPings(_ path: String, _ pid: Int32) -> [Exchange]? {
+        // A probe that waited for a processor would count the turns that followed its pong.
+        PauseWatch.runInRealTime()
         let descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         defer { close(descriptor) }
         var address = sockaddr_un()
@@ -48,14 +50,14 @@ final class LoopProbe: Sendable {
             return unsafe write(descriptor, frame, frame.count) > 0 && read(descriptor, &buffer, 4096) > 0
         }
         guard code == 0, exchange(.welcome, Welcome().encoded()) else { return nil }
-        var stalls = Stalls()
+        var exchanges: [Exchange] = []
         while !isStopped.load(ordering: .relaxed) {
             let (used, begin) = (Clock.loopProcessor(of: pid), Clock.nanoseconds)
             guard exchange(.ping, Ping().encoded()) else { return nil }
-            stalls.waits.add(Clock.nanoseconds - begin)
-            stalls.work.add(max(used, Clock.loopProcessor(of: pid)) - used)
+            exchanges.append(
+                Exchange(span: begin..<Clock.nanoseconds, work: max(used, Clock.loopProcessor(of: pid)) - used))
             usleep(Self.pauseMicroseconds)
         }
-        return stalls
+        return exchanges
     }
 }

@@ -16,7 +16,7 @@ final class Reconnect {
         let node: Cluster.Node
         let id: NodeID
         let pid: Int32
-        var stalls: LoopProbe.Stalls??
+        var exchanges: [LoopProbe.Exchange]??
 
         init(_ node: Cluster.Node, _ id: NodeID) { (self.node, self.id, pid) = (node, id, node.process?.pid ?? 0) }
     }
@@ -90,9 +90,11 @@ final class Reconnect {
             survivors.append(Survivor(node, try cluster.status(node).nodeID))
         }
         let probes = survivors.map { one in
-            LoopProbe(bench.loop, socket: one.node.socket, pid: one.pid) { one.stalls = .some($0) }
+            LoopProbe(bench.loop, socket: one.node.socket, pid: one.pid) { one.exchanges = .some($0) }
         }
         defer { for probe in probes { probe.stopProbing() } }
+        let watch = PauseWatch(bench.loop)
+        defer { _ = watch.takePauses() }
         let term = try cluster.status(old).term
         cluster.pause(.milliseconds(500))
 
@@ -117,13 +119,14 @@ final class Reconnect {
         // The probes also see a round of everybody's heartbeats.
         cluster.pause(.seconds(2))
         for probe in probes { probe.stopProbing() }
-        try cluster.eventually("a probe did not end") { survivors.allSatisfy { $0.stalls != nil } }
+        try cluster.eventually("a probe did not end") { survivors.allSatisfy { $0.exchanges != nil } }
+        let pauses = watch.takePauses()
         show("terms begun", "\(try cluster.status(leader.node).term.rawValue - term.rawValue)")
         show("workers that were marked down", "\(try countMarkedDown(since: killedAt, cluster, leader.node))")
         show("handshakes with the new leader", "\(shaken[0])")
         show("handshakes with the follower", "\(shaken[1])")
         try showHandshakeShare(of: used, handshakes: shaken[0], follower)
-        try showStalls(leader, follower)
+        try showStalls(leader, follower, pauses)
     }
 
     /// A status is committed only when it changes, so a newer one means that the worker is down, or was.
@@ -153,20 +156,27 @@ final class Reconnect {
             Show.fixed(100 * each * Double(handshakes) / Double(max(1, used)), 0), "%")
     }
 
-    private func showStalls(_ leader: Survivor, _ follower: Survivor) throws(Failure) {
+    private func showStalls(_ leader: Survivor, _ follower: Survivor, _ pauses: [Range<UInt64>]) throws(Failure) {
+        show("pauses of the machine itself, of 10 ms or more", "\(pauses.count)")
+        show("the longest of them", UInt64(pauses.map(\.count).max() ?? 0))
         Show.print("")
         Show.print(
             "stalls: a ping on the control socket every 2 ms, until 2 s after the last session began; the wait for")
         Show.print("its pong, and the processor time that the loop used meanwhile; in ms")
         Show.print("")
-        let widths = [20, 10, 10, 10]
-        Show.row(["", "p50", "p99", "max"], widths)
+        let widths = [20, 10, 10, 10, 22]
+        Show.row(["", "p50", "p99", "max", "max between pauses"], widths)
         for (name, survivor) in [("leader", leader), ("follower", follower)] {
-            guard let stalls = survivor.stalls ?? nil else { throw Failure(.unavailable, "the \(name) ignored a ping") }
-            for (what, var sample) in [("wait", stalls.waits), ("processor", stalls.work)] {
-                Show.row(
-                    ["\(name), \(what)"] + [0.5, 0.99, 1].map { Show.milliseconds(sample.quantile($0), 1) }, widths)
+            guard let all = survivor.exchanges ?? nil else { throw Failure(.unavailable, "the \(name) ignored a ping") }
+            let undisturbed = all.filter { !pauses.contains(where: $0.span.overlaps) }
+            func showRow(_ what: String, _ figure: (LoopProbe.Exchange) -> UInt64) {
+                var sample = Sample()
+                for exchange in all { sample.add(figure(exchange)) }
+                let figures = [0.5, 0.99, 1].map { sample.quantile($0) } + [undisturbed.map(figure).max() ?? 0]
+                Show.row(["\(name), \(what)"] + figures.map { Show.milliseconds($0, 1) }, widths)
             }
+            showRow("wait") { UInt64($0.span.count) }
+            showRow("processor", \.work)
         }
     }
 
