@@ -74,13 +74,7 @@ enum StatusCommands {
     /// The cluster's status from the leader; failing that, this daemon's own status and the reason.
     private static func fetchStatus(_ session: Session) throws(Failure) -> (ClusterStatus, Failure?) {
         let own = try fetchLocalStatus(session)
-        if own.locked {
-            let message = """
-                Swarm is encrypted and needs to be unlocked before it can be used. Please use "conclave swarm unlock" to \
-                unlock it.
-                """
-            return (own, Failure(.locked, message))
-        }
+        if own.locked { return (own, .locked) }
         guard own.role == .manager, !session.parsed.has("local") else { return (own, nil) }
         // Without a leader the request would only time out.
         if own.leader == .none {
