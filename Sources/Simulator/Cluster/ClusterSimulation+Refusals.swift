@@ -58,7 +58,7 @@ extension ClusterSimulation {
         }
         try awaitReply(node, .leaveCluster(LeaveCluster()))
         try awaitReply(managers[0], .deleteNode(delete))
-        try submitRequest(try joinRequest(as: role), to: node)
+        sendRequest(try joinRequest(as: role), to: node) { _ in }
         try advance(
             for: 30, until: { node.daemon?.inspectedNode != nil }, else: { "\(node.host.name) can't join again" })
         return node.daemon?.inspectedNode ?? .none
@@ -72,7 +72,7 @@ extension ClusterSimulation {
         let needed = nodes.count == 2 ? nodes.map(\.daemon) : []
         while !(needed + [leaderDaemon]).contains(where: { $0?.consensus?.hasRoom == false }) {
             guard world.now < end else { throw failure("the log does not fill up") }
-            try submitRequest(largeConfig(), to: managers[0])
+            sendRequest(largeConfig(), to: managers[0]) { _ in }
             try advanceSeconds(1)
         }
         news()
@@ -81,13 +81,6 @@ extension ClusterSimulation {
     }
 
     private var leaderDaemon: Daemon? { managers.first { $0.daemon?.leading != nil }?.daemon }
-
-    /// Sends a request without waiting for its answer.
-    private func submitRequest(_ operation: Operation, to node: SimulatedNode) throws(Failure) {
-        let request = Request { $0.operation = operation }
-        guard let process = node.clientProcess() else { throw failure("\(node.host.name) has no power") }
-        _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { _ in }
-    }
 
     /// Half a segment that does not compress: the log has room for a few segments beyond a full disk.
     private func largeConfig() -> Operation {
