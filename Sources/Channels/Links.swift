@@ -52,6 +52,8 @@ package final class Links: LinkAuthority {
     package private(set) var failedAddresses: [String: Moment] = [:]
     /// The wall clock that each admitted node last reported, and when.
     var clocks: [NodeID: (time: Timestamp, at: Moment)] = [:]
+    /// The managers that are dialled with this node's own ticket, whichever link key their rows name.
+    private var dialledWithOwnTicket: Set<NodeID> = []
     private var diallingBulk: Set<NodeID> = []
     var gate = Gate()
     private var isStopped = false
@@ -179,7 +181,10 @@ package final class Links: LinkAuthority {
                     if let peer { self?.handshakeFinished(peer) }
                 }
                 peer.onClosed = { [weak self, weak peer] in
-                    if !isBulk { self?.dialFailures[node] = "\(target) \(Self.refusal(by: peer))" }
+                    if !isBulk {
+                        self?.dialFailures[node] = "\(target) \(Self.refusal(by: peer))"
+                        self?.dialledWithOwnTicket.formSymmetricDifference([node])
+                    }
                     if let peer { self?.connectionClosed(peer) }
                     done(false)
                 }
@@ -188,11 +193,12 @@ package final class Links: LinkAuthority {
     }
 
     /// This node's ticket for dialling `node`. A manager that was away lacks the link keys since, and may know none of
-    /// the present managers; so it is dialled under the link key that its own row names.
+    /// the present managers; so it is dialled under the link key that its own row names. But this table may be the
+    /// outdated one, and that key retired; so after each failed handshake the other ticket is tried.
     private func ticket(for node: NodeID) -> (epoch: UInt32, key: SecretBox) {
         let keyring = holder.keyring
         if let epoch = events?.row(of: node)?.confirmedCredential.ticketEpoch, epoch < identity.ticketEpoch,
-            let linkKey = events?.linkKey(epoch)
+            !dialledWithOwnTicket.contains(node), let linkKey = events?.linkKey(epoch)
         {
             return (epoch, linkKey.lend { LinkTicket(handle: keyring.ticket, linkKey: $0).key })
         }

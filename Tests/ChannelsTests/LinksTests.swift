@@ -210,6 +210,22 @@ private struct World {
         #expect(world.links.peers[modest.node] != nil)
     }
 
+    @Test func `a node whose outdated table names a retired link key tries its own ticket next`() throws {
+        let world = try World()
+        let listener = try world.listen()
+        defer { listener.close() }
+        let dialler = try world.worker()
+        defer { for links in [dialler.links, world.links] { links.closeAllLinks() } }
+        var generator = SecureGenerator()
+        dialler.table.keys = ClusterKeyring([.link], epoch: 0, random: &generator)
+        dialler.table.rows[world.identity.nodeID] = Node()
+        var hasFailed = false
+        dialler.links.dialNode(world.identity.nodeID, "\(listener.address)") { hasFailed = true }
+        try #require(world.wait { hasFailed })
+        dialler.links.dialNode(world.identity.nodeID, "\(listener.address)")
+        must(world.wait { world.links.peers[dialler.node] != nil })
+    }
+
     @Test func `the oldest unauthenticated connection is dropped to make room`() throws {
         let world = try World()
         var connections: [StalledConnection] = []
