@@ -228,7 +228,9 @@ extension RequestBook {
         case (let failure?, _) where failure.code == .unavailable: keepWaiting(asked, because: failure)
         case (let failure?, _) where failure.code == .notLeader: keepWaiting(asked)
         case (let failure?, _): failRequest(asked, failure.namingMissing(view))
-        case (nil, let command?) where view.now < asked.deadline: proposeCommand(command, for: asked, view)
+        // A demotion is finished however late it is: a manager without its vote hears no leader, and can't ask again.
+        case (nil, let command?) where view.now < asked.deadline || !asked.request.isLeaving:
+            proposeCommand(command, for: asked, view)
         // A manager that was told that it can't leave keeps its role, and is made a member again.
         case (nil, _?): keepWaiting(asked)
         case (nil, nil):

@@ -36,6 +36,9 @@ final class Session {
         return client
     }
 
+    /// The next request makes a new connection.
+    func dropConnection() { connected = nil }
+
     /// Asks the daemon; a failure in the reply is thrown.
     func askDaemon(_ operation: Operation) throws(Failure) -> Reply {
         try client().sendRequest(operation, stale: parsed.has("stale"))

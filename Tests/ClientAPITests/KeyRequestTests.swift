@@ -40,6 +40,12 @@ extension Operation {
         #expect(manager.store.node(.m2)?.role == .worker && manager.store.node(.m2)?.spec?.role == .worker)
     }
 
+    @Test func `a forwarded demotion is finished even if the removal of the vote took long`() {
+        bench.ask(.role(.worker, of: "m2"), by: .manager(.m2))
+        manager.advance(by: RequestBook.forwardedTimeout * 2)
+        #expect(bench.commitRemoval(of: MemberID(2)) == [.propose] && bench.apply() == [.answer])
+    }
+
     @Test func `a demotion that would cost the quorum leaves the row as it is`() {
         bench.ask(.role(.worker, of: "m2"))
         #expect(bench.step(.memberRemoved(bench.number, Failure(.conflict, "no quorum"))) == [.fail(.conflict)])

@@ -42,7 +42,7 @@ enum RoleCommands {
         session.tryEach(try askedNodeLast(session)) { (reference) throws(Failure) in
             let node = try NodeCommands.findNode(reference, session).node ?? Node()
             guard !node.isSettled(as: .worker) else { return session.print("Node \(reference) is already a worker.") }
-            try changeRole(of: node, to: .worker, session)
+            try demoteNode(node, session)
             session.print("Manager \(reference) demoted in the swarm.")
         }
     }
@@ -117,6 +117,16 @@ enum RoleCommands {
 
     private static func changeRole(of node: Node, to role: Role, _ session: Session) throws(Failure) {
         _ = try session.askDaemon(.changeNode(ChangeNode { ($0.reference, $0.role) = ("\(node.id)", role) }))
+    }
+
+    /// A manager that demotes itself may become a worker, and hang up, before the leader's answer has reached it.
+    private static func demoteNode(_ node: Node, _ session: Session) throws(Failure) {
+        do throws(Failure) { try changeRole(of: node, to: .worker, session) } catch {
+            guard error.code == .unavailable else { throw error }
+            session.dropConnection()
+            guard let own = try? StatusCommands.fetchLocalStatus(session), own.nodeID == node.id, own.role == .worker
+            else { throw error }
+        }
     }
 
     /// The arguments with the daemon's own node at the end: once it is a worker, it answers no further request.
