@@ -90,6 +90,7 @@ extension Dispatcher {
         guard requireSession(node, channel, heartbeat.session, &effects) != nil else { return }
         let lapse = lapse(of: node, store, heardAt: now)
         sessions[node]?.lapse = lapse
+        excused.remove(node)
         firstLapse = min(firstLapse ?? lapse, lapse)
         let managers = listManagers(store)
         let answer = HeartbeatAnswer {

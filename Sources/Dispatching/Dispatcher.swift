@@ -103,7 +103,7 @@ package struct Dispatcher {
     var awaited: [NodeID: Moment] = [:]
     /// No awaited node counts as down before this moment, since others are still arriving; and the bound of that.
     var arrivals: (end: Moment, latestEnd: Moment)
-    /// Nodes that were given time for a change of role since they last registered.
+    /// Nodes that were given time for a change of role since their last registration or heartbeat.
     var excused: Set<NodeID> = []
     /// Nodes whose down status is being committed.
     var fenced: Set<NodeID> = []

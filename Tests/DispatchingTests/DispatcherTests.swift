@@ -141,6 +141,18 @@ import Wire
         #expect(dead.expireLeases() == [bench.one, bench.two])
     }
 
+    @Test func `a node that has sent a heartbeat since is given time for its next change of role`() {
+        var bench = Bench(ready: true)
+        let (session, _) = bench.register(bench.one, 1)
+        bench.demote(bench.one)
+        _ = bench.step(.renewing(bench.one))
+        _ = bench.step(.heartbeat(bench.one, 1, Heartbeat { $0.session = session }))
+        bench.now = Moment(milliseconds: 1_000)
+        _ = bench.step(.renewing(bench.one))
+        bench.now = Moment(milliseconds: 48_999)
+        #expect(bench.expireLeases() == [bench.two])
+    }
+
     @Test func `the nodes of a restored cluster have a minute to find it`() {
         var bench = Bench(ready: true)
         bench.store.index = Index(3_000_000_002)
