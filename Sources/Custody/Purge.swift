@@ -88,8 +88,8 @@ package struct Purge {
     /// Why removed values can still be opened on this disk, once a turn has taken long; `nil`: none has.
     package func delay(at now: Moment) -> String? {
         guard case .turning(let turn) = state, now - turn.began >= .seconds(15) else { return nil }
-        return "the turn of this manager's log key has not finished, so removed secrets remain on its disk: it needs "
-            + "free space for one more log segment and a snapshot"
+        return "the turn of this manager's log key has not finished, so removed secrets remain on its disk: the disk "
+            + "is slow, or lacks the space for one more log segment and a snapshot"
     }
 
     private mutating func dropKeys(after turn: Turn) -> Effect {

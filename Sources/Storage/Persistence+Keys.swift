@@ -39,6 +39,7 @@ extension Persistence {
         turn = Turn(floor: index, isTakingOld: isTaking)
         for place in files.indices { files[place].isOld = true }
         arrival?.isOld = true
+        pause = min(pause, Self.ticksAfterFailure)
     }
 
     mutating func logTurned(_ progress: LogWriter.KeyProgress?) {

@@ -73,7 +73,8 @@ extension Persistence {
         guard case .taking = own else { preconditionFailure("L5: a snapshot failed that nobody asked for") }
         own = .none
         turn?.isTakingOld = false
-        pause = Self.ticksAfterFailure << min(failures, 3)
+        // Removed secrets stay on the disk until a turn has its snapshot, so the pause does not grow meanwhile.
+        pause = Self.ticksAfterFailure << (turn == nil ? min(failures, 3) : 0)
         failures += 1
     }
 

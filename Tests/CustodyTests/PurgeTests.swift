@@ -60,7 +60,7 @@ struct PurgeTests {
     @Test func `a turn that the log does not finish is reported after 15 seconds, until it ends`() {
         #expect(bench.step(.tick) == .store && bench.finishWrite() == .turnLog)
         #expect(bench.step(.tick, after: .seconds(14)) == nil && bench.delay == nil)
-        #expect(bench.step(.tick, after: .seconds(1)) == nil && bench.delay?.contains("free space") == true)
+        #expect(bench.step(.tick, after: .seconds(1)) == nil && bench.delay?.contains("lacks the space") == true)
         #expect(bench.step(.logTurned) == .store && bench.delay == nil)
     }
 

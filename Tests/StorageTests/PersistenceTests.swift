@@ -404,6 +404,18 @@ private struct LogBatchView: Equatable {
         }
     }
 
+    @Test func `a turn of the log key waits only for the first pause after a failed snapshot`() {
+        var bench = Bench()
+        bench.core.snapshotEntries = 1
+        bench.store(through: 5)
+        for round in 0..<5 {
+            _ = bench.step(.notTaken)
+            if round == 3 { _ = bench.step(.keyAdded(at: Index(5))) }
+            let ticks = (1...10_000).first { _ in bench.step(.tick).contains(.take) }
+            if round >= 3 { #expect(ticks == Persistence.ticksAfterFailure) }
+        }
+    }
+
     @Test func `the newest snapshot is scrubbed repeatedly, one scrub at a time`() {
         var bench = Bench()
         bench.core = Persistence(named: Bench.mark(5))
