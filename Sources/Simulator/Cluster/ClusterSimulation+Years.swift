@@ -51,7 +51,7 @@ extension ClusterSimulation {
         keeper.isEnding = true
         try settle()
         var what: String? = ""
-        // A snapshot that a full disk refused is tried again after four minutes at most.
+        // A snapshot that a full disk refused is tried again after a pause, and several turns may follow.
         try awaitCondition(within: 300, else: { "the keys do not settle: \(what ?? "")" }) {
             what = unsettledKeys()
             return what == nil
@@ -139,7 +139,8 @@ extension ClusterSimulation {
         guard managers.count == 1 else { return }
         for node in workers {
             node.peers = nodes.map { ($0.host.name, promoted.address) }
-            guard node.keys?.identity.managers.contains(where: { $0.address == promoted.address }) != true else {
+            let known = node.daemon?.inspectedKeys?.identity.managers ?? []
+            guard !known.contains(where: { $0.address == promoted.address }) else {
                 continue
             }
             node.kill()
