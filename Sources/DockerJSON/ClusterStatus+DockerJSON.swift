@@ -31,6 +31,20 @@ extension ClusterStatus {
             "RecoveringThrough": JSON(recoveringThrough.rawValue), "Full": .bool(full),
             "Backups": (backups ?? BackupRecord()).dockerJSON, "Careful": careful.dockerJSON,
             "Keys": (keys ?? KeyStatus()).dockerJSON, "Warnings": warnings.dockerJSON, "Locked": .bool(locked),
+            "Swarm": swarmInfo,
+        ]
+    }
+
+    /// The fields of `docker info` by which scripts decide whether to create, join or unlock.
+    private var swarmInfo: JSON {
+        let state = locked ? "locked" : role == .unspecified ? "inactive" : "active"
+        let spec: JSON = ["EncryptionConfig": ["AutoLockManagers": .bool(locked || keys?.autolock == true)]]
+        return [
+            "NodeID": .string(nodeID == .none ? "" : nodeID.description),
+            "NodeAddr": .string(SocketAddress(address)?.host ?? ""), "LocalNodeState": .string(state),
+            "ControlAvailable": .bool(role == .manager && !locked), "Nodes": JSON(nodes),
+            "Managers": JSON(members.count),
+            "Cluster": ["ID": .string(clusterID == .none ? "" : clusterID.description), "Spec": spec],
         ]
     }
 

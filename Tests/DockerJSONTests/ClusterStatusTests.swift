@@ -44,6 +44,18 @@ import Wire
     #expect(status.dockerJSON["Locked"] == true)
 }
 
+@Test func `a status has the fields that scripts read from docker info`() {
+    var status = ClusterStatus()
+    #expect(status.dockerJSON["Swarm"]?["LocalNodeState"] == "inactive")
+    (status.role, status.address) = (.manager, "192.0.2.1:7377")
+    let swarm = status.dockerJSON["Swarm"]
+    #expect(swarm?["LocalNodeState"] == "active" && swarm?["ControlAvailable"] == true)
+    #expect(swarm?["NodeAddr"] == "192.0.2.1")
+    status.locked = true
+    let locked = status.dockerJSON["Swarm"]
+    #expect(locked?["LocalNodeState"] == "locked" && locked?["ControlAvailable"] == false)
+}
+
 @Test func `a node shows that it waits for approval, or has a problem`() {
     var shown = ShownNode { $0.node = Node() }
     #expect(shown.dockerJSON["TLSStatus"] == "Ready")
