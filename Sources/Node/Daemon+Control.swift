@@ -55,6 +55,10 @@ extension Daemon {
         case .unlockNode(let wish): unlockNode(wish, answer)
         case .getStatus(let get) where get.local || currentManager == nil:
             answer(.success(Reply { $0.result = .status(localStatus()) }))
+        case .leaveCluster where isLocked:
+            var failure = Failure.locked
+            failure.advice += "; to leave without the key, stop conclaved and remove \(state.path)"
+            answer(.failure(failure))
         case _ where isLocked: answer(.failure(.locked))
         case .initCluster(let wish): foundCluster(wish, answer)
         case .joinCluster(let wish): joinCluster(wish, within: request.effectiveTimeout, answer)
