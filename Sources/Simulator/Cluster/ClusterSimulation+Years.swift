@@ -49,6 +49,11 @@ extension ClusterSimulation {
             try awaitAllNodes()
         }
         keeper.isEnding = true
+        // Users drain only workers, so that tasks always have a place; but a drained worker may have been promoted.
+        for row in newestStore?.memberRows ?? [] where row.spec?.availability == .drain {
+            let change = ChangeNode { ($0.reference, $0.availability) = (row.name, .active) }
+            sendRequest(.changeNode(change), to: managers[0]) { _ in }
+        }
         try settle()
         var what: String? = ""
         // A snapshot that a full disk refused is tried again after a pause, and several turns may follow.
