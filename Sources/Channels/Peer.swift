@@ -72,7 +72,7 @@ package final class Peer: Port, ConnectionEvents {
     /// The dialler's chain, checked off the loop together with the handshake's last message.
     var checkedChain: PeerJudge.Chain?
     /// Whether the peer has not been compared with its row yet.
-    var isProvisional = false
+    package internal(set) var isProvisional = false
     /// A joiner's enrolment request, from its handshake.
     var enrol: Enrol?
     /// Whether the peer is a joiner or a locked manager, which gets one answer and no link.

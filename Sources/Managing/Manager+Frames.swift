@@ -21,10 +21,15 @@ extension Manager {
     package func receiveRaft(_ frame: FramedMessage, from port: Port) {
         // A message of consensus counts only on its sender's own channel. The index is asked first: it copies no row.
         guard let message = try? RaftMessage.decode(frame.body), message.to == member.identity.member,
-            store.nodeID(of: message.from) == port.node
-                || message.from == store.node(port.node)?.member ?? port.claimedMember
+            store.nodeID(of: message.from) == port.node || message.from == memberID(of: port)
         else { return }
         member.receiveRaftMessage(message)
+    }
+
+    /// A peer whose certificate is ahead of this table may have been promoted since, so its row does not count yet.
+    private func memberID(of port: Port) -> MemberID? {
+        guard (port as? Peer)?.isProvisional != true else { return port.claimedMember }
+        return store.node(port.node)?.member ?? port.claimedMember
     }
 
     package func receiveSnapshotOffer(_ frame: FramedMessage, from port: Port) {

@@ -62,6 +62,17 @@ struct RolesTests {
         #expect(service.processes == processes)
     }
 
+    @Test func `a manager that was down follows a leader that it knew as a worker`() throws {
+        let cluster = try TestCluster("missed")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1", "m2", "m3"], workers: ["w1", "w2"])
+        cluster.stop("m3")
+        try cluster.must("m1", "node", "promote", "w1", "w2")
+        try cluster.must("w1", "node", "demote", "m1", "m2")
+        try cluster.start("m3")
+        try cluster.waitVoters(["m3", "w1", "w2"])
+    }
+
     @Test func `a demotion that would cost the quorum is refused and names the missing manager`() throws {
         let cluster = try TestCluster("quorum")
         defer { cluster.tearDown() }
