@@ -60,7 +60,7 @@ struct KeyTurningTests {
         for node in managers { cluster.kill(node) }
         for node in managers { try cluster.start(node) }
         try cluster.must("m3", "swarm", "unlock", input: key)
-        try writer.waitAllReadable(on: "w2", in: cluster, through: "m3")
+        try writer.waitAllReadable(and: ["web": service.value], on: "w2", in: cluster, through: "m3")
     }
 
     @Test func `after secret rm no keyring that is left opens a record or snapshot with the value`() throws {

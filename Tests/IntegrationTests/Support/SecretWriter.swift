@@ -42,8 +42,12 @@ final class SecretWriter {
     }
 
     /// Starts new tasks on `node`, and waits until they have read every secret that was created.
-    func waitAllReadable(on node: String, in cluster: TestCluster, through manager: String) throws {
-        let names = created
+    ///
+    /// - Parameter others: further secrets to read, with their values.
+    func waitAllReadable(
+        and others: [String: String] = [:], on node: String, in cluster: TestCluster, through manager: String
+    ) throws {
+        let names = created + others.keys.sorted()
         for first in stride(from: 0, to: names.count, by: 50) {
             let batch = names.dropFirst(first).prefix(50)
             try cluster.must(
@@ -52,8 +56,9 @@ final class SecretWriter {
                     + batch.flatMap { ["--secret", $0] }
                     + ["--constraint", "node.hostname==\(node)", "--process", "--", "/bin/sleep", "1000000"])
             let command = ["exec", "reader-\(first).1", "cat"] + batch.map { "/run/secrets/\($0)" }
+            let values = batch.map { others[$0] ?? "value of \($0)" }.joined()
             try cluster.waitUntil("a new task reads the secrets from number \(first) on") {
-                try cluster.conclave(manager, arguments: command).output == batch.map { "value of \($0)" }.joined()
+                try cluster.conclave(manager, arguments: command).output == values
             }
         }
     }
