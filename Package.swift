@@ -81,7 +81,7 @@ let package = Package(
         module("Worker", "Model", "Wire", "Bytes"),
         module("ClientAPI", "Store", "Model", "Wire", "Bytes"),
         module("Relaying", "Store", "Model", "Wire", "Bytes"),
-        module("Custody", "Store", "Raft", "Identity", "Sealing", "Model", "Primitives", "Wire", "Bytes"),
+        module("Custody", "Store", "Raft", "Identity", "Sealing", "Text", "Model", "Primitives", "Wire", "Bytes"),
         module("Logging", "Bytes"),
         module("CommandLine", "Text"),
         module("Seams", "Model", "Primitives", "Wire", "Bytes"),

@@ -64,7 +64,7 @@ package struct GreedyUser {
             hasRemoved = true
             return .deleteService(make { $0.reference = name })
         case 13: return .putSecret(secret(name))
-        case 14, 15: return .replaceSecret(make { ($0.reference, $0.value) = (Self.prefix + "0", secret(name).value) })
+        case 14, 15: return rotation()
         case 16: return .putConfig(config(name))
         case 17: return .changeNode(make { ($0.reference, $0.labelsAdded) = (node, ["a": "b"]) })
         case 18: return .noteBackup(make { ($0.news, $0.reason) = (.failed, "no") })
@@ -82,10 +82,27 @@ package struct GreedyUser {
         default:
             return chance.pick([
                 .listServices(list), .listSecrets(list), .listConfigs(list), .listNodes(ListObjects()),
-                .listTasks(ListTasks()),
+                .listTasks(ListTasks()), .listRollouts(list),
                 .watchEvents(make { $0.since = Timestamp(rawValue: 1) }),
             ])
         }
+    }
+
+    private mutating func rotation() -> Operation {
+        let name = Self.prefix + "0"
+        var change: VersionChange = make { ($0.note, $0.rollback) = ("a", chance.below(6) == 0) }
+        change.rollout = chance.withExtremeNumbers(make { $0.pace = UpdateConfig() }, odds: 4)
+        let content = change.rollback ? Bytes() : Bytes(utf8: "value \(asked)")
+        let secret: ReplaceSecret = make {
+            ($0.reference, $0.change, $0.value) = (
+                name, change, content.isEmpty ? nil : SecretBox(SecretBytes(copying: content))
+            )
+        }
+        return chance.pick([
+            .replaceSecret(secret), .replaceSecret(secret), .previewChange(make { $0.secret = secret }),
+            .replaceConfig(make { ($0.reference, $0.change, $0.data) = (name, change, content) }),
+            .changeRollout(make { ($0.reference, $0.action) = (name, .abort) }),
+        ])
     }
 
     // MARK: - Objects

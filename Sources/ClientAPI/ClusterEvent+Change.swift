@@ -22,6 +22,7 @@ extension ClusterEvent {
             case .config(let id): ("config", Self.bytes(id))
             case .service(let id): ("service", Self.bytes(id))
             case .task(let id): ("task", Self.bytes(id))
+            case .rollout(let id): ("rollout", Self.bytes(id))
             }
         name = change.name
         actor = change.actor

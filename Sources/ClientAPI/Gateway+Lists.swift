@@ -15,13 +15,14 @@ extension Gateway {
         switch request.operation {
         case .listNodes(let list): reply.result = .nodes(try listNodes(list, &page, observed, asked: asked))
         case .listSecrets(let list): reply.result = .secrets(try listSecrets(list, &page, observed))
-        case .listConfigs(let list): reply.result = .configs(try listConfigs(list, &page))
+        case .listConfigs(let list): reply.result = .configs(try listConfigs(list, &page, observed))
+        case .listRollouts(let list): reply.result = .rollouts(try listRollouts(list, &page, observed))
         case .listServices(let list): reply.result = .services(try listServices(list, &page, observed))
         case .listTasks(let list): reply.result = .tasks(try listTasks(list, &page, observed))
         case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .changeNode, .deleteNode,
             .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig, .putService, .replaceService,
             .deleteService, .putPiece, .deployStack, .watchEvents, .createBackup, .restoreCluster, .noteBackup,
-            .changeCluster, .getUnlockKey, .unlockNode, nil:
+            .changeCluster, .getUnlockKey, .unlockNode, .replaceConfig, .changeRollout, .previewChange, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
         reply.index = store.index
@@ -69,46 +70,109 @@ extension Gateway {
     private func listSecrets(_ list: ListObjects, _ page: inout Page, _ observed: Observations) throws(Failure)
         -> SecretList
     {
-        let filters = try Filters(list.filters, known: ["id", "label", "name"])
+        let filters = try Filters(list.filters.filter { $0.key != "node" }, known: ["id", "label", "name", "node"])
+        var nodes: Set<NodeID> = []
+        for reference in list.filters.filter({ $0.key == "node" }).flatMap(\.values) {
+            nodes.formUnion(try store.findExposedNodes(reference))
+        }
+        let exposed = store.exposedSecrets(to: nodes)
         var answer = SecretList()
         answer.secrets = try page.rows(of: store.secrets, named: list.references, find: store.findSecret) { secret in
-            filters.matchObject(
-                id: secret.id.description, name: secret.name, labels: secret.spec?.labels)
+            (nodes.isEmpty || exposed(secret.id))
+                && filters.matchObject(
+                    id: secret.id.description, name: secret.name, labels: secret.spec?.labels)
         } row: { secret in
             var shown = ShownSecret()
-            shown.current = secret.versions.last?.number ?? 0
             var bare = secret
             for place in bare.versions.indices { bare.versions[place].sealed = Bytes() }
             shown.secret = bare
-            for task in store.tasks(using: secret.id) where observed.status(of: task).state == .running {
-                guard (task.spec?.program?.secrets ?? []).contains(where: { $0.secretID == secret.id }) else {
-                    continue
-                }
-                shown.using += 1
-                let held = observed.held[task.id]?.first { $0.secretID == secret.id }
-                if held?.version == shown.current, held?.stage == .swapped { shown.holding += 1 }
-            }
-            shown.services = Self.shortened(store.users(of: secret.id))
+            (shown.current, shown.holding, shown.using, shown.rollout) = use(of: secret, observed)
+            shown.services = Self.shortened(store.users(of: secret.source))
+            guard !list.references.isEmpty else { return shown }
+            let exposures = store.exposures(of: secret.id)
+            (shown.exposures, shown.exposedNodes) = (exposures.prefix(fitting: Page.bytes * 4), UInt64(exposures.count))
             return shown
         }
         return answer
     }
 
-    private func listConfigs(_ list: ListObjects, _ page: inout Page) throws(Failure) -> ConfigList {
+    /// The current version, the running tasks that have taken it, all running tasks, and the latest rollout's state.
+    private func use(of object: some Versioned, _ observed: Observations) -> (UInt64, UInt64, UInt64, RolloutState) {
+        let (source, current) = (object.source, store.currentVersion(of: object))
+        let running = store.tasks(using: source).filter { task in
+            observed.status(of: task).state == .running && task.spec.files.contains { $0.source == source }
+        }
+        let holding = running.count { task in
+            observed.held[task.id]?[source].map { $0.version == current && $0.hasReached(.swapped) } ?? false
+        }
+        let state = object.standing.flatMap { store.rollouts[$0.rolloutID] }?.state ?? .unspecified
+        return (current, UInt64(holding), UInt64(running.count), state)
+    }
+
+    private func listConfigs(_ list: ListObjects, _ page: inout Page, _ observed: Observations) throws(Failure)
+        -> ConfigList
+    {
         let filters = try Filters(list.filters, known: ["id", "label", "name"])
         var answer = ConfigList()
-        answer.configs = try page.rows(of: store.configs, named: list.references, find: store.findConfig) { config in
+        answer.configs = try page.rows(of: store.configs, named: list.references, find: findConfigVersion) { config in
             filters.matchObject(
                 id: config.id.description, name: config.name, labels: config.spec?.labels)
         } row: { config in
-            var shown = ShownConfig()
-            shown.config = config
+            var bare = config
+            for place in bare.versions.indices { bare.versions[place].data = Bytes() }
             // The data of a few configs would fill a message.
-            if list.references.isEmpty { shown.config?.data = Bytes() }
-            shown.services = Self.shortened(store.users(of: config.id))
+            if list.references.isEmpty { bare.data = Bytes() }
+            var shown = ShownConfig { $0.config = bare }
+            (shown.current, shown.holding, shown.using, shown.rollout) = use(of: config, observed)
+            shown.services = Self.shortened(store.users(of: config.source))
             return shown
         }
         return answer
+    }
+
+    /// A config with the data of the version that `NAME@3` names, or else of its current one.
+    private func findConfigVersion(_ text: String) throws(Failure) -> Config {
+        let reference = try VersionReference(text)
+        var config = try store.findConfig(reference.name)
+        config.data = try reference.version(of: config, else: store.currentVersion(of: config)).data
+        return config
+    }
+
+    private func listRollouts(_ list: ListObjects, _ page: inout Page, _ observed: Observations) throws(Failure)
+        -> RolloutList
+    {
+        let filters = try Filters(list.filters, known: ["id", "name", "state"])
+        var answer = RolloutList()
+        answer.rollouts = try page.rows(of: store.rollouts, named: list.references, find: store.findRollout) {
+            rollout in
+            rollout.steps.contains { step in
+                filters.matchObject(id: rollout.id.description, name: step.name, labels: nil) { _ in rollout.state.word
+                }
+            }
+        } row: { rollout in
+            var shown = ShownRollout { ($0.rollout, $0.batches) = (rollout, UInt64(rollout.batches.count)) }
+            shown.rollout?.batches = []
+            shown.rollout?.reached = []
+            if !rollout.state.hasEnded { countTasks(of: rollout, in: &shown, observed) }
+            return shown
+        }
+        return answer
+    }
+
+    private func countTasks(of rollout: Rollout, in shown: inout ShownRollout, _ observed: Observations) {
+        let sources = Set(rollout.steps.map(\.source))
+        for task in store.followers(of: rollout) where task.isActive && task.nodeID != .none {
+            shown.tasks += 1
+            guard rollout.state == .rollingBack || rollout.batch(of: RolloutPosition(task)) != nil else { continue }
+            shown.reached += 1
+            switch store.uptake(of: sources, by: task, observed.status(of: task), ledger: observed.held[task.id] ?? [])
+            {
+            case .confirmed: shown.confirmed += 1
+            case .failed: shown.failed += 1
+            case .behind(let reason):
+                if shown.waiting.count < 4 { shown.waiting.append(store.trouble(of: task, reason)) }
+            }
+        }
     }
 
     private func listServices(_ list: ListObjects, _ page: inout Page, _ observed: Observations) throws(Failure)
@@ -154,7 +218,8 @@ extension Gateway {
                 $0.task = task
                 $0.task?.status = observed.status(of: task)
                 $0.nodeName = store.node(task.nodeID).map(store.shownName) ?? ""
-                $0.held = observed.held[task.id] ?? []
+                $0.held = task.hasEnded ? [] : observed.held[task.id] ?? []
+                $0.due = task.isAlive ? store.versions(for: task) : []
             }
         }
         return answer

@@ -28,7 +28,13 @@ package struct Gateway {
         /// The envelope that the secret has now: the same value is not sealed again.
         package var current: Bytes?
         /// The secret's earlier versions: a value that matches one of them is out of date.
-        package var older: [SecretVersion] = []
+        package var older: [StoredVersion] = []
+        /// The versions that the value may repeat.
+        package var repeatable: [StoredVersion] = []
+        /// Stands for `value`, which is generated when it is sealed.
+        package var recipe: Recipe?
+
+        package var needsSealing: Bool { value != nil || recipe != nil }
     }
 
     let store: ReplicatedStore
@@ -43,10 +49,10 @@ package struct Gateway {
         case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .unlockNode, nil: .here
         case .watchEvents, .createBackup: .anyManager
         case .listSecrets, .listConfigs, .getJoinToken: request.needsLeader ? .leader : .anyManager
-        case .listNodes, .listServices, .listTasks: request.stale ? .anyManager : .leader
+        case .listNodes, .listServices, .listTasks, .listRollouts: request.stale ? .anyManager : .leader
         case .changeNode, .deleteNode, .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig,
             .putService, .replaceService, .deleteService, .putPiece, .deployStack, .noteBackup, .changeCluster,
-            .getUnlockKey:
+            .getUnlockKey, .replaceConfig, .changeRollout, .previewChange:
             .leader
         }
     }
@@ -57,12 +63,12 @@ extension Request {
     package var isChange: Bool {
         switch operation {
         case .getStatus, .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup,
-            .getUnlockKey, .unlockNode, nil:
+            .getUnlockKey, .unlockNode, .listRollouts, .previewChange, nil:
             false
         case .getJoinToken(let token): token.isChange
         case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .changeNode, .deleteNode, .putSecret,
             .replaceSecret, .deleteSecret, .putConfig, .deleteConfig, .putService, .replaceService, .deleteService,
-            .putPiece, .deployStack, .noteBackup, .changeCluster:
+            .putPiece, .deployStack, .noteBackup, .changeCluster, .replaceConfig, .changeRollout:
             true
         }
     }
@@ -71,7 +77,7 @@ extension Request {
         switch operation {
         case .getJoinToken(let token): token.isChange
         // Only the leader knows how many tasks hold a version.
-        case .listSecrets: !stale
+        case .listSecrets, .listConfigs: !stale
         default: false
         }
     }
@@ -95,12 +101,20 @@ extension Gateway {
     ) throws(Failure) -> Planned {
         switch request.operation {
         case .putSecret(let put):
-            try checkValue(put.value)
-            var command = CreateSecret()
-            command.id = SecretID(random: &generator)
-            command.spec = put.spec
-            return Planned(command: .createSecret(command), value: put.value, secret: command.id)
+            let command = CreateSecret {
+                ($0.id, $0.spec, $0.change) = (SecretID(random: &generator), put.spec, put.change)
+            }
+            return try planValue(put.value, put.change, of: command.id, for: .createSecret(command))
         case .replaceSecret(let replace): return try plan(replace)
+        case .replaceConfig(let replace): return try plan(replace)
+        case .changeRollout(let change):
+            let id = try store.findRollout(change.reference).id
+            return Planned(command: .steerRollout(SteerRollout { ($0.id, $0.action) = (id, change.action) }))
+        case .previewChange(let preview):
+            let operation: Operation? =
+                preview.secret.map { .replaceSecret($0) } ?? preview.config.map { .replaceConfig($0) }
+                ?? preview.service.map { .replaceService($0) } ?? preview.stack.map { .deployStack($0) }
+            return try plan(Request { $0.operation = operation }, generator: &generator)
         case .deleteSecret(let delete):
             var command = RemoveSecret()
             command.id = try store.findSecret(delete.reference).id
@@ -114,6 +128,7 @@ extension Gateway {
                 $0.id = ConfigID(random: &generator)
                 $0.spec = put.spec
                 $0.data = put.data
+                $0.change = put.change
             }
             return Planned(command: .createConfig(command))
         case .deleteConfig(let delete):
@@ -133,12 +148,14 @@ extension Gateway {
             return Planned(command: .removeService(command))
         case .putPiece(let put): return try plan(put, generator: &generator)
         case .deployStack(let deploy):
-            guard !deploy.stack.isEmpty else { throw Failure(.invalid, "a stack must have a name") }
+            guard !deploy.stack.isEmpty || deploy.set else { throw Failure(.invalid, "a stack must have a name") }
             let command = PublishStack {
                 $0.deployment = deploy.deployment
                 $0.stack = deploy.stack
                 $0.pieces = deploy.pieces
                 $0.prune = deploy.prune
+                $0.rollout = deploy.rollout ?? RolloutSpec()
+                $0.set = deploy.set
             }
             return Planned(command: .publishStack(command))
         case .changeNode(let change): return try plan(change)
@@ -151,33 +168,68 @@ extension Gateway {
             return Planned(command: .removeNode(command))
         case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .listNodes, .listSecrets,
             .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup, .restoreCluster, .getUnlockKey,
-            .unlockNode, nil:
+            .unlockNode, .listRollouts, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
     }
 
-    private func checkValue(_ value: SecretBox?) throws(Failure) {
-        guard let value, value.count < StoreLimits.secretBytes else {
+    /// Plans a command with a value that the client sent, or that is to be generated.
+    private func planValue(_ value: SecretBox?, _ change: VersionChange?, of secret: SecretID, for command: Command)
+        throws(Failure) -> Planned
+    {
+        var planned = Planned(command: command, value: value, secret: secret)
+        if let recipe = change?.recipe, !recipe.isEmpty {
+            guard value == nil else { throw Failure(.invalid, "a value can be given or generated, not both") }
+            planned.recipe = try Recipe(recipe)
+        } else if value.map({ $0.count >= StoreLimits.secretBytes }) ?? true {
             throw Failure(.invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes")
         }
+        planned.repeatable = store.secret(secret).map { store.repeatableVersions(of: $0) } ?? []
+        return planned
     }
 
     private func plan(_ replace: ReplaceSecret) throws(Failure) -> Planned {
         let secret = try store.findSecret(replace.reference)
-        if replace.value != nil { try checkValue(replace.value) }
-        var command = UpdateSecret()
-        command.id = secret.id
-        command.expected = replace.expected
-        if !replace.labelsAdded.pairs.isEmpty || !replace.labelsRemoved.isEmpty {
+        let change = replace.change ?? VersionChange()
+        let hasValue = replace.value != nil || !change.recipe.isEmpty
+        var command = UpdateSecret { ($0.id, $0.expected, $0.change) = (secret.id, replace.expected, change) }
+        if !replace.labelsAdded.pairs.isEmpty || !replace.labelsRemoved.isEmpty || replace.keep != nil
+            || replace.hook != nil
+        {
             var spec = secret.spec ?? SecretSpec()
             try changeLabels(&spec.labels, replace.labelsAdded, replace.labelsRemoved)
+            (spec.keep, spec.hook) = (replace.keep ?? spec.keep, replace.hook ?? spec.hook)
             command.spec = spec
             // The labels were computed from the current spec: a concurrent change must not be undone.
             if command.expected == .zero { command.expected = secret.meta?.specRevision ?? .zero }
-        } else if replace.value == nil {
+        }
+        try Self.checkChange(change, hasContent: hasValue, hasSpec: command.spec != nil)
+        guard hasValue else { return Planned(command: .updateSecret(command), secret: secret.id) }
+        return try planValue(replace.value, change, of: secret.id, for: .updateSecret(command))
+    }
+
+    private func plan(_ replace: ReplaceConfig) throws(Failure) -> Planned {
+        let config = try store.findConfig(replace.reference)
+        let change = replace.change ?? VersionChange()
+        var command = UpdateConfigData {
+            ($0.id, $0.expected, $0.data, $0.change) = (config.id, replace.expected, replace.data, change)
+        }
+        if !replace.labelsAdded.pairs.isEmpty || !replace.labelsRemoved.isEmpty || replace.keep != nil {
+            var spec = config.spec ?? ConfigSpec()
+            try changeLabels(&spec.labels, replace.labelsAdded, replace.labelsRemoved, of: "config")
+            spec.keep = replace.keep ?? spec.keep
+            command.spec = spec
+            if command.expected == .zero { command.expected = config.meta?.specRevision ?? .zero }
+        }
+        try Self.checkChange(change, hasContent: !replace.data.isEmpty, hasSpec: command.spec != nil)
+        return Planned(command: .updateConfig(command))
+    }
+
+    private static func checkChange(_ change: VersionChange, hasContent: Bool, hasSpec: Bool) throws(Failure) {
+        guard !hasContent || !change.rollback else { throw Failure(.invalid, "a rollback takes no new value") }
+        guard hasContent || hasSpec || change.rollback || !change.note.isEmpty || change.expires != .zero else {
             throw Failure(.invalid, "nothing to change", try: "give a new value, or labels to add or remove")
         }
-        return Planned(command: .updateSecret(command), value: replace.value, secret: secret.id)
     }
 
     private func plan(_ replace: ReplaceService) throws(Failure) -> Planned {
@@ -211,19 +263,29 @@ extension Gateway {
         command.deployment = put.deployment
         switch put.piece {
         case .secret(let secret):
-            try checkValue(secret.value)
-            let held = store.secret(named: secret.spec?.name ?? "")
-            var staged = StagedSecret()
-            staged.id = held?.id ?? SecretID(random: &generator)
-            staged.spec = secret.spec
-            staged.current = held?.current?.number ?? 0
+            let name = secret.spec?.name ?? ""
+            let held = store.secret(named: name)
+            guard held != nil || !put.set else {
+                throw Failure(.notFound, "secret \(name) not found", try: "conclave secret create")
+            }
+            var staged = StagedSecret { ($0.spec, $0.change) = (secret.spec, secret.change) }
+            (staged.id, staged.current) = (held?.id ?? SecretID(random: &generator), held?.newest?.number ?? 0)
             command.piece = .secret(staged)
-            return Planned(
-                command: .stagePiece(command), value: secret.value, secret: staged.id, current: held?.current?.sealed,
-                // A registry login belongs to the user who deploys, so an older value may return.
-                older: secret.spec?.labels["conclave.registry"] == nil ? held?.versions.dropLast() ?? [] : [])
+            var planned = try planValue(secret.value, secret.change, of: staged.id, for: .stagePiece(command))
+            guard let held, !put.set else { return planned }
+            let current = store.currentVersion(of: held)
+            planned.current = held[version: current]?.sealed
+            // A registry login belongs to the user who deploys, so an older value may return.
+            if secret.spec?.labels["conclave.registry"] == nil {
+                planned.older = held.versions.filter { $0.number < current }
+            }
+            return planned
         case .config(let config):
+            if put.set, let name = config.spec?.name, store.config(named: name) == nil {
+                throw Failure(.notFound, "config \(name) not found", try: "conclave config create")
+            }
             let staged = StagedConfig {
+                $0.change = config.change
                 $0.id = ConfigID(random: &generator)
                 $0.spec = config.spec
                 $0.data = config.data

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Store
 
@@ -21,6 +22,7 @@ struct OpenRequest {
     enum Sequel {
         case read
         case showStatus
+        case preview(Proposal, sealed: Bytes)
         case succeed
         case refuse(Failure)
     }

@@ -9,8 +9,9 @@ extension RequestBook {
     mutating func leadRequest(_ asked: OpenRequest, _ view: some RequestView) {
         switch asked.request.operation {
         case .getStatus: confirmLeader(for: asked, then: .showStatus)
-        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .getUnlockKey:
+        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .listRollouts, .getUnlockKey:
             confirmLeader(for: asked, then: .read)
+        case .previewChange: planCommand(asked, view)
         default: leadChange(asked, view)
         }
     }
@@ -48,7 +49,7 @@ extension RequestBook {
                 guard view.members.voters != [row.member] else { throw Self.lastManagerRefusal }
                 return removeMember(of: row, for: asked, then: plan.command, view)
             }
-            guard plan.value != nil else { return proposeCommand(plan.command, for: asked, view) }
+            guard plan.needsSealing else { return proposeCommand(plan.command, for: asked, view) }
             keepRequest(asked, as: .sealing(plan.command, plan.secret))
             effects.append(.seal(asked.number, plan))
         } catch {
@@ -71,7 +72,7 @@ extension RequestBook {
             let failure = Failure(
                 .conflict, "secret \(name) is newer than its file",
                 why: "the file has the value of version \(version), which has since been replaced",
-                try: "the newest value in the file; or to go back: conclave secret update \(name) FILE")
+                try: "the newest value in the file; or to go back: conclave secret rollback \(name)@\(version)")
             confirmLeader(for: asked, then: .refuse(failure))
         }
     }
@@ -97,6 +98,10 @@ extension RequestBook {
     private mutating func proposeCommand(
         _ command: Command, sealed: Bytes = Bytes(), for asked: OpenRequest, _ view: some RequestView
     ) {
+        if case .previewChange? = asked.request.operation {
+            let proposal = Proposal(command, for: asked.request, at: view.wallClock)
+            return confirmLeader(for: asked, then: .preview(proposal, sealed: sealed))
+        }
         var asked = asked
         asked.attempts += 1
         if asked.request.id != .none { proposedIDs.insert(asked.request.id) }
@@ -140,6 +145,8 @@ extension RequestBook {
             $0.index = outcome.revision == .zero ? index : outcome.revision
             $0.id = outcome.id
             $0.version = outcome.version
+            $0.rolloutID = outcome.rolloutID
+            $0.unchanged = outcome.unchanged
         }
         answerRequest(asked, reply)
     }
@@ -164,6 +171,7 @@ extension RequestBook {
                 $0.result = .status(view.clusterStatus)
             }
             answerRequest(asked, reply)
+        case .preview(let proposal, let sealed): effects.append(.preview(proposal, sealed: sealed, to: asked.replyTo))
         case .succeed: answerRequest(asked, Reply())
         // The same request may have been asked twice, and executed meanwhile.
         case .refuse(let failure): if !answerFromMemory(asked, view) { failRequest(asked, failure) }

@@ -75,7 +75,8 @@ package struct RequestBook {
         case propose(Number, Proposal, sealed: Bytes)
         case removeMember(Number, MemberID)
         case transferLeadership
-        /// These four hand a stream over, and the book forgets its request.
+        /// These five hand a stream over, and the book forgets its request.
+        case preview(Proposal, sealed: Bytes, to: StreamAddress)
         case showToken(Handle, to: StreamAddress)
         case showUnlockKey(to: StreamAddress)
         case watchEvents(WatchEvents, to: StreamAddress)

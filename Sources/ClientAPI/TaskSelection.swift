@@ -8,6 +8,8 @@ struct TaskSelection {
     private var services: Set<ServiceID> = []
     private var nodes: Set<NodeID> = []
     private var tasks: Set<TaskID> = []
+    /// The secret or config that the tasks use; `nil`: any.
+    private var source: Source?
     /// The nodes of the `node` filter; `nil`: there is no such filter.
     private var filteredNodes: Set<NodeID>?
 
@@ -35,6 +37,8 @@ struct TaskSelection {
                 throw Failure(.notFound, "no such service: \(reference)")
             }
         }
+        if !list.secret.isEmpty { source = try store.findSecret(list.secret).source }
+        if !list.config.isEmpty { source = try store.findConfig(list.config).source }
         for reference in list.nodes { nodes.insert(try store.findNode(reference).id) }
         for reference in list.references { tasks.insert(try store.findTask(reference).id) }
     }
@@ -43,6 +47,7 @@ struct TaskSelection {
         guard services.isEmpty || services.contains(task.serviceID), nodes.isEmpty || nodes.contains(task.nodeID),
             tasks.isEmpty || tasks.contains(task.id), filteredNodes?.contains(task.nodeID) != false
         else { return false }
+        if let source, !task.isAlive || !task.spec.references.contains(where: { $0.source == source }) { return false }
         return filters.matchObject(id: task.id.description, name: task.name, labels: nil) { key in
             switch key {
             case "service": task.serviceName

@@ -6,50 +6,71 @@ import Wire
 
 extension ServiceReader {
     mutating func readFiles(_ program: inout ProgramSpec) {
-        program.secrets = references("secrets", names.secrets).map { source, target in
+        program.secrets = references("secrets", names.secrets).map { source, target, reaction, pin in
             SecretReference {
                 $0.secretName = source
-                $0.target = target
+                ($0.target, $0.reaction, $0.version) = (target, reaction, pin)
             }
         }
-        program.configs = references("configs", names.configs).map { source, target in
+        program.configs = references("configs", names.configs).map { source, target, reaction, pin in
             ConfigReference {
                 $0.configName = source
-                $0.target = target
+                ($0.target, $0.reaction, $0.version) = (target, reaction, pin)
             }
         }
     }
 
-    /// Reads each `name`, or `source`, `target`, `uid`, `gid` and `mode`; sources become names in the cluster.
-    private mutating func references(_ key: String, _ declared: [String: String]) -> [(String, FileTarget)] {
+    /// Reads each `name`, or `source`, `target`, `uid`, `gid`, `mode` and a reaction; sources become names in the cluster.
+    private mutating func references(_ key: String, _ declared: [String: String]) -> [(
+        String, FileTarget, Reaction?, UInt64
+    )] {
         section.items(key).enumerated().compactMap { place, item in
             var target = FileTarget()
             var source: String?
+            var reaction: Reaction?
             if case .mapping(let mapping) = item.content {
                 var inner = Section(
                     mapping, path: section.name("\(key)[\(place)]"), mark: item.mark, report: report)
                 source = inner.text("source")
-                target.name = inner.text("target") ?? source ?? ""
+                target.name = inner.text("target") ?? ""
                 target.uid = inner.text("uid") ?? ""
                 target.gid = inner.text("gid") ?? ""
                 target.mode = inner.mode("mode") ?? 0
+                reaction = readReaction(&inner)
                 inner.reportUnknownKeys()
             } else {
                 source = Section.text(item, section.name("\(key)[\(place)]"), report)
-                target.name = source ?? ""
             }
             guard let source else {
                 report.error(item.mark, "\(section.name(key)) needs a source")
                 return nil
             }
-            guard let name = declared[source] else {
+            let reference = try? VersionReference(source)
+            if target.name.isEmpty { target.name = reference?.name ?? source }
+            guard let name = declared[reference?.name ?? source] else {
                 report.error(
                     item.mark,
                     "\(section.path) uses \(key) '\(source.printable)', which is not declared at the top level")
                 return nil
             }
-            return (name, target)
+            return (name, target, reaction, reference?.number ?? 0)
         }
+    }
+
+    private func readReaction(_ inner: inout Section) -> Reaction? {
+        var reaction = Reaction()
+        if let text = inner.text("x-on-change"), !reaction.readOnChange(text, split: ShellWords.split) {
+            report.error(
+                inner.mark(of: "x-on-change"),
+                "\(inner.name("x-on-change")) must be none, restart, signal:NAME or exec:PATH ARG…")
+        }
+        if case .sequence? = inner.node("x-verify")?.content {
+            reaction.verify = inner.texts("x-verify")
+        } else if let text = inner.text("x-verify"), !reaction.readVerify(text, split: ShellWords.split) {
+            report.error(inner.mark(of: "x-verify"), "\(inner.name("x-verify")) must be a program with its arguments")
+        }
+        reaction.timeoutMilliseconds = inner.milliseconds("x-timeout") ?? 0
+        return reaction.unlessEmpty
     }
 }
 

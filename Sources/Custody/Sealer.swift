@@ -2,6 +2,7 @@ import Bytes
 import Model
 import Primitives
 import Sealing
+import Text
 import Wire
 
 /// Seals and opens values off the loop.
@@ -12,24 +13,52 @@ package struct Sealer: Sendable {
     let epoch: UInt32
     let key: SecretBox
 
-    /// - Parameter current: an envelope of the same secret; when it holds the same value, nothing is sealed.
+    /// - Parameters:
+    ///   - current: an envelope of the same secret; when it holds the same value, nothing is sealed.
+    ///   - repeatable: the versions that the store compares the value with.
+    ///   - publicKey: of a generated key pair.
     /// - Returns: the envelope; empty: `current` already holds the value.
     package func sealValue(
-        _ value: SecretBox, _ secret: SecretID, unless current: Bytes? = nil, from generator: inout SecureGenerator
+        _ value: SecretBox, _ secret: SecretID, unless current: Bytes? = nil, among repeatable: [StoredVersion] = [],
+        publicKey: Bytes = Bytes(), from generator: inout SecureGenerator
     ) -> Bytes {
         if let current, envelopeHolds(current, value, secret) { return Bytes() }
-        return key.lend { key in
+        var envelope = key.lend { key in
             value.lend { value in
                 ValueEnvelope(
                     sealing: value, secretID: secret, clusterID: clusterID, epoch: epoch, payloadKey: key,
                     random: &generator)
             }
-        }.encoded()
+        }
+        envelope.digest = olderDigest(of: value, secret, among: repeatable) ?? digest(of: value, secret)
+        envelope.certificateEnd = Timestamp(
+            rawValue: UInt64(clamping: unsafe value.borrow { unsafe CertificateEnd.find(in: $0) } ?? 0))
+        envelope.publicKey = publicKey
+        return envelope.encoded()
+    }
+
+    /// Only those who could open the value can test a guess against its digest, and no two secrets share one.
+    private func digest(of value: SecretBox, _ secret: SecretID) -> Bytes {
+        let id = unsafe secret.withUnsafeBytes { unsafe Bytes($0) }
+        let digestKey = key.lend { BLAKE2b.derive(from: $0, input: id, personal: "cncl-same-key") }
+        let whole = unsafe value.borrow { unsafe BLAKE2b.digest($0, key: digestKey, personal: "cncl-same") }
+        return Bytes(Array(whole.bytes.prefix(16)))
+    }
+
+    /// The digest of an equal version from before the payload key was turned, which only opening can recognise.
+    private func olderDigest(of value: SecretBox, _ secret: SecretID, among versions: [StoredVersion]) -> Bytes? {
+        for version in versions.reversed() {
+            guard let envelope = try? ValueEnvelope.decode(version.sealed), !envelope.digest.isEmpty,
+                envelope.epoch != epoch || envelope.valueEpoch != 0, envelopeHolds(version.sealed, value, secret)
+            else { continue }
+            return envelope.digest.copied()
+        }
+        return nil
     }
 
     /// The number of the last version in `older` that holds the value; `nil`: there is none, or `current` holds it.
     package func outdatedVersion(
-        of value: SecretBox, _ secret: SecretID, among older: [SecretVersion], but current: Bytes?
+        of value: SecretBox, _ secret: SecretID, among older: [StoredVersion], but current: Bytes?
     )
         -> UInt64?
     {
@@ -38,10 +67,16 @@ package struct Sealer: Sendable {
     }
 
     private func envelopeHolds(_ envelope: Bytes, _ value: SecretBox, _ secret: SecretID) -> Bool {
-        guard let envelope = try? ValueEnvelope.decode(envelope),
-            let held = try? envelope.open(secretID: secret, clusterID: clusterID, keys: keys)
-        else { return false }
-        return value.lend { $0.equals(held) }
+        openValue(envelope, of: secret) == value
+    }
+
+    /// A value in locked memory; `nil`: it can't be opened.
+    package func openValue(_ envelope: Bytes, of secret: SecretID) -> SecretBox? {
+        guard let value = try? ValueEnvelope.decode(envelope).open(secretID: secret, clusterID: clusterID, keys: keys)
+        else {
+            return nil
+        }
+        return SecretBox(value)
     }
 
     /// Opens a value and seals it to a worker; the plaintext exists only here (D3). `nil`: it can't be opened.

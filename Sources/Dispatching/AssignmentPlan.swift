@@ -29,6 +29,9 @@ struct AssignmentPlan {
     private(set) var allowance: Int
     private var things: [Step] = []
     private var tasks: [Step] = []
+    /// The versions of each task that needs values.
+    private var due: [TaskID: [SourceVersion]] = [:]
+    private var directions: [Step] = []
 
     /// A file is in its node's memory up to four times: sealed, opened, and in two generations. An eighth of the memory
     /// for files thus leaves half to programs.
@@ -47,7 +50,8 @@ struct AssignmentPlan {
         func isThere(_ task: TaskID) -> Bool { observed[task] != nil || session.sent.tasks[task] != nil }
         let memory = store.node(node)?.description?.memoryBytes ?? 0
         let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
-        let surplus = store.tasksOverMemory(of: live, room: room, isThere)
+        for task in live where task.needsValues { due[task.id] = store.versions(for: task) }
+        let surplus = store.tasksOverMemory(due, room: room, isThere)
         for task in live.inTurns(after: isThere) {
             let duty = Duty(.assigning, task)
             if caution.omits(duty) {
@@ -90,53 +94,69 @@ struct AssignmentPlan {
     }
 
     private mutating func addFiles(of task: StoredTask) {
-        for reference in task.spec?.secrets ?? [] { addValue(reference, of: task) }
-        for reference in task.spec?.program?.configs ?? [] { add(reference) }
+        guard let versions = due[task.id], !versions.isEmpty else { return }
+        addContents(versions, of: task.id)
+        guard versions.isNews(after: session.sent.versions[task.id]) else { return }
+        directions.append(
+            .ready(AssignmentChange(.versions(AssignedVersions { ($0.taskID, $0.versions) = (task.id, versions) }))))
+    }
+
+    private mutating func addContents(_ versions: [SourceVersion], of task: TaskID) {
+        content.versions[task] = versions
+        for given in versions {
+            for number in [given.version, given.previous] where number != 0 {
+                switch given.source {
+                case .secret(let id): addValue(WorkerSession.ValueKey(task: task, secret: id, version: number))
+                case .config(let id): addConfig(WorkerSession.ConfigKey(config: id, version: number))
+                }
+            }
+        }
     }
 
     /// Refuses a new task. A task that is already on its node keeps its current values, and can still be stopped.
     private mutating func holdBack(_ task: StoredTask, _ isThere: Bool, _ reason: String) {
         guard isThere else { return refused.append((task.id, reason)) }
         add(task.withoutSpec)
-        for reference in task.spec?.secrets ?? [] {
-            let key = WorkerSession.ValueKey(task: task.id, secret: reference.secretID)
-            content.values[key] = session.sent.values[key]
-            guard let version = store.version(of: reference), version.number != content.values[key] else { continue }
-            var held = HeldVersion()
-            (held.taskID, held.secretID, held.version) = (task.id, reference.secretID, version.number)
-            (held.stage, held.error) = (.failed, reason)
+        let sent = session.sent.versions[task.id]
+        if let sent { addContents(sent, of: task.id) }
+        for given in due[task.id] ?? [] where given.version != sent?[given.source]?.version {
+            var held = HeldVersion { ($0.taskID, $0.source, $0.version) = (task.id, given.source, given.version) }
+            (held.stage, held.error, held.attempt) = (.failed, reason, given.attempt)
             withheld.append(held)
         }
     }
 
-    private mutating func addValue(_ reference: SecretReference, of task: StoredTask) {
-        guard let version = store.version(of: reference) else { return }
-        let key = WorkerSession.ValueKey(task: task.id, secret: reference.secretID)
-        guard content.values[key] == nil else { return }
-        content.values[key] = version.number
-        if session.sent.values[key] == version.number { return }
+    private mutating func addValue(_ key: WorkerSession.ValueKey) {
+        guard content.values.insert(key).inserted, !session.sent.values.contains(key),
+            let version = store.secret(key.secret)?[version: key.version]
+        else { return }
         let request = Dispatcher.SealRequest(
-            node: node, task: task.id, secret: reference.secretID, version: version.number,
-            envelope: version.sealed, sealKey: session.sealKey)
+            node: node, task: key.task, secret: key.secret, version: key.version, envelope: version.sealed,
+            sealKey: session.sealKey)
         things.append(.value(request))
     }
 
-    private mutating func add(_ reference: ConfigReference) {
-        guard content.configs[reference.configID] == nil, let config = store.config(reference.configID) else { return }
-        let revision = config.meta?.specRevision ?? .zero
-        content.configs[config.id] = revision
-        if session.sent.configs[config.id] != revision { things.append(.ready(AssignmentChange(config))) }
+    private mutating func addConfig(_ key: WorkerSession.ConfigKey) {
+        guard content.configs.insert(key).inserted, !session.sent.configs.contains(key),
+            let version = store.config(key.config)?[version: key.version]
+        else { return }
+        let assigned = AssignedConfig {
+            ($0.configID, $0.revision, $0.data) = (key.config, Index(key.version), version.data)
+        }
+        things.append(.ready(AssignmentChange(.config(assigned))))
     }
 
-    /// The steps in order: values and configs, then the tasks that need them, then removals.
+    /// The steps in order: values and configs, the tasks that need them, their versions, then removals.
     var steps: [Step] {
         let removedTasks = session.sent.tasks.keys.filter { content.tasks[$0] == nil }.sorted().map { id in
             Step.ready(AssignmentChange(.removedTask(RemovedTask { $0.taskID = id })))
         }
-        let removedConfigs = session.sent.configs.keys.filter { content.configs[$0] == nil }.sorted().map { id in
-            Step.ready(AssignmentChange(.removedConfig(RemovedConfig { $0.configID = id })))
+        let removedConfigs = session.sent.configs.subtracting(content.configs).sorted().map { key in
+            Step.ready(
+                AssignmentChange(
+                    .removedConfig(RemovedConfig { ($0.configID, $0.revision) = (key.config, Index(key.version)) })))
         }
-        return things + tasks + removedTasks + removedConfigs
+        return things + tasks + directions + removedTasks + removedConfigs
     }
 }
 
@@ -170,20 +190,20 @@ extension [StoredTask] {
 }
 
 extension ReplicatedStore {
-    fileprivate func version(of reference: SecretReference) -> SecretVersion? {
-        guard let secret = secret(reference.secretID) else { return nil }
-        if reference.version == 0 { return secret.versions.last }
-        return secret.versions.first { $0.number == reference.version }
-    }
-
     /// The tasks whose files do not fit into `room` bytes: new tasks before those on the node, and the largest first.
     ///
     /// The scheduler can't decide this: a secret may grow after its tasks were placed.
-    fileprivate func tasksOverMemory(of tasks: [StoredTask], room: Int, _ isThere: (TaskID) -> Bool) -> Set<TaskID> {
-        let needs = tasks.filter(\.needsValues).map { task in
-            let values = (task.spec?.secrets ?? []).reduce(0) { $0 + (version(of: $1)?.sealed.count ?? 0) }
-            let bytes = task.spec.configIDs.reduce(values) { $0 + (config($1)?.data.count ?? 0) }
-            return (rank: isThere(task.id) ? 0 : 1, bytes: bytes, task: task.id)
+    fileprivate func tasksOverMemory(_ due: [TaskID: [SourceVersion]], room: Int, _ isThere: (TaskID) -> Bool) -> Set<
+        TaskID
+    > {
+        let needs = due.map { task, versions in
+            let bytes = versions.reduce(0) { sum, given in
+                let kept = versioned(given.source)?.versions.filter {
+                    $0.number == given.version || $0.number == given.previous
+                }
+                return (kept ?? []).reduce(sum) { $0 + $1.sealed.count + $1.data.count }
+            }
+            return (rank: isThere(task) ? 0 : 1, bytes: bytes, task: task)
         }
         var left = room
         var surplus: Set<TaskID> = []
@@ -198,13 +218,5 @@ extension AssignmentChange {
     init(_ thing: AssignedThing) {
         self.init()
         self.thing = thing
-    }
-
-    init(_ config: Config) {
-        var assigned = AssignedConfig()
-        assigned.configID = config.id
-        assigned.revision = config.meta?.specRevision ?? .zero
-        assigned.data = config.data
-        self.init(.config(assigned))
     }
 }

@@ -31,6 +31,16 @@ extension Dispatcher {
         unsettled.insert(node)
     }
 
+    /// Marks the nodes of the tasks whose versions have changed: a batch of one task must not cost a plan for every node.
+    mutating func noticeVersions(of sources: [Source], _ store: ReplicatedStore) {
+        for task in sources.flatMap(store.tasks(using:))
+        where task.needsValues && sessions[task.nodeID]?.isDirty == false {
+            if store.versions(for: task).isNews(after: sessions[task.nodeID]?.sent.versions[task.id]) {
+                markDirty(task.nodeID)
+            }
+        }
+    }
+
     /// Begins a node's next assignment if one is due, or continues the one that is under way.
     private mutating func flushAssignment(
         _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]
@@ -52,7 +62,9 @@ extension Dispatcher {
         let plan = AssignmentPlan(for: node, session, store, observed: observed, allowance: pacing.allowance, caution)
         pacing.allowance = plan.allowance
         rejectTasks(plan.refused, of: node, session.id, time, &effects)
-        recordHeldVersions(plan.withheld.filter { !isShown($0) }, of: node, store)
+        let withheld = plan.withheld.filter { !isShown($0) }
+        recordHeldVersions(withheld, of: node, store)
+        if !withheld.isEmpty { effects.append(.replan) }
         let steps = plan.steps
         // A plan with only refusals is not postponed, or it would repeat endlessly: their commit triggers the next
         // plan.
@@ -65,7 +77,9 @@ extension Dispatcher {
     }
 
     private func isShown(_ version: HeldVersion) -> Bool {
-        held[version.taskID]?.contains { $0.secretID == version.secretID && $0.version == version.version } ?? false
+        held[version.taskID]?.contains {
+            $0.source == version.source && $0.version == version.version && $0.attempt >= version.attempt
+        } ?? false
     }
 
     /// Sends the next part, or first asks for its values to be sealed. The leader thus holds one part per node, however
@@ -143,7 +157,8 @@ extension Dispatcher {
         guard var session = sessions[node], session.id == id else { return }
         session.isWaiting = false
         for value in values {
-            session.sealed[WorkerSession.ValueKey(task: value.taskID, secret: value.secretID)] = value
+            session.sealed[WorkerSession.ValueKey(task: value.taskID, secret: value.secretID, version: value.version)] =
+                value
         }
         let failed = session.unsealed(within: Self.partBytes)
         for request in failed { session.sealed[request.key] = .some(nil) }

@@ -100,19 +100,18 @@ extension Dispatcher {
         effects.append(.send(channel, .reportAnswer(answer)))
     }
 
-    /// Records which versions a node's tasks see. Only secrets that those tasks use are accepted, so that a node can't
+    /// Records which versions a node's tasks see. Only sources that those tasks use are accepted, so that a node can't
     /// grow the table without bound.
     mutating func recordHeldVersions(_ versions: [HeldVersion], of node: NodeID, _ store: ReplicatedStore) {
         for version in versions {
-            guard let task = store.task(version.taskID), task.nodeID == node,
-                task.spec?.secrets.contains(where: { $0.secretID == version.secretID }) == true
+            guard let task = store.task(version.taskID), task.nodeID == node, !task.hasEnded,
+                task.spec.secretIDs.contains(version.secretID) && version.configID == .none
+                    || task.spec.configIDs.contains(version.configID)
             else { continue }
             var version = version
-            version.error = version.error.prefix(bytes: Limits.sentenceBytes)
-            var list = held[task.id] ?? []
-            list.removeAll { $0.secretID == version.secretID }
-            list.append(version)
-            held[task.id] = list
+            version.error = version.error.prefix(bytes: Limits.sentenceBytes / 2)
+            version.output = version.output.prefix(bytes: Limits.sentenceBytes / 2)
+            held[task.id, default: []][version.source] = version
         }
     }
 }

@@ -26,8 +26,8 @@ package struct Dispatcher {
         case renewing(NodeID)
         /// The store changed these nodes' assignments.
         case changed([NodeID])
-        /// Another version of a secret is current.
-        case secretChanged(SecretID)
+        /// Other versions of these secrets and configs may be due.
+        case sourcesChanged([Source])
         /// The result of `seal`; a value that could not be opened is missing.
         case sealed(NodeID, SessionID, [AssignedValue])
         /// The answer to `drain`: the connection has taken all that was sent.
@@ -80,7 +80,7 @@ package struct Dispatcher {
         /// The agent's public key.
         package var sealKey: Bytes
 
-        var key: WorkerSession.ValueKey { WorkerSession.ValueKey(task: task, secret: secret) }
+        var key: WorkerSession.ValueKey { WorkerSession.ValueKey(task: task, secret: secret, version: version) }
     }
 
     package let lease: Duration
@@ -115,7 +115,7 @@ package struct Dispatcher {
     package internal(set) var observed: [TaskID: TaskStatus] = [:]
     /// Tasks whose observation changed since the planner last asked.
     var news: Set<TaskID> = []
-    /// Which versions tasks hold, by task.
+    /// The ledger: which versions tasks hold, and how far they have come with them.
     package internal(set) var held: [TaskID: [HeldVersion]] = [:]
     /// Values that each node was sent: for tests and the simulator; bounded.
     package internal(set) var trace = DeliveryTrace()
@@ -167,6 +167,7 @@ package struct Dispatcher {
         case .applied(let node, let channel, let applied):
             guard requireSession(node, channel, applied.session, &effects) != nil else { break }
             recordHeldVersions(applied.held, of: node, store)
+            if applied.held.contains(where: { $0.confirmed || $0.stage == .failed }) { effects.append(.replan) }
         case .reported(let node, let channel, let report):
             self.reportReceived(node, channel, report, store, time, &effects)
         case .channelLost(let node, let channel):
@@ -175,8 +176,7 @@ package struct Dispatcher {
         case .renewing(let node): excuseRoleChange(of: node, store, now)
         case .changed(let nodes):
             for node in nodes { markDirty(node) }
-        case .secretChanged(let secret):
-            for task in store.tasks(using: secret) { markDirty(task.nodeID) }
+        case .sourcesChanged(let sources): noticeVersions(of: sources, store)
         case .sealed(let node, let id, let values):
             valuesSealed(node, id, values, store, time, &effects)
             unsettled.insert(node)

@@ -6,13 +6,22 @@ struct WorkerSession: Sendable {
     struct ValueKey: Hashable, Sendable {
         var task: TaskID
         var secret: SecretID
+        var version: UInt64
+    }
+
+    struct ConfigKey: Hashable, Comparable, Sendable {
+        var config: ConfigID
+        var version: UInt64
+
+        static func < (left: Self, right: Self) -> Bool { (left.config, left.version) < (right.config, right.version) }
     }
 
     /// The content of an assignment, as planned or as sent.
     struct Content: Sendable {
         var tasks: [TaskID: TaskState] = [:]
-        var values: [ValueKey: UInt64] = [:]
-        var configs: [ConfigID: Revision] = [:]
+        var versions: [TaskID: [SourceVersion]] = [:]
+        var values: Set<ValueKey> = []
+        var configs: Set<ConfigKey> = []
     }
 
     let id: SessionID
@@ -79,5 +88,15 @@ package struct DeliveryTrace: Sendable {
     mutating func recordDelivery(node: NodeID, task: TaskID, secret: SecretID, version: UInt64) {
         if deliveries.count == Self.capacity { deliveries.removeFirst(Self.capacity / 4) }
         deliveries.append(Delivery(node: node, task: task, secret: secret, version: version))
+    }
+}
+
+extension [SourceVersion] {
+    /// Whether an agent that was sent `sent` must be sent these. An attempt that is forgotten asks nothing of it.
+    func isNews(after sent: [SourceVersion]?) -> Bool {
+        guard let sent, sent.count == count else { return true }
+        return zip(self, sent).contains {
+            $0.version != $1.version || $0.previous != $1.previous || $0.attempt > $1.attempt
+        }
     }
 }

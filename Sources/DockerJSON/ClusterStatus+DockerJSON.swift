@@ -26,7 +26,7 @@ extension ClusterStatus {
                 }),
             "SurvivableFailures": JSON(hasLeadingMember ? max(0, survivableFailures) : 0), "LogBytes": JSON(logBytes),
             "Nodes": JSON(nodes), "NodesReady": JSON(nodesReady), "Services": JSON(services),
-            "TasksRunning": JSON(tasksRunning), "Secrets": JSON(secrets),
+            "TasksRunning": JSON(tasksRunning), "Secrets": JSON(secrets), "Expiring": JSON(expiring),
             "CertificateEnd": certificateEnd.dockerJSON, "MemoryLocked": .bool(memoryLocked),
             "RecoveringThrough": JSON(recoveringThrough.rawValue), "Full": .bool(full),
             "Backups": (backups ?? BackupRecord()).dockerJSON, "Careful": careful.dockerJSON,

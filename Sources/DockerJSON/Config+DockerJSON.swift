@@ -11,6 +11,7 @@ extension ShownConfig {
             "Name": .string(config.spec?.name ?? ""), "Labels": (config.spec?.labels ?? StringMap()).dockerJSON,
             "Data": .string(Base64.text(config.data)),
         ]
+        object.addVersions(of: config, current: current, holding: holding, using: using, rollout)
         object["Services"] = services.dockerJSON
         return .object(object)
     }

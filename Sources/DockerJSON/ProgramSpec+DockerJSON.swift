@@ -21,17 +21,21 @@ extension ProgramSpec {
         object["Ulimits"] = .array(ulimits.map(\.dockerJSON))
         object["Secrets"] = .array(
             secrets.map { reference in
-                [
-                    "File": Self.fileJSON(reference.target), "SecretID": .string(reference.secretID.description),
-                    "SecretName": .string(reference.secretName), "Version": JSON(reference.version),
-                ]
+                Self.adding(
+                    reference.reaction,
+                    to: [
+                        "File": Self.fileJSON(reference.target), "SecretID": .string(reference.secretID.description),
+                        "SecretName": .string(reference.secretName), "Version": JSON(reference.version),
+                    ])
             })
         object["Configs"] = .array(
             configs.map { reference in
-                [
-                    "File": Self.fileJSON(reference.target), "ConfigID": .string(reference.configID.description),
-                    "ConfigName": .string(reference.configName),
-                ]
+                Self.adding(
+                    reference.reaction,
+                    to: [
+                        "File": Self.fileJSON(reference.target), "ConfigID": .string(reference.configID.description),
+                        "ConfigName": .string(reference.configName), "Version": JSON(reference.version),
+                    ])
             })
         return object
     }
@@ -43,6 +47,15 @@ extension ProgramSpec {
                 let words = line.split(separator: " ")
                 return words.count == 2 ? .string("\(words[1]):\(words[0])") : nil
             })
+    }
+
+    private static func adding(_ reaction: Reaction?, to reference: JSONObject) -> JSON {
+        guard let reaction else { return .object(reference) }
+        var object = reference
+        object["OnChange"] = .string(reaction.onChangeText)
+        object["Verify"] = reaction.verify.dockerJSON
+        object["Timeout"] = JSON(milliseconds: reaction.effectiveTimeout.milliseconds)
+        return .object(object)
     }
 
     private static func fileJSON(_ target: FileTarget?) -> JSON {

@@ -14,11 +14,10 @@ extension ShownSecret {
             spec["Driver"] = ["Name": .string(driver.name), "Options": driver.options.dockerJSON]
         }
         if let templating = secret.spec?.templating { spec["Templating"] = ["Name": .string(templating.name)] }
+        if !secret.hook.isEmpty { spec["Hook"] = .string(secret.hook) }
         object["Spec"] = .object(spec)
-        object["CurrentVersion"] = JSON(current)
-        object["Versions"] = .array(
-            secret.versions.map { ["Number": JSON($0.number), "CreatedAt": $0.created.dockerJSON] })
-        object["HeldBy"] = ["Current": JSON(holding), "Tasks": JSON(using)]
+        object.addVersions(of: secret, current: current, holding: holding, using: using, rollout)
+        object["ExposedTo"] = .array(exposures.map(\.dockerJSON))
         object["Services"] = services.dockerJSON
         return .object(object)
     }

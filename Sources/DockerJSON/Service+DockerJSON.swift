@@ -38,8 +38,7 @@ extension UpdateConfig {
             "Parallelism": JSON(effectiveParallelism), "Delay": JSON(milliseconds: delayMilliseconds),
             "FailureAction": .string(failureAction.dockerWord),
             "Monitor": JSON(milliseconds: effectiveMonitorMilliseconds),
-            "MaxFailureRatio": Int64(exactly: maxFailureRatio).map { JSON($0) }
-                ?? .number(maxFailureRatio),
+            "MaxFailureRatio": ratioJSON,
             "Order": .string(order == .startFirst ? "start-first" : "stop-first"),
         ]
     }
@@ -79,5 +78,12 @@ extension UpdateState {
         case .rollbackCompleted: "rollback_completed"
         default: ""
         }
+    }
+}
+
+extension UpdateConfig {
+    var ratioJSON: JSON {
+        Int64(exactly: maxFailureRatio).map { JSON($0) }
+            ?? .number(maxFailureRatio)
     }
 }

@@ -14,18 +14,20 @@ extension ShownTask {
         object["DesiredState"] = .string(task.desired.dockerWord.lowercased())
         object["Status"] = (task.status ?? TaskStatus()).dockerJSON
         object["Protection"] = .string(held.last { $0.protection != .unspecified }?.protection.dockerWord ?? "")
-        object["Secrets"] = .array(held.map { Self.secretJSON($0, task) })
+        object["Secrets"] = .array(held.filter { $0.configID == .none }.map { Self.ledgerJSON($0, task) })
+        object["Configs"] = .array(held.filter { $0.configID != .none }.map { Self.ledgerJSON($0, task) })
         object["Spec"] = (task.spec ?? TaskSpec()).dockerJSON
         return .object(object)
     }
 
     /// The version that a task sees; never its value.
-    private static func secretJSON(_ held: HeldVersion, _ task: StoredTask) -> JSON {
-        let reference = task.spec?.secrets.first { $0.secretID == held.secretID }
-        return [
-            "SecretID": .string(held.secretID.description), "SecretName": .string(reference?.secretName ?? ""),
-            "Version": JSON(held.version), "Stage": .string(held.stage.dockerWord), "Err": .string(held.error),
-        ]
+    private static func ledgerJSON(_ held: HeldVersion, _ task: StoredTask) -> JSON {
+        let (kind, id) =
+            held.configID == .none ? ("Secret", held.secretID.description) : ("Config", held.configID.description)
+        var object = held.dockerMembers
+        object["\(kind)ID"] = .string(id)
+        object["\(kind)Name"] = .string(task.spec.references.first { $0.source == held.source }?.name ?? "")
+        return .object(object)
     }
 }
 
@@ -66,15 +68,14 @@ extension TaskState {
     }
 }
 
-extension DeliveryStage {
-    package var dockerWord: String {
-        switch self {
-        case .delivered: "delivered"
-        case .verified: "verified"
-        case .swapped: "swapped"
-        case .notified: "notified"
-        case .failed: "failed"
-        default: ""
-        }
+extension HeldVersion {
+    /// A line of the ledger, without the names of its task and source.
+    package var dockerMembers: JSONObject {
+        [
+            "Version": JSON(version), "Stage": .string(stage.word), "Err": .string(error), "Output": .string(output),
+            "Shown": JSON(shown), "Confirmed": .bool(confirmed), "AtStart": .bool(atStart),
+            "DeliveredAt": delivered.dockerJSON, "VerifiedAt": verified.dockerJSON, "SwappedAt": swapped.dockerJSON,
+            "NotifiedAt": notified.dockerJSON,
+        ]
     }
 }

@@ -22,6 +22,9 @@ package final class Leading {
     var purged: [NodeID: Index] = [:]
     private var planner: Planner
     private var pacer = PlanPacer()
+    var hookPacer = HookPacer()
+    /// The functions that kill the running hooks.
+    var runningHooks: [SecretID: () -> Void] = [:]
     /// The channels on which agents have sent messages in this term.
     var sessionPorts: [ChannelID: Port] = [:]
     private(set) var isStopped = false
@@ -53,6 +56,7 @@ package final class Leading {
 
     func stopLeading() {
         isStopped = true
+        for secret in runningHooks.keys.sorted() { runningHooks[secret]?() }
         manager.redirectAgents(sessionPorts.keys.sorted()[...])
         sessionPorts = [:]
     }
@@ -62,17 +66,21 @@ package final class Leading {
         stepReconciler(.tick)
         stepTurner(.tick)
         stepRenewals(.tick)
+        stepHooks(.tick)
     }
 
     /// Tells dispatcher and planner of one entry's changes.
     func storeChanged(_ changes: [Change]) {
         var nodes: [NodeID] = []
+        var sources: [Source] = []
         var concernsPlanner = false
         for change in changes {
             switch change.object {
-            case .secret(let secret): stepDispatcher(.secretChanged(secret))
-            // Sent with the entry's other changes, so that a task sees them together.
-            case .config(let config): nodes += manager.store.tasks(using: config).map(\.nodeID)
+            case .secret(let id): sources.append(.secret(id))
+            case .config(let id): sources.append(.config(id))
+            case .rollout(let id):
+                sources += manager.store.rollouts[id]?.steps.map(\.source) ?? []
+                concernsPlanner = true
             case .task:
                 if change.node != .none { nodes.append(change.node) }
                 concernsPlanner = true
@@ -85,8 +93,9 @@ package final class Leading {
             case .cluster: keysAlarm.awaitEndOfTurn()
             }
         }
+        if !sources.isEmpty { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
-        if concernsPlanner { stepPacer(.changed) }
+        if concernsPlanner || sources.contains(where: manager.store.isReleasable) { stepPacer(.changed) }
     }
 
     func stepDispatcher(_ event: Dispatcher.Event) {
@@ -130,10 +139,10 @@ extension Leading {
     private func makePlan() {
         guard manager.store.cluster != nil, !dispatcher.awaitsNode(manager.store) else { return stepPacer(.postponed) }
         let plan = planner.plan(
-            manager.store, observed: dispatcher.observed, news: dispatcher.takeChangedTasks(), at: manager.wallClock)
+            manager.store, observed: dispatcher.observed, ledger: dispatcher.held, news: dispatcher.takeChangedTasks(),
+            at: manager.wallClock)
         stepPacer(.planned(plan))
         guard !plan.isEmpty else { return }
-        let command = ChangeTasks { ($0.changes, $0.updates, $0.pins) = (plan.changes, plan.updates, plan.pins) }
-        proposeCommand(.changeTasks(command)) { $0.stepPacer(.proposalEnded(isApplied: $1 == nil)) }
+        proposeCommand(.changeTasks(plan.command)) { $0.stepPacer(.proposalEnded(isApplied: $1 == nil)) }
     }
 }

@@ -4,6 +4,7 @@ import ClientAPI
 import Custody
 import Identity
 import Model
+import Planning
 import Primitives
 import Raft
 import Sealing
@@ -70,6 +71,14 @@ extension Manager {
                 self?.stepRequests(.memberRemoved(number, $0.failure))
             }
         case .transferLeadership: member.transferLeadership(to: nil)
+        case .preview(let proposal, let sealed, let stream):
+            do throws(Failure) {
+                let preview = try Preview.previewCommand(
+                    proposal, sealed: sealed, in: store, observed: observations.tasks)
+                sendReply(Reply { ($0.index, $0.result) = (store.index, .preview(preview)) }, to: stream)
+            } catch {
+                sendReply(Reply(failure: error), to: stream)
+            }
         case .showToken(let handle, let stream):
             sendShown(Result { () throws(Failure) in try shownToken(handle) }, to: stream)
         case .showUnlockKey(let stream):
@@ -141,11 +150,17 @@ extension Manager {
 
 extension Sealer {
     fileprivate func sealPlanned(_ plan: Gateway.Planned, from generator: inout SecureGenerator) -> RequestBook.Sealed {
-        guard let value = plan.value else { preconditionFailure("a plan without a value is to be sealed") }
+        let generated = plan.recipe?.generateValue(from: &generator)
+        guard let value = plan.value ?? generated?.value else {
+            preconditionFailure("a plan without a value is to be sealed")
+        }
         if let version = outdatedVersion(of: value, plan.secret, among: plan.older, but: plan.current) {
             return .outdated(version: version)
         }
-        return .envelope(sealValue(value, plan.secret, unless: plan.current, from: &generator))
+        return .envelope(
+            sealValue(
+                value, plan.secret, unless: plan.current, among: plan.repeatable,
+                publicKey: generated?.publicKey ?? Bytes(), from: &generator))
     }
 }
 

@@ -1,5 +1,6 @@
 import Bytes
 import Channels
+import ClientAPI
 import Custody
 import Dispatching
 import Identity
@@ -45,7 +46,10 @@ extension Manager {
         status.secrets = UInt64(store.secrets.count)
         status.tasksRunning = UInt64(leading?.dispatcher.observed.values.count { $0.state == .running } ?? 0)
         status.keys = KeyStatus(store)
-        status.warnings = clusterWarnings
+        status.expiring = UInt64(store.expiringSources(at: wallClock).count)
+        status.warnings =
+            clusterWarnings
+            + store.versionWarnings(at: wallClock, observed: observations.tasks, ledger: observations.held)
         return status
     }
 

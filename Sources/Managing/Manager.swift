@@ -30,6 +30,8 @@ package protocol ManagerHost: AnyObject {
 package final class Manager {
     package let keys: ManagerKeys
     package let member: Member
+    /// `nil`: every hook fails.
+    package var hooks: (any Hooks)?
     package weak var host: (any ManagerHost)?
     /// The availability that a founder's first row gets, and the cluster's first settings.
     package var foundingAvailability = Availability.active

@@ -102,6 +102,7 @@ public enum IncarnationKind {}
 public enum HandleKind {}
 public enum DeploymentKind {}
 public enum PageKind {}
+public enum RolloutKind {}
 
 public typealias ClusterID = ID<ClusterKind>
 public typealias NodeID = ID<NodeKind>
@@ -109,6 +110,7 @@ public typealias SecretID = ID<SecretKind>
 public typealias ConfigID = ID<ConfigKind>
 public typealias ServiceID = ID<ServiceKind>
 public typealias TaskID = ID<TaskKind>
+public typealias RolloutID = ID<RolloutKind>
 public typealias SessionID = ID<SessionKind>
 public typealias RequestID = ID<RequestKind>
 /// Binds a value's envelope to its place; 16 random bytes.

@@ -25,6 +25,8 @@ package struct NodeParts {
     /// `nil`: this node stores no automatic backups.
     package var backups: BackupPlan?
     package var logSizes = LogSizes()
+    /// `nil`: every hook fails.
+    package var hooks: (any Hooks)?
 
     package init(
         environment: any Environment, runners: [any Runner], taskFiles: any TaskFiles, logger: Logger,
@@ -116,7 +118,7 @@ final class LocalNode {
         let manager = try Manager(
             environment: parts.environment, logger: parts.logger, holder: holder, stateDirectory: state.path,
             links: links, version: parts.version, sizes: parts.logSizes, backups: parts.backups)
-        manager.host = self
+        (manager.host, manager.hooks) = (self, parts.hooks)
         return manager
     }
 

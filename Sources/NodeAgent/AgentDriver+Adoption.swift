@@ -42,6 +42,7 @@ extension AgentDriver {
                     task: task, found: note.isOver ? .over : event.map(AdoptedTask.Found.program) ?? .unknown,
                     shown: note.shown,
                     isHealthy: note.isHealthy)
+                adopted[place]?.unnotified = note.unnotified.map(\.source)
                 left -= 1
                 if left == 0 { done(adopted.compactMap(\.self)) }
             }

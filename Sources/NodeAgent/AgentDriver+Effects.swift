@@ -36,7 +36,16 @@ extension AgentDriver {
         case .start(let id): startTask(id)
         case .publish(let id, let generation, let files):
             unshown[id] = (generation, files)
-            publishFiles(id, generation)
+            staged[id] = nil
+            // The next agent must know that a notice is owed, whenever this one dies.
+            recordChange(of: id) { [self] in publishFiles(id, generation) }
+        case .verify(let id, let generation, let files, let action):
+            unshown[id] = nil
+            verifyFiles(files, of: id, generation, by: action)
+        case .discard(let id):
+            staged[id] = nil
+            taskFiles.discardStagedFiles(id)
+        case .notify(let id, let generation, let action): performAction(action, in: id, generation)
         case .check(let id, let number, let check): self.runHealthCheck(id, number, check)
         case .stop(let id, let grace): runner(of: id).stopTask(id, grace: .milliseconds(min(grace, Self.longestGrace)))
         case .cleanUp(let id):
@@ -51,7 +60,7 @@ extension AgentDriver {
     /// One day, in milliseconds; a longer grace period is surely a mistake.
     private static let longestGrace: UInt64 = 86_400_000
     /// How many tries, one a second, a generation that lacks space may wait for an older one to be removed.
-    private static let patience = 8
+    static let patience = 8
 
     /// Fills in when each task entered its state, by the wall clock, which the core does not know.
     private func stamp(_ reports: inout [TaskReport]) {
@@ -199,7 +208,7 @@ extension AgentDriver {
 
     /// The runner cleans up first: nothing is wiped while a process of the task may be alive (W2).
     private func cleanUpTask(_ id: TaskID, pause: Duration) {
-        unshown[id] = nil
+        (unshown[id], staged[id]) = (nil, nil)
         runner(of: id).cleanUp(id) { [self] result in
             switch result {
             case .success:
@@ -230,14 +239,16 @@ extension AgentDriver {
     /// - Parameter done: called when the record is on disk or its write has failed; at once if no write is urgent.
     func recordChange(of id: TaskID, done: @escaping () -> Void = {}) {
         guard let held = agent.task(id), let note = noted[id] else { return done() }
+        let (shown, unnotified) = (held.files.shown, held.files.unnotified)
         let isKnown =
-            note.isOver == (held.phase == .cleaning) && note.shown.isEmpty == held.shown.isEmpty
+            note.isOver == (held.phase == .cleaning) && note.shown.isEmpty == shown.isEmpty
+            && unnotified.allSatisfy { note.unnotified[$0] != nil }
             && note.task?.status?.containerID ?? "" == held.status.containerID
             // Only the record keeps the time at which a task began to run.
             && (held.status.state != .running || note.task?.status?.state == .running)
         guard isKnown else { return writeRecord(noteOf: held, done: done) }
         let isCurrent =
-            note.shown == held.shown && note.isHealthy == held.isHealthy
+            note.shown == shown && note.unnotified.count == unnotified.count && note.isHealthy == held.isHealthy
             && note.task?.status?.state == held.status.state
         if !isCurrent { writeLater(noteOf: id) }
         done()
@@ -266,7 +277,8 @@ extension AgentDriver {
         let id = held.task.id
         lateNotes.remove(id)
         guard held.phase != .cleaned, var note = noted[id] else { return done() }
-        note.shown = held.shown
+        note.shown = held.files.shown
+        note.unnotified = held.files.unnotified.map { SourceVersion($0, 0) }
         note.isOver = held.phase == .cleaning
         note.isHealthy = held.isHealthy
         var status = held.status

@@ -69,6 +69,8 @@ package final class AgentDriver {
     var launches: [TaskID: TaskLaunch] = [:]
     /// Each task's newest generation of files that is not published yet; it replaces an older one that waits for space.
     var unshown: [TaskID: (generation: UInt64, files: [PublishedFile])] = [:]
+    /// The generation that each task is verifying, and its folders.
+    var staged: [TaskID: (generation: UInt64, folders: [FileTree: String])] = [:]
     /// Each task's latest record; of the task itself, only the desired state ever changes.
     var noted: [TaskID: TaskNote] = [:]
     /// Tasks whose records are out of date, and the timer that writes them.
@@ -195,7 +197,9 @@ package final class AgentDriver {
         while next < waiting.count, !isShut {
             let event = waiting[next]
             next += 1
-            let effects = working(on: event.task) { agent.step(event, at: environment.time.now) }
+            let effects = working(on: event.task) {
+                agent.step(event, at: environment.time.now, time: environment.time.wallClock)
+            }
             rearmTimer(effects)
             for effect in effects { working(on: effect.task) { carryOut(effect) } }
             switch event {

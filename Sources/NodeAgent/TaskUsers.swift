@@ -33,6 +33,23 @@ package struct TaskUsers: Hashable, Sendable {
         }
     }
 
+    /// The user of a manager's hooks: the named one, or else the ID after `range`, which no service gets by itself.
+    ///
+    /// - Throws: for a user that does not exist, and for user or group 0.
+    package func hookUser(named name: String, in files: any Files) throws(Failure) -> (uid: UInt32, gid: UInt32) {
+        guard !name.isEmpty else { return (range.upperBound + 1, range.upperBound + 1) }
+        let user: UserTable.User
+        do throws(SystemError) { user = try UserTable.resolveUser(name, in: files) } catch {
+            throw Failure(.invalid, "hooks can't run as \(name)", why: "\(error)", try: "another --hook-user")
+        }
+        guard user.uid != 0, user.gid != 0 else {
+            throw Failure(
+                .invalid, "hooks can't run as \(name)", why: "user 0 could read the cluster's keys",
+                try: "another --hook-user")
+        }
+        return (user.uid, user.gid)
+    }
+
     /// The user of the service with this ordinal.
     func user(ordinal: UInt32) -> UserTable.User {
         let id = range.lowerBound + UInt32(Int(ordinal) % range.count)

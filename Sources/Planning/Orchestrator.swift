@@ -115,6 +115,33 @@ extension Orchestrator {
         service.spec?.global == nil ? wantedSlots(service, &places) : wantedNodes(spec, &places)
     }
 
+    /// The positions that planning a service would add and remove, however many plans that takes.
+    func previewPositions(_ service: Service) -> (added: [Position], removed: Set<Position>) {
+        var places: [Position: Occupied] = [:]
+        for task in view.store.tasks(of: service.id) {
+            places[Position(task), default: Occupied(Position(task))].addTask(task)
+        }
+        let held = places.values.filter { !$0.isLeaving }.sorted { $0.position < $1.position }
+        if service.spec?.global != nil, let spec = service.spec?.task {
+            let wanted = suitingNodes(spec, places)
+            return (wanted.filter { places[$0]?.active.isEmpty != false }, Set(places.keys).subtracting(wanted))
+        }
+        let count = Int(clamping: service.spec?.replicated?.replicas ?? 0)
+        guard held.count <= count else { return ([], Set(surplusSlots(held, held.count - count).map(\.position))) }
+        let free = (1...).lazy.map { Position(slot: $0) }.filter { [places] in
+            places[$0].map { $0.isLeaving && $0.isVacant } ?? true
+        }
+        return (Array(free.prefix(count - held.count)), [])
+    }
+
+    private func suitingNodes(_ spec: TaskSpec, _ places: [Position: Occupied]) -> [Position] {
+        let constraints = spec.constraints
+        return view.store.allNodes.compactMap { node in
+            let position = Position(node: node.id)
+            return GlobalNodes.includes(node, spec, constraints, task: places[position]?.active.first) ? position : nil
+        }
+    }
+
     private mutating func wantedSlots(_ service: Service, _ places: inout [Position: Occupied]) -> [Position]? {
         let count = Int(clamping: service.spec?.replicated?.replicas ?? 0)
         var held = places.values.filter { !$0.isLeaving }.sorted { $0.position < $1.position }
@@ -172,13 +199,7 @@ extension Orchestrator {
     }
 
     private mutating func wantedNodes(_ spec: TaskSpec, _ places: inout [Position: Occupied]) -> [Position]? {
-        let constraints = spec.constraints
-        var wanted: [Position] = []
-        for node in view.store.allNodes {
-            let position = Position(node: node.id)
-            let task = places[position]?.active.first
-            if GlobalNodes.includes(node, spec, constraints, task: task) { wanted.append(position) }
-        }
+        let wanted = suitingNodes(spec, places)
         let isWanted = Set(wanted)
         for place in places.values.sorted(by: { $0.position < $1.position })
         where !isWanted.contains(place.position) && !(place.isVacant && place.isLeaving) {
@@ -259,7 +280,7 @@ extension Orchestrator {
         let decision = supervisor.decideUpdate(places)
         precondition(!supervisor.isPaused || decision.replace.isEmpty, "P2: a paused update replaces tasks")
         if decision.awaitsTasks { awaitsTasks = true }
-        if let wake = decision.wakeAt { plan.wake(at: wake) }
+        if let wake = decision.batches.wakeAt { plan.wake(at: wake) }
         if let progress = decision.progress { plan.updates.append(progress) }
         if supervisor.startsFirst, !supervisor.isPaused, decision.progress == nil {
             retryNewTasks(places, service, supervisor)

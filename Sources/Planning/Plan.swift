@@ -9,6 +9,11 @@ package struct Plan: Equatable, Sendable {
     package var updates: [UpdateProgress] = []
     /// For the same entry: the image digests that nodes reported.
     package var pins: [ImagePin] = []
+    /// For the same entry: the progress of rollouts, and its encoded size.
+    package private(set) var rollouts: [RolloutProgress] = []
+    private(set) var rolloutBytes = 0
+    /// For the same entry: the secrets and configs whose old versions may go.
+    package var releases: [Release] = []
     /// When the next deadline is due.
     package var wakeAt: Timestamp?
     /// Whether the batch is full or some services were not examined: plan again once it is applied, even if it is
@@ -19,15 +24,22 @@ package struct Plan: Equatable, Sendable {
     package var lookedTasks = 0
 
     /// Whether there is nothing to change.
-    package var isEmpty: Bool { changes.isEmpty && updates.isEmpty && pins.isEmpty }
+    package var isEmpty: Bool {
+        changes.isEmpty && updates.isEmpty && pins.isEmpty && rollouts.isEmpty && releases.isEmpty
+    }
+    /// The command that carries the plan out.
+    package var command: ChangeTasks {
+        ChangeTasks {
+            ($0.changes, $0.updates, $0.pins, $0.rollouts, $0.releases) = (changes, updates, pins, rollouts, releases)
+        }
+    }
 
     private var places: [TaskID: Int] = [:]
 
     package init() {}
 
     package static func == (left: Plan, right: Plan) -> Bool {
-        left.changes == right.changes && left.updates == right.updates && left.pins == right.pins
-            && left.wakeAt == right.wakeAt && left.isPartial == right.isPartial
+        left.command == right.command && left.wakeAt == right.wakeAt && left.isPartial == right.isPartial
     }
 
     /// Edits a task's change; a plan has at most one per task.
@@ -38,6 +50,11 @@ package struct Plan: Equatable, Sendable {
         }
         guard let place = places[task] else { return }
         edit(&changes[place])
+    }
+
+    mutating func addProgress(_ progress: RolloutProgress) {
+        rollouts.append(progress)
+        rolloutBytes += progress.encodedSize
     }
 
     mutating func wake(at time: Timestamp) {

@@ -8,6 +8,8 @@ struct PlanView {
     let time: Timestamp
     /// When this leader first planned: earlier events may not have been reported to it yet.
     let begun: Timestamp
+    /// How far each task has come with its versions.
+    var ledger: [TaskID: [HeldVersion]] = [:]
 
     /// The status of a task: the later of its stored and its observed status.
     func status(_ task: StoredTask) -> TaskStatus {

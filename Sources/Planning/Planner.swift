@@ -29,6 +29,8 @@ package struct Planner: Sendable {
     /// The service that the last plan had no time for: the next plan starts there, so that each service gets its turn.
     private var resumeAt = ServiceID.none
 
+    /// The rollout that the last plan had no time for.
+    var nextRollout = RolloutID.none
     private let caution: Caution
 
     package init(generator: any RandomNumberGenerator & Sendable, caution: Caution = Caution()) {
@@ -43,19 +45,22 @@ package struct Planner: Sendable {
     ///   - news: the tasks whose observation changed since the last call; `nil`: any may have.
     ///   - time: the wall clock, the one that entries are stamped with.
     package mutating func plan(
-        _ store: ReplicatedStore, observed: [TaskID: TaskStatus], news: Set<TaskID>? = nil, at time: Timestamp
+        _ store: ReplicatedStore, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]] = [:],
+        news: Set<TaskID>? = nil, at time: Timestamp
     ) -> Plan {
         noticeStoreChanges(store)
         noticeObservations(news, observed, store)
         for (service, wake) in wakes where wake <= time { due.insert(service) }
         let begun = self.begun ?? time
         self.begun = begun
-        let view = PlanView(store: store, observed: observed, time: time, begun: begun)
+        let view = PlanView(store: store, observed: observed, time: time, begun: begun, ledger: ledger)
         var orchestrator = Orchestrator(view, crowdedOut: crowdedOut, generator: generator)
         planDueServices(&orchestrator)
         generator = orchestrator.generator
         var plan = orchestrator.plan
         scheduleWaitingTasks(orchestrator, view, &plan)
+        planRollouts(view, created: orchestrator.created, &plan)
+        planReleases(view, &plan)
         for wake in wakes.values { plan.wake(at: wake) }
         precondition(
             !plan.isEmpty || plan.isPartial || due.isEmpty, "P3: the planner rests while \(due.count) services are due")
@@ -110,6 +115,11 @@ extension Planner {
                 if let node { crowdedOut.formUnion(ConstraintEnforcer.crowdedOutTasks(on: node, tasks)) }
                 for task in tasks where isConcerned(task, by: node, store) { due.insert(task.serviceID) }
                 isGlobalDue = true
+            case .rollout(let id):
+                // Tasks that are restarted for a version are replaced by their service's update.
+                for step in store.rollouts[id]?.steps ?? [] {
+                    due.formUnion(store.restartingServices(for: step.source))
+                }
             case .cluster, .secret, .config: break
             }
         }

@@ -40,7 +40,7 @@ enum RestartSupervisor {
 
     /// Whether the task ran long enough to reset the failure count. A policy that limits attempts and sets no window
     /// never resets it: otherwise a task that always fails late would restart for ever.
-    private static func wasHealthy(_ task: StoredTask, _ policy: RestartPolicy) -> Bool {
+    static func wasHealthy(_ task: StoredTask, _ policy: RestartPolicy) -> Bool {
         guard policy.maxAttempts == 0 || policy.windowMilliseconds > 0 else { return false }
         guard let status = task.status, status.started != .zero else { return false }
         return status.started.adding(milliseconds: policy.effectiveWindowMilliseconds) <= status.since

@@ -18,25 +18,13 @@ struct UpdateSupervisor {
         var progress: UpdateProgress?
         /// Positions whose task is to be replaced.
         var replace: [Position] = []
-        /// The next deadline that will change the decision.
-        var wakeAt: Timestamp?
+        var batches: Batches
         /// Whether the progress of tasks can change the decision too.
         var awaitsTasks = false
-
-        mutating func wake(at time: Timestamp) { wakeAt = min(wakeAt ?? time, time) }
     }
 
-    /// Where a position stands in the update.
-    enum Stage: Equatable {
-        /// The position's task is up to date, but was not created by this update.
-        case untouched
-        /// The position still has its old task.
-        case dirty
-        /// The old task is stopping, or the new one is starting.
-        case underWay
-        /// The first new task has been running, or ended, since this time; or the position has been stuck since then.
-        case settled(Timestamp, runs: Bool)
-    }
+    /// A position is under way while its old task stops or its new one starts, and settles when that runs or ends.
+    private typealias Stage = Batches.Stage
 
     /// The reason why a position is blocked, and until when an update waits for it.
     private struct Obstacle {
@@ -68,8 +56,10 @@ struct UpdateSupervisor {
     private var isRunning: Bool { state == .updating || state == .rollbackStarted }
     private var monitor: UInt64 { config.effectiveMonitorMilliseconds }
 
-    /// Whether a task is up to date: it matches the service's spec and image.
-    func isCurrent(_ task: StoredTask) -> Bool { isOfSpec(task) && !hasAnotherImage(task) }
+    /// Whether a task is up to date: it matches the service's spec and image, and keeps no outdated version.
+    func isCurrent(_ task: StoredTask) -> Bool {
+        isOfSpec(task) && !hasAnotherImage(task) && !view.store.isOutdated(task)
+    }
 
     /// Whether a task matches the spec. A changed placement matters only if the task's node no longer suits it.
     private func isOfSpec(_ task: StoredTask) -> Bool {
@@ -87,9 +77,11 @@ struct UpdateSupervisor {
         return digest != service.imageDigest
     }
 
-    /// The tasks of a position that were made from this spec, oldest first.
+    /// The tasks of a position that were made from this spec since its versions last changed, oldest first.
     func attempts(_ place: Occupied) -> [StoredTask] {
-        place.tasks.filter { $0.serviceRevision == revision && !hasAnotherImage($0) }
+        place.tasks[(place.tasks.lastIndex(where: view.store.isOutdated).map { $0 + 1 } ?? 0)...].filter {
+            $0.serviceRevision == revision && !hasAnotherImage($0)
+        }
     }
 
     /// The task that shows since when the running update has replaced a position.
@@ -98,30 +90,28 @@ struct UpdateSupervisor {
     }
 
     func decideUpdate(_ places: [Occupied]) -> Decision {
-        var decision = Decision()
+        var decision = Decision(batches: Batches(config, at: view.time))
         guard !isPaused else { return decision }
         let stages = places.map { stage($0, &decision) }
         let dirty = places.indices.filter { stages[$0] == .dirty }
         decision.awaitsTasks = isRunning || !dirty.isEmpty
-        if isRunning, let verdict = failureProgress(places, stages) {
+        if isRunning, let verdict = failureProgress(places, stages, decision.batches) {
             decision.progress = verdict
             return decision
         }
         guard !dirty.isEmpty else {
-            if isRunning, isOver(stages, &decision) {
+            if isRunning, decision.batches.isMonitored(stages) {
                 decision.progress = progress(
                     isRollback ? .rollbackCompleted : .completed, isRollback ? "rollback completed" : "update completed"
                 )
             }
             return decision
         }
-        // Replacing tasks only for their image is not an update: there is no spec to roll back to.
+        // Replacing tasks only for their image or their secrets is not an update: there is no spec to roll back to.
         if state == .unspecified, dirty.contains(where: { !places[$0].active.allSatisfy(isOfSpec) }) {
             decision.progress = progress(.updating, "update in progress")
         }
-        let limit = config.effectiveParallelism
-        let busy = stages.count { isBusy($0, &decision) }
-        let room = limit == 0 ? dirty.count : max(0, Int(clamping: limit) - busy)
+        let room = decision.batches.countRoom(stages)
         // Positions without a running task go first: no capacity is lost.
         let first = dirty.filter { !places[$0].active.contains(where: view.runs) }
         let rest = dirty.filter { places[$0].active.contains(where: view.runs) }
@@ -135,7 +125,7 @@ struct UpdateSupervisor {
         let stage = stage(place)
         guard stage == .underWay, let obstacle = obstacle(place) else { return stage }
         // Past the deadline the other positions stop waiting for this one, whether or not its failure ends the update.
-        return isBefore(obstacle.end, &decision) ? .underWay : .settled(obstacle.end, runs: false)
+        return decision.batches.isBefore(obstacle.end) ? .underWay : .settled(obstacle.end, runs: false)
     }
 
     private func stage(_ place: Occupied) -> Stage {
@@ -179,45 +169,12 @@ struct UpdateSupervisor {
             reason: "task \(task.id), which does not stop")
     }
 
-    // MARK: - Time
-
-    /// Whether a position counts against the update's parallelism.
-    private func isBusy(_ stage: Stage, _ decision: inout Decision) -> Bool {
-        switch stage {
-        case .untouched, .dirty: return false
-        case .underWay: return true
-        case .settled(let since, _): return isBefore(since.adding(milliseconds: config.delayMilliseconds), &decision)
-        }
-    }
-
-    /// Whether every new task was watched long enough.
-    private func isOver(_ stages: [Stage], _ decision: inout Decision) -> Bool {
-        var isOver = true
-        for stage in stages {
-            switch stage {
-            case .untouched, .dirty, .settled(_, runs: false): break
-            case .underWay: isOver = false
-            case .settled(let since, runs: true):
-                if isBefore(since.adding(milliseconds: monitor), &decision) { isOver = false }
-            }
-        }
-        return isOver
-    }
-
-    private func isBefore(_ end: Timestamp, _ decision: inout Decision) -> Bool {
-        guard view.time < end else { return false }
-        decision.wake(at: end)
-        return true
-    }
-
     // MARK: - Failures
 
     /// The update's next state, if the share of failed positions among those that it affects exceeds the allowed ratio.
-    private func failureProgress(_ places: [Occupied], _ stages: [Stage]) -> UpdateProgress? {
-        guard config.failureAction != .continue else { return nil }
+    private func failureProgress(_ places: [Occupied], _ stages: [Stage], _ batches: Batches) -> UpdateProgress? {
         let failures = places.compactMap(failureReason)
-        let all = Double(max(1, stages.count { $0 != .untouched }))
-        guard let last = failures.last, Double(failures.count) / all > config.maxFailureRatio else { return nil }
+        guard let last = failures.last, batches.isTooMany(failures: failures.count, stages) else { return nil }
         if isRollback { return progress(.rollbackPaused, "rollback paused due to \(last)") }
         guard config.failureAction == .rollback else { return progress(.paused, "update paused due to \(last)") }
         guard service.canRollBack else {

@@ -25,11 +25,13 @@ package enum BLAKE2b {
 
     /// The keyed hash of `input` in 32 bytes, for results that need not stay secret.
     package static func digest(_ input: Bytes, key: borrowing SecretBytes, personal: StaticString = "") -> Digest {
-        unsafe key.borrow { key in
-            unsafe input.withUnsafeBytes { input in
-                unsafe Digest { unsafe hash(input, into: $0, key: key, personal: personal) }
-            }
-        }
+        unsafe input.withUnsafeBytes { unsafe digest($0, key: key, personal: personal) }
+    }
+
+    package static func digest(_ input: UnsafeRawBufferPointer, key: borrowing SecretBytes, personal: StaticString)
+        -> Digest
+    {
+        unsafe key.borrow { key in unsafe Digest { unsafe hash(input, into: $0, key: key, personal: personal) } }
     }
 
     /// A key of `count` bytes (16…64) derived from `key` (at most 64) for `input`.

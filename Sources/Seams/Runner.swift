@@ -100,6 +100,10 @@ package protocol Runner: AnyObject {
     func refreshFiles(of task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void)
     /// Asks the task to end, and kills it when `grace` is over. The end comes as an event.
     func stopTask(_ task: TaskID, grace: Duration)
+    /// Sends a signal to the task's program; `false`: it does not run.
+    func signalTask(_ task: TaskID, _ number: Int32) -> Bool
+    /// The path at which a task sees the folder of `tree`.
+    func folder(of tree: FileTree, in launch: TaskLaunch) -> String
     /// Kills the task with all its processes.
     func killTask(_ task: TaskID)
     func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution
@@ -113,6 +117,8 @@ package protocol Runner: AnyObject {
 }
 
 extension Runner {
+    package func folder(of tree: FileTree, in launch: TaskLaunch) -> String { tree.folder }
+
     package func refreshFiles(of task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         done(.success(()))
     }

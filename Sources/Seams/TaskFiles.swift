@@ -65,6 +65,12 @@ package protocol TaskFiles: AnyObject {
     ///
     /// - Throws: `ENOSPC` when there is no room beside older generations: try again a few seconds later.
     func publishFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError)
+    /// Writes `files` beside those that the task sees, until `discardStagedFiles` or the next `publishFiles`.
+    ///
+    /// - Returns: the name of their folder within the folder of each tree.
+    /// - Throws: as `publishFiles`.
+    func stageFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) -> [FileTree: String]
+    func discardStagedFiles(_ task: TaskID)
     /// The protection of the memory that holds the task's files; unspecified: the task has none.
     func protection(of task: TaskID) -> Protection
     /// Overwrites and unmounts the task's files, if any; none of its processes may be alive.

@@ -9,6 +9,7 @@ package enum ObjectKind: UInt8, Sendable {
     case config = 4
     case service = 5
     case task = 6
+    case rollout = 7
 }
 
 /// One change made by an entry. To act on it, look up the object's current state.
@@ -20,6 +21,7 @@ package struct Change: Equatable, Sendable {
         case config(ConfigID)
         case service(ServiceID)
         case task(TaskID)
+        case rollout(RolloutID)
 
         package var kind: ObjectKind {
             switch self {
@@ -29,6 +31,7 @@ package struct Change: Equatable, Sendable {
             case .config: .config
             case .service: .service
             case .task: .task
+            case .rollout: .rollout
             }
         }
     }
@@ -48,7 +51,7 @@ package struct Change: Equatable, Sendable {
     package var service = ServiceID.none
     // For event watchers: the object's details at the time, since it may be gone by now.
     package var name = ""
-    /// The state of a node or task.
+    /// The state of a node, task or rollout.
     package var state = ""
     /// A node's new claims about itself; at most `StoreLimits.claimsBytes`.
     package var claims = ""

@@ -47,6 +47,14 @@ struct Indexes: Sendable {
     /// The number of versions whose envelopes each payload key wraps.
     var payloadEpochs: [UInt32: Int] = [:]
     var footprint = Footprint()
+    var activeRollouts = Shelf<RolloutID, Present>()
+    /// By the entry that ended them.
+    var endedRollouts = Shelf<Joint<Index, RolloutID>, Present>()
+    /// Sources with an overlap to end or a credential to retire.
+    var releasable = Shelf<Source, Present>()
+    var secretsWithDueHooks = Shelf<SecretID, Present>()
+    /// By `warnsFrom` of the completed version.
+    var expiring = Shelf<Joint<Timestamp, Source>, Present>()
 
     mutating func replace(_ old: Node?, _ new: Node?) {
         if let old { nodesByName[Joint(old.name.folded, old.id)] = nil }
@@ -71,6 +79,9 @@ struct Indexes: Sendable {
         footprint.replace(spec: old?.spec, new?.spec)
         if let old { secretNames[old.name.folded] = nil }
         if let new { secretNames[new.name.folded] = new.id }
+        replaceVersioned(old, new)
+        if let old, old.hasDueHook { secretsWithDueHooks[old.id] = nil }
+        if let new, new.hasDueHook { secretsWithDueHooks[new.id] = Present() }
         for version in new?.versions ?? [] { payloadEpochs.addCount(1, of: ValueEnvelope.epoch(of: version.sealed)) }
         for version in old?.versions ?? [] { payloadEpochs.addCount(-1, of: ValueEnvelope.epoch(of: version.sealed)) }
     }
@@ -79,6 +90,26 @@ struct Indexes: Sendable {
         footprint.replace(spec: old?.spec, new?.spec)
         if let old { configNames[old.name.folded] = nil }
         if let new { configNames[new.name.folded] = new.id }
+        replaceVersioned(old, new)
+    }
+
+    private mutating func replaceVersioned<Object: Versioned>(_ old: Object?, _ new: Object?) {
+        for (object, mark) in [(old, nil), (new, Present())] {
+            guard let object else { continue }
+            if object.releaseTime != nil { releasable[object.source] = mark }
+            if let time = object[version: object.completed]?.warnsFrom { expiring[Joint(time, object.source)] = mark }
+        }
+    }
+
+    mutating func replace(_ old: Rollout?, _ new: Rollout?) {
+        for (rollout, mark) in [(old, nil), (new, Present())] {
+            guard let rollout else { continue }
+            if rollout.state.hasEnded {
+                endedRollouts[Joint(rollout.meta?.revision ?? .zero, rollout.id)] = mark
+            } else {
+                activeRollouts[rollout.id] = mark
+            }
+        }
     }
 
     mutating func replace(_ old: Service?, _ new: Service?) {

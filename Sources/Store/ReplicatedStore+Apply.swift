@@ -133,6 +133,19 @@ extension ReplicatedStore {
 
     // MARK: Commands
 
+    /// The store as it would be after a command, with the command's changes; this store stays as it is.
+    ///
+    /// - Throws: the refusal that the command would get.
+    package func previewing(_ proposal: Proposal, sealed: Bytes) throws(Failure) -> (ReplicatedStore, [Change]) {
+        guard let command = proposal.command else { return (self, []) }
+        var trial = self
+        let at = Circumstances(
+            index: index.next, time: proposal.time, actor: proposal.actor, sealed: sealed,
+            footprintBytes: Int(StoreLimits.footprintBytes))
+        _ = try trial.executeCommand(command, at)
+        return (trial, trial.changes)
+    }
+
     private mutating func executeCommand(_ command: Command, _ at: Circumstances) throws(Failure) -> Outcome {
         if case .bootstrap(let command) = command { return try bootstrap(command, at) }
         guard cluster != nil else { throw Failure(.unavailable, "This node is not part of a swarm") }
@@ -143,6 +156,9 @@ extension ReplicatedStore {
         case .removeSecret(let command): return try remove(command, at)
         case .createConfig(let command): return try create(command, at)
         case .removeConfig(let command): return try remove(command, at)
+        case .updateConfig(let command): return try updateConfig(command, at)
+        case .steerRollout(let command): return try steerRollout(command, at)
+        case .hookResult(let command): return recordHookResult(command, at)
         case .createService(let command): return try createService(command, at)
         case .updateService(let command): return try updateService(command, at)
         case .removeService(let command): return try removeService(command, at)

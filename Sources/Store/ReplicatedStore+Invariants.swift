@@ -6,14 +6,12 @@ extension ReplicatedStore {
         var names: Set<String> = []
         for (id, secret) in secrets {
             guard secret.id == id, names.insert(secret.name.folded).inserted else { return "S2: secret \(id)" }
-            let numbers = secret.versions.map(\.number)
-            guard let first = numbers.first, first > 0, zip(numbers, numbers.dropFirst()).allSatisfy({ $0 < $1 }) else {
-                return "S6: the versions of secret \(id) do not ascend"
-            }
+            if let fault = brokenVersions(of: secret) { return fault }
         }
         names = []
         for (id, config) in configs {
             guard config.id == id, names.insert(config.name.folded).inserted else { return "S2: config \(id)" }
+            if let fault = brokenVersions(of: config) { return fault }
         }
         names = []
         for (id, service) in services {
@@ -37,6 +35,14 @@ extension ReplicatedStore {
                 return "S3: task \(id) names config \(config), which is gone"
             }
         }
+        for id in activeRollouts {
+            for step in rollouts[id]?.steps ?? [] {
+                guard let object = versioned(step.source), object.standing?.rolloutID == id,
+                    object.completed == step.from,
+                    object[version: step.to] != nil
+                else { return "S12: rollout \(id) of \(step.name)" }
+            }
+        }
         var members: Set<MemberID> = []
         for (id, node) in nodes {
             guard node.id == id else { return "S4: node \(id)" }
@@ -46,6 +52,17 @@ extension ReplicatedStore {
             }
         }
         guard (cluster != nil) || (nodes.isEmpty && secrets.isEmpty && services.isEmpty) else { return "S8" }
+        return nil
+    }
+
+    private func brokenVersions(of object: some Versioned) -> String? {
+        let numbers = object.versions.map(\.number)
+        guard let first = numbers.first, first > 0, zip(numbers, numbers.dropFirst()).allSatisfy({ $0 < $1 }) else {
+            return "S6: the versions of \(object.source.kind) \(object.name) do not ascend"
+        }
+        guard let completed = object[version: object.completed], completed.credential != .retiring else {
+            return "S12: the completed version of \(object.source.kind) \(object.name) is gone or is being retired"
+        }
         return nil
     }
 

@@ -92,10 +92,7 @@ extension ReplicatedStore {
                 guard let sealed = ValueEnvelope.applying(rewrap, to: version.sealed) else { continue }
                 var secret = old
                 secret.versions[place].sealed = sealed
-                weight += Self.weight(secret) - Self.weight(old)
-                indexes.replace(old, secret)
-                secrets[secret.id] = secret
-                return
+                return shelve(secret)
             }
         }
         for (place, token) in (cluster?.tokens ?? []).enumerated() where token.secretID == rewrap.secretID {

@@ -130,6 +130,7 @@ extension ReplicatedStore {
         }
         if node.role == .manager { noteManagersChanged(hasOneLeft: true, at) }
         removeObject(.node(node.id), at)
+        forgetExposuresIfMany(of: node.id)
         return Self.successOutcome(node.id, at)
     }
 

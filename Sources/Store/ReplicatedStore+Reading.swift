@@ -72,18 +72,25 @@ extension ReplicatedStore {
         indexes.tasksByService.secondKeys(of: service, from: TaskID.none).compactMap { tasks[$0] }
     }
 
-    /// The tasks that name the secret, have not ended and are assigned, by ID.
-    package func tasks(using secret: SecretID) -> [StoredTask] {
-        assigned(indexes.tasksBySecret.secondKeys(of: secret, from: TaskID.none))
+    /// The tasks that name the secret or config, have not ended and are assigned, by ID.
+    package func tasks(using source: Source) -> [StoredTask] {
+        taskIDs(using: source).compactMap { tasks[$0] }.filter { $0.nodeID != .none }
     }
 
-    /// The tasks that name the config, have not ended and are assigned, by ID.
-    package func tasks(using config: ConfigID) -> [StoredTask] {
-        assigned(indexes.tasksByConfig.secondKeys(of: config, from: TaskID.none))
+    /// The live tasks that name the secret or config, with or without a node.
+    func taskIDs(using source: Source) -> [TaskID] {
+        switch source {
+        case .secret(let id): indexes.tasksBySecret.secondKeys(of: id, from: TaskID.none)
+        case .config(let id): indexes.tasksByConfig.secondKeys(of: id, from: TaskID.none)
+        }
     }
 
-    private func assigned(_ ids: [TaskID]) -> [StoredTask] {
-        ids.compactMap { tasks[$0] }.filter { $0.nodeID != .none }
+    /// The services that name it in their spec, or in the spec that a running update may roll back to.
+    package func serviceIDs(using source: Source) -> [ServiceID] {
+        switch source {
+        case .secret(let id): indexes.servicesBySecret.secondKeys(of: id, from: ServiceID.none)
+        case .config(let id): indexes.servicesByConfig.secondKeys(of: id, from: ServiceID.none)
+        }
     }
 }
 
@@ -108,6 +115,23 @@ extension ReplicatedStore {
         if let id = ConfigID(reference), let found = configs[id] { return found }
         if let id = indexes.configNames[reference.folded], let found = configs[id] { return found }
         return try findByPrefix("config", reference, configs)
+    }
+
+    /// Finds a rollout by its ID; else the latest one of the secret or config with this name; else by ID prefix.
+    package func findRollout(_ reference: String) throws(Failure) -> Rollout {
+        if let id = RolloutID(reference), let found = rollouts[id] { return found }
+        let named: [any Versioned] = ([secret(named: reference), config(named: reference)] as [(any Versioned)?])
+            .compactMap(\.self)
+        guard !named.isEmpty else { return try findByPrefix("rollout", reference, rollouts) }
+        let found = named.compactMap { object in object.standing.flatMap { rollouts[$0.rolloutID] } }
+        guard Set(found.filter { !$0.state.hasEnded }.map(\.id)).count < 2 else {
+            throw Failure(ambiguous: "rollout", reference, ids: found.map(\.id.description))
+        }
+        guard let rollout = found.first(where: { !$0.state.hasEnded }) ?? found.first else {
+            throw Failure(
+                .notFound, "\(named[0].source.kind) \(reference) has no rollout", try: "conclave secret rollout ls")
+        }
+        return rollout
     }
 
     package func findService(_ reference: String) throws(Failure) -> Service {

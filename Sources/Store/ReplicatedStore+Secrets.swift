@@ -14,54 +14,54 @@ extension ReplicatedStore {
         guard command.id != .none, secrets[command.id] == nil else { throw Self.idTaken(command.id) }
         try checkRoom(at.sealed.count)
         try checkFootprint(of: spec, replacing: nil, at)
+        try Self.checkChange(command.change)
         var secret = Secret()
         secret.id = command.id
         secret.spec = spec
-        secret.versions = [Self.makeVersion(1, at)]
+        secret.versions = [Self.makeVersion(1, .envelope(at.sealed), command.change, at)]
         put(secret, at, spec: true)
         var outcome = Self.successOutcome(secret.id, at)
         outcome.version = 1
+        // The first credential is made like every later one.
+        if !spec.hook.isEmpty {
+            outcome.rolloutID = beginRollout(to: [SourceVersion(secret.source, 1)], RolloutSpec(), at)
+        }
         return outcome
     }
 
     mutating func updateSecret(_ command: UpdateSecret, _ at: Circumstances) throws(Failure) -> Outcome {
+        let update = try changeSecret(command, at)
+        return rollOut(update, command.change, Self.successOutcome(command.id, at), at)
+    }
+
+    /// Stores a secret's new spec and version; no task gets that version yet.
+    mutating func changeSecret(_ command: UpdateSecret, _ at: Circumstances) throws(Failure) -> VersionUpdate {
         guard var secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
-        let revision = secret.meta?.specRevision ?? .zero
-        try Self.checkRevision(command.expected, revision, "secret", secret.name)
+        let before = secret
+        try Self.checkRevision(command.expected, secret.meta?.specRevision ?? .zero, "secret", secret.name)
         if let spec = command.spec {
             guard spec.name == secret.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
             try Self.checkSecretSpec(spec)
             try checkFootprint(of: spec, replacing: secret.spec, at)
-            secret.spec = spec
+            secret.replaceSpec(by: spec)
         }
         if !at.sealed.isEmpty {
             try Self.checkEnvelope(envelope: at.sealed)
-            try checkRoom(at.sealed.count)
-            let (number, isOver) = (secret.current?.number ?? 0).addingReportingOverflow(1)
-            guard !isOver else {
-                throw Failure(.conflict, "secret \(secret.name) has used up its version numbers", try: "a new secret")
-            }
-            secret.versions.append(Self.makeVersion(number, at))
-        } else if command.spec == nil {
+        } else if command.spec == nil, command.change == nil {
             throw Failure(.invalid, "the request changes nothing in secret \(secret.name)")
         }
-        pruneVersions(&secret)
-        guard at.footprintBytes == nil || secret.versions.count <= StoreLimits.versionsPinnedMost else {
-            throw Failure(
-                .conflict, "secret \(secret.name) can't have more than \(StoreLimits.versionsPinnedMost) versions",
-                why: "services are pinned to its old versions", try: "let some of those services use the newest version"
-            )
-        }
-        put(secret, at, spec: true)
-        var outcome = Self.successOutcome(secret.id, at)
-        outcome.version = secret.current?.number ?? 0
-        return outcome
+        let update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
+        if command.spec != nil || secret != before { put(secret, at, spec: true) }
+        if secret.hook != before.hook { noticeHookChange(of: secret.id, at) }
+        return update
     }
 
     mutating func remove(_ command: RemoveSecret, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
-        try checkUnused("secret", secret.name, by: users(of: secret.id), tasks(using: secret.id), at)
+        try checkUnused(secret, at)
+        leaveRollout(secret, at)
         removeObject(.secret(secret.id), at)
+        for exposure in exposures(of: secret.id) { exposures[Joint(secret.id, exposure.nodeID)] = nil }
         cluster?.keyState?.purge = at.index
         markPreviousUnusable(at) { $0.task.secretIDs.contains(secret.id) }
         return Self.successOutcome(secret.id, at)
@@ -69,9 +69,8 @@ extension ReplicatedStore {
 
     mutating func create(_ command: CreateConfig, _ at: Circumstances) throws(Failure) -> Outcome {
         let spec = command.spec ?? ConfigSpec()
-        try Names.checkName(spec.name)
-        try Names.checkLabels(labels: spec.labels)
-        try Self.checkTemplating(templating: spec.templating)
+        try Self.checkConfigSpec(spec)
+        try Self.checkChange(command.change)
         try Self.checkConfigData(data: command.data)
         guard indexes.configNames[spec.name.folded] == nil else {
             throw Failure(.conflict, "config \(spec.name) already exists")
@@ -82,53 +81,40 @@ extension ReplicatedStore {
         var config = Config()
         config.id = command.id
         config.spec = spec
-        config.data = command.data.copied()
-        put(config, at)
+        config.versions = [Self.makeVersion(1, .data(command.data), command.change, at)]
+        put(config, at, spec: true)
         return Self.successOutcome(config.id, at)
+    }
+
+    mutating func updateConfig(_ command: UpdateConfigData, _ at: Circumstances) throws(Failure) -> Outcome {
+        let update = try changeConfig(command, at)
+        return rollOut(update, command.change, Self.successOutcome(command.id, at), at)
+    }
+
+    /// Stores a config's new spec and version; no task gets that version yet.
+    mutating func changeConfig(_ command: UpdateConfigData, _ at: Circumstances) throws(Failure) -> VersionUpdate {
+        guard var config = configs[command.id] else { throw Self.notFound("config", command.id) }
+        let before = config
+        try Self.checkRevision(command.expected, config.meta?.specRevision ?? .zero, "config", config.name)
+        if let spec = command.spec {
+            guard spec.name == config.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
+            try Self.checkConfigSpec(spec)
+            try checkFootprint(of: spec, replacing: config.spec, at)
+            config.spec = spec
+        }
+        if !command.data.isEmpty { try Self.checkConfigData(data: command.data) }
+        let update = try updateVersions(&config, command.data.isEmpty ? nil : .data(command.data), command.change, at)
+        if config != before { put(config, at, spec: true) }
+        return update
     }
 
     mutating func remove(_ command: RemoveConfig, _ at: Circumstances) throws(Failure) -> Outcome {
         guard let config = configs[command.id] else { throw Self.notFound("config", command.id) }
-        try checkUnused("config", config.name, by: users(of: config.id), tasks(using: config.id), at)
+        try checkUnused(config, at)
+        leaveRollout(config, at)
         removeObject(.config(config.id), at)
         markPreviousUnusable(at) { $0.task.configIDs.contains(config.id) }
         return Self.successOutcome(config.id, at)
-    }
-}
-
-// MARK: - Versions
-
-extension ReplicatedStore {
-    private static func makeVersion(_ number: UInt64, _ at: Circumstances) -> SecretVersion {
-        SecretVersion {
-            $0.number = number
-            $0.created = at.time
-            $0.sealed = Bytes(at.sealed.array).copied()
-            $0.actor = at.actor
-        }
-    }
-
-    /// Keeps the newest `keep` versions, and every version that a service or a live task pins.
-    private func pruneVersions(_ secret: inout Secret) {
-        let keep = secret.spec.map { $0.keep == 0 ? StoreLimits.versionsKept : Int($0.keep) } ?? 0
-        guard secret.versions.count > keep else { return }
-        let id = secret.id
-        var pinned: [UInt64] = []
-        func collect(_ spec: TaskSpec?) {
-            for reference in spec?.secrets ?? [] where reference.secretID == id && reference.version != 0 {
-                pinned.append(reference.version)
-            }
-        }
-        for service in indexes.servicesBySecret.secondKeys(of: id, from: ServiceID.none) {
-            collect(services[service]?.spec?.task)
-            if services[service]?.updateStatus?.state == .updating {
-                collect(services[service]?.previousSpec?.task)
-            }
-        }
-        for task in indexes.tasksBySecret.secondKeys(of: id, from: TaskID.none) { collect(tasks[task]?.spec) }
-        let surplus = secret.versions.count - max(1, keep)
-        secret.versions = secret.versions.enumerated()
-            .filter { $0.offset >= surplus || pinned.contains($0.element.number) }.map(\.element)
     }
 }
 
@@ -145,6 +131,21 @@ extension ReplicatedStore {
         }
         guard spec.keep <= StoreLimits.versionsKeptMost else {
             throw Failure(.invalid, "at most \(StoreLimits.versionsKeptMost) versions of a secret can be kept")
+        }
+        guard spec.hook.isEmpty || Names.isVolume(spec.hook) && spec.hook.utf8.count <= StoreLimits.nameBytes else {
+            throw Failure(
+                .invalid, "invalid hook '\(spec.hook)'",
+                why: "a hook is named by its folder in the managers' --hook-dir",
+                try: "a name such as postgres, not a path")
+        }
+    }
+
+    private static func checkConfigSpec(_ spec: ConfigSpec) throws(Failure) {
+        try Names.checkName(spec.name)
+        try Names.checkLabels(labels: spec.labels)
+        try checkTemplating(templating: spec.templating)
+        guard spec.keep <= StoreLimits.versionsKeptMost else {
+            throw Failure(.invalid, "at most \(StoreLimits.versionsKeptMost) versions of a config can be kept")
         }
     }
 
@@ -195,28 +196,17 @@ extension ReplicatedStore {
         }
     }
 
-    /// The sorted names of the services that use the secret in their current spec or in a task that has not ended.
-    package func users(of secret: SecretID) -> [String] {
-        sortedServiceNames(
-            indexes.servicesBySecret.secondKeys(of: secret, from: ServiceID.none),
-            indexes.tasksBySecret.secondKeys(of: secret, from: TaskID.none))
-    }
-
-    /// The sorted names of the services that use the config, by the same rule.
-    package func users(of config: ConfigID) -> [String] {
-        sortedServiceNames(
-            indexes.servicesByConfig.secondKeys(of: config, from: ServiceID.none),
-            indexes.tasksByConfig.secondKeys(of: config, from: TaskID.none))
-    }
-
-    private func sortedServiceNames(_ services: [ServiceID], _ tasks: [TaskID]) -> [String] {
-        let names = services.compactMap { self.services[$0]?.name } + tasks.compactMap { self.tasks[$0]?.serviceName }
+    /// The sorted names of the services that use the secret or config in their spec or in a task that has not ended.
+    package func users(of source: Source) -> [String] {
+        let names =
+            serviceIDs(using: source).compactMap { services[$0]?.name }
+            + taskIDs(using: source).compactMap { tasks[$0]?.serviceName }
         return Set(names).sorted()
     }
 
-    private func checkUnused(
-        _ kind: String, _ name: String, by users: [String], _ tasks: [StoredTask], _ at: Circumstances
-    ) throws(Failure) {
+    private func checkUnused(_ object: some Versioned, _ at: Circumstances) throws(Failure) {
+        let (kind, name) = (object.source.kind, object.name)
+        let (users, tasks) = (users(of: object.source), tasks(using: object.source))
         guard !users.isEmpty else { return }
         var failure = Failure(
             .conflict,

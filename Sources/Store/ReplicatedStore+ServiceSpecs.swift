@@ -68,21 +68,20 @@ extension ReplicatedStore {
     private func checkPresent(_ task: TaskSpec) throws(Failure) {
         try Self.checkNoneMissing(missing: missingSecrets(task), "secret")
         try Self.checkNoneMissing(missing: missingConfigs(task), "config")
-        var versions: [SecretID: UInt64] = [:]
-        for reference in task.secrets {
+        var pins: [Source: UInt64] = [:]
+        for reference in Optional(task).references {
+            let (kind, name) = (reference.source.kind, reference.name)
             guard hasVersion(reference) else {
                 throw Failure(
-                    .notFound, "secret \(reference.secretName) has no version \(reference.version)",
-                    try: "conclave secret inspect \(reference.secretName)")
+                    .notFound, "\(kind) \(name) has no version \(reference.pin)",
+                    why: versioned(reference.source)?[version: reference.pin] == nil ? "" : "its credential is retired",
+                    try: "conclave \(kind) history \(name)")
             }
-            // A task is given each secret once.
-            guard
-                versions.updateValue(reference.version, forKey: reference.secretID) ?? reference.version
-                    == reference.version
-            else {
+            // A task is given each secret and config once.
+            guard pins.updateValue(reference.pin, forKey: reference.source) ?? reference.pin == reference.pin else {
                 throw Failure(
-                    .invalid, "a service can't have two versions of secret \(reference.secretName)",
-                    try: "a separate secret for the second value")
+                    .invalid, "a service can't have two versions of \(kind) \(name)",
+                    try: "a separate \(kind) for the second value")
             }
         }
     }
@@ -92,8 +91,8 @@ extension ReplicatedStore {
         guard let task else { return }
         let gone =
             missingSecrets(task).map { "secret '\($0)'" } + missingConfigs(task).map { "config '\($0)'" }
-            + task.secrets.filter { secrets[$0.secretID] != nil && !hasVersion($0) }
-            .map { "version \($0.version) of secret '\($0.secretName)'" }
+            + Optional(task).references.filter { versioned($0.source) != nil && !hasVersion($0) }
+            .map { "version \($0.pin) of \($0.source.kind) '\($0.name)'" }
         guard gone.isEmpty else {
             throw Failure(
                 .conflict, "service \(name) can't be rolled back",
@@ -110,9 +109,10 @@ extension ReplicatedStore {
         (task.program?.configs ?? []).filter { configs[$0.configID]?.name != $0.configName }.map(\.configName)
     }
 
-    private func hasVersion(_ reference: SecretReference) -> Bool {
-        guard reference.version != 0 else { return true }
-        return secrets[reference.secretID]?.versions.contains { $0.number == reference.version } ?? false
+    private func hasVersion(_ reference: SourceReference) -> Bool {
+        guard reference.pin != 0 else { return true }
+        guard let version = versioned(reference.source)?[version: reference.pin] else { return false }
+        return version.credential != .retiring && version.credential != .retired
     }
 
     private static func checkNoneMissing(missing names: [String], _ kind: String) throws(Failure) {

@@ -49,8 +49,9 @@ extension ReplicatedStore {
         }
         var trial = self
         trial.forgetDeployment(command.deployment)
+        var outcome = Self.successOutcome(command.deployment, at)
         do throws(Failure) {
-            try trial.publishPieces(deployment, command, at)
+            (outcome.rolloutID, outcome.unchanged) = try trial.publishPieces(deployment, command, at)
         } catch {
             // A retry starts from scratch; these pieces would only take up room that other deployments need.
             forgetDeployment(command.deployment)
@@ -58,27 +59,32 @@ extension ReplicatedStore {
         }
         trial.dropDeployments(expiredAt: at.time)
         self = trial
-        return Self.successOutcome(command.deployment, at)
+        return outcome
     }
 
     private mutating func publishPieces(
         _ deployment: Deployment, _ command: PublishStack, _ at: Circumstances
-    ) throws(Failure) {
+    ) throws(Failure) -> (rollout: RolloutID, isUnchanged: Bool) {
         var named: Set<ServiceID> = []
+        var targets: [SourceVersion] = []
         // Secrets and configs first: the services name them.
         for piece in deployment.pieces {
+            var update: VersionUpdate?
             switch piece.content {
             case .secret(let secret):
-                try naming(piece: "secret \(secret.spec?.name ?? "")") { () throws(Failure) in
-                    try publishSecret(secret, piece.sealed, command.stack, at)
+                update = try naming(piece: "secret \(secret.spec?.name ?? "")") { () throws(Failure) in
+                    try publishSecret(secret, piece.sealed, command, at)
                 }
             case .config(let config):
-                try naming(piece: "config \(config.spec?.name ?? "")") { () throws(Failure) in
-                    try publish(config, command.stack, at)
+                update = try naming(piece: "config \(config.spec?.name ?? "")") { () throws(Failure) in
+                    try publishConfig(config, command, at)
                 }
+            case .service where command.set: throw Failure(.invalid, "a set has only secrets and configs")
             case .service: break
             }
+            if let update, update.isAsked { targets[update.target.source] = update.target }
         }
+        let (rollout, isUnchanged) = rollOut(targets, command.rollout, at)
         for piece in deployment.pieces {
             guard case .service(let service) = piece.content else { continue }
             let id = try naming(piece: "service \(service.spec?.name ?? "")") { () throws(Failure) in
@@ -86,7 +92,8 @@ extension ReplicatedStore {
             }
             named.insert(id)
         }
-        if command.prune { try pruneServices(command.stack, keeping: named, at) }
+        if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
+        return (rollout, isUnchanged && command.set)
     }
 
     /// A deployment from the future also expires: it began while a clock was ahead, and would otherwise never end.
@@ -108,55 +115,56 @@ extension ReplicatedStore {
 // MARK: - One piece
 
 extension ReplicatedStore {
+    /// - Returns: the version that an existing secret is to have; `nil`: the secret is new, or stays as it is.
     private mutating func publishSecret(
-        _ staged: StagedSecret, _ sealed: Bytes, _ stack: String, _ at: Circumstances
-    ) throws(Failure) {
+        _ staged: StagedSecret, _ sealed: Bytes, _ publish: PublishStack, _ at: Circumstances
+    ) throws(Failure) -> VersionUpdate? {
         var at = at
         at.sealed = sealed
-        let spec = staged.spec ?? SecretSpec()
-        guard let held = indexes.secretNames[spec.name.folded].flatMap({ secrets[$0] }) else {
-            guard staged.current == 0 else { throw Self.changedMeanwhileFailure("secret", spec.name) }
-            let command = CreateSecret {
-                $0.id = staged.id
-                $0.spec = spec
-            }
-            _ = try create(command, at)
-            return
+        var spec = staged.spec ?? SecretSpec()
+        // An entry begins one rollout, so a stack's secret gets its hooks by an update of its own.
+        spec.hook = ""
+        guard let held = secret(named: spec.name) else {
+            guard staged.current == 0, !publish.set else { throw Self.changedMeanwhileFailure("secret", spec.name) }
+            _ = try create(CreateSecret { ($0.id, $0.spec, $0.change) = (staged.id, spec, staged.change) }, at)
+            return nil
         }
-        try Self.checkOwner(held.spec?.labels, stack, "secret", spec.name)
-        guard held.id == staged.id, held.current?.number == staged.current else {
+        if !publish.set { try Self.checkOwner(held.spec?.labels, publish.stack, "secret", spec.name) }
+        guard held.id == staged.id, held.newest?.number == staged.current else {
             throw Self.changedMeanwhileFailure("secret", spec.name)
         }
-        guard spec != held.spec || !sealed.isEmpty else { return }
-        var command = UpdateSecret()
-        command.id = held.id
-        // The secret keeps its existing name, including its case.
-        var kept = spec
-        kept.name = held.name
-        kept.keep = held.spec?.keep ?? 0
-        command.spec = kept
-        guard kept != held.spec || !sealed.isEmpty else { return }
-        _ = try updateSecret(command, at)
+        // The secret keeps its existing name, including its case, and the settings that a stack file lacks.
+        (spec.name, spec.keep, spec.hook) = (held.name, held.keep, held.hook)
+        var command = UpdateSecret {
+            ($0.id, $0.change) = (held.id, publish.rollout.map { _ in staged.change ?? VersionChange() })
+        }
+        if !publish.set, spec != held.spec { command.spec = spec }
+        guard command.spec != nil || !sealed.isEmpty else { return nil }
+        return try changeSecret(command, at)
     }
 
-    private mutating func publish(_ staged: StagedConfig, _ stack: String, _ at: Circumstances) throws(Failure) {
+    private mutating func publishConfig(_ staged: StagedConfig, _ publish: PublishStack, _ at: Circumstances)
+        throws(Failure) -> VersionUpdate?
+    {
         let spec = staged.spec ?? ConfigSpec()
-        guard var held = indexes.configNames[spec.name.folded].flatMap({ configs[$0] }) else {
+        guard let held = config(named: spec.name) else {
+            guard !publish.set else { throw Self.changedMeanwhileFailure("config", spec.name) }
             let command = CreateConfig {
-                $0.id = staged.id
-                $0.spec = spec
-                $0.data = staged.data
+                ($0.id, $0.spec, $0.data, $0.change) = (staged.id, spec, staged.data, staged.change)
             }
             _ = try create(command, at)
-            return
+            return nil
         }
-        try Self.checkOwner(held.spec?.labels, stack, "config", spec.name)
-        try Names.checkLabels(labels: spec.labels)
-        guard held.data != staged.data || held.spec?.labels != spec.labels else { return }
-        try checkRoom(staged.data.count)
-        held.spec?.labels = spec.labels
-        held.data = staged.data
-        put(held, at)
+        var command = UpdateConfigData {
+            ($0.id, $0.change) = (held.id, publish.rollout.map { _ in staged.change ?? VersionChange() })
+        }
+        if !publish.set {
+            try Self.checkOwner(held.spec?.labels, publish.stack, "config", spec.name)
+            command.spec = held.spec
+            command.spec?.labels = spec.labels
+        }
+        if publish.set || held[version: currentVersion(of: held)]?.data != staged.data { command.data = staged.data }
+        return try changeConfig(command, at)
     }
 
     /// - Returns: the ID of the created or updated service.

@@ -18,10 +18,13 @@ extension ReplicatedStore {
                 removeObject(.task(task.id), at)
             } else if task != before {
                 put(task, at)
+                if task.nodeID != before.nodeID { recordExposures(of: task) }
             }
         }
         for progress in command.updates { applyUpdateProgress(progress, at) }
         for pin in command.pins { applyImagePin(pin, at) }
+        for progress in command.rollouts { applyRolloutProgress(progress, at) }
+        for release in command.releases { applyRelease(release, at) }
         return Outcome { $0.revision = at.index }
     }
 
@@ -43,6 +46,7 @@ extension ReplicatedStore {
         task.serviceName = service.name
         task.userOrdinal = service.userOrdinal
         task.nodeID = .none
+        task.frozen = []
         if task.desired == .unspecified { task.desired = .running }
         if task.status == nil {
             task.status = TaskStatus {
@@ -58,6 +62,7 @@ extension ReplicatedStore {
         guard node != .none, task.nodeID == .none, task.isAlive, nodes[node] != nil else { return }
         guard task.boundNode == .none || task.boundNode == node else { return }
         task.nodeID = node
+        freezeVersions(of: &task)
         if let service = services[task.serviceID], task.spec?.isOfSameImage(as: service.spec?.task) == true {
             task.imageDigest = service.imageDigest
         }

@@ -26,6 +26,9 @@ package struct ReplicatedStore: Sendable {
     package internal(set) var configs = Shelf<ConfigID, Config>()
     package internal(set) var services = Shelf<ServiceID, Service>()
     package internal(set) var tasks = Shelf<TaskID, StoredTask>()
+    package internal(set) var rollouts = Shelf<RolloutID, Rollout>()
+    /// Which nodes were ever entitled to which versions.
+    var exposures = Shelf<Joint<SecretID, NodeID>, Exposure>()
     /// Stacks whose pieces wait to be published.
     var deployments = Shelf<DeploymentID, Deployment>()
     var requests: RequestMemory
@@ -78,22 +81,54 @@ extension ReplicatedStore {
 
     mutating func put(_ object: Secret, _ at: Circumstances, spec: Bool) {
         var object = object
-        let old = secrets[object.id]
-        object.meta = Self.meta(old?.meta, at, spec: spec)
-        weight += Self.weight(object) - (old.map(Self.weight) ?? 0)
-        indexes.replace(old, object)
-        secrets[object.id] = object
+        let old = secrets[object.id]?.meta
+        object.meta = Self.meta(old, at, spec: spec)
+        shelve(object)
         recordChange(.secret(object.id), old == nil ? .created : .updated, at, Look(object.spec?.name))
     }
 
-    mutating func put(_ object: Config, _ at: Circumstances) {
+    mutating func put(_ object: Config, _ at: Circumstances, spec: Bool) {
+        var object = object
+        let old = configs[object.id]?.meta
+        object.meta = Self.meta(old, at, spec: spec)
+        shelve(object)
+        recordChange(.config(object.id), old == nil ? .created : .updated, at, Look(object.spec?.name))
+    }
+
+    mutating func put(_ object: any Versioned, _ at: Circumstances) {
+        if let secret = object as? Secret { put(secret, at, spec: false) }
+        if let config = object as? Config { put(config, at, spec: false) }
+    }
+
+    mutating func put(_ object: Rollout, _ at: Circumstances) {
+        var object = object
+        let old = rollouts[object.id]
+        object.meta = Self.meta(old?.meta, at, spec: false)
+        indexes.replace(old, object)
+        rollouts[object.id] = object
+        recordChange(.rollout(object.id), old == nil ? .created : .updated, at, Self.look(object))
+    }
+
+    /// Each `shelve` stores the object and updates the indexes, without a new revision or news for the watchers.
+    mutating func shelve(_ object: Secret) {
+        let old = secrets[object.id]
+        weight += Self.weight(object) - (old.map(Self.weight) ?? 0)
+        indexes.replace(old, object)
+        secrets[object.id] = object
+    }
+
+    mutating func shelve(_ object: Config) {
         var object = object
         let old = configs[object.id]
-        object.meta = Self.meta(old?.meta, at, spec: true)
+        object.data = object[version: object.completed]?.data ?? Bytes()
         weight += Self.weight(object) - (old.map(Self.weight) ?? 0)
         indexes.replace(old, object)
         configs[object.id] = object
-        recordChange(.config(object.id), old == nil ? .created : .updated, at, Look(object.spec?.name))
+    }
+
+    mutating func shelve(_ object: any Versioned) {
+        if let secret = object as? Secret { shelve(secret) }
+        if let config = object as? Config { shelve(config) }
     }
 
     mutating func put(_ object: Service, _ at: Circumstances, spec: Bool) {
@@ -149,6 +184,10 @@ extension ReplicatedStore {
             look = tasks[id].map(Self.look) ?? Look()
             indexes.replace(tasks[id], nil)
             tasks[id] = nil
+        case .rollout(let id):
+            look = rollouts[id].map(Self.look) ?? Look()
+            indexes.replace(rollouts[id], nil)
+            rollouts[id] = nil
         }
         recordChange(object, .removed, at, look)
     }
@@ -166,13 +205,19 @@ extension ReplicatedStore {
 
     private static func look(_ node: Node) -> Look {
         var look = Look(node.name)
-        look.state = (node.status?.state ?? .unspecified).word
+        look.state = (node.status?.state ?? .unspecified).eventWord
+        return look
+    }
+
+    private static func look(_ rollout: Rollout) -> Look {
+        var look = Look(rollout.name)
+        look.state = rollout.state.word
         return look
     }
 
     private static func look(_ task: StoredTask) -> Look {
         var look = Look(task.name)
-        look.state = task.state.word
+        look.state = task.state.eventWord
         look.node = task.nodeID
         look.service = task.serviceID
         return look
@@ -197,16 +242,14 @@ extension ReplicatedStore {
         return meta
     }
 
-    static func weight(_ secret: Secret) -> Int {
-        secret.versions.reduce(1024) { $0 + $1.sealed.count + 128 }
+    static func weight(_ object: some Versioned) -> Int {
+        object.versions.reduce(1024) { $0 + $1.sealed.count + $1.data.count + $1.note.utf8.count + 128 }
     }
-
-    static func weight(_ config: Config) -> Int { config.data.count + 1024 }
 }
 
 extension WireEnum {
     /// `TASK_STATE_RUNNING` is `running`; empty for an unspecified value or one from a later version.
-    fileprivate var word: String {
+    fileprivate var eventWord: String {
         guard rawValue != 0, let name = Self.names.first(where: { $0.0 == rawValue })?.1 else { return "" }
         return name.split(separator: "_").dropFirst(2).joined(separator: "_").lowercased()
     }

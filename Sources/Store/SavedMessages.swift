@@ -94,4 +94,13 @@ enum SavedKind: UInt32 {
     /// A `SavedStaged`; one `sealed` record follows if it says so.
     case staged = 10
     case end = 11
+    /// The content of one version; one follows for each version of a `config`, which has no data itself.
+    case configData = 12
+    case rollout = 13
+    case exposure = 14
+
+    /// The kinds of objects in the order of the stream; the other kinds belong to the record before them.
+    static let order: [SavedKind] = [
+        .head, .cluster, .node, .secret, .config, .service, .task, .rollout, .exposure, .requests, .staged, .end,
+    ]
 }

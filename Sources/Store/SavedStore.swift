@@ -19,7 +19,7 @@ package struct SavedPiece: Equatable, Sendable {
 /// backups, so an unloadable stream must fail while those still exist.
 package struct SavedStore: Sendable {
     private enum Step {
-        case head, cluster, nodes, secrets, configs, services, tasks, requests, staged, end, done
+        case head, cluster, nodes, secrets, configs, services, tasks, rollouts, exposures, requests, staged, end, done
     }
 
     private var step = Step.head
@@ -30,6 +30,10 @@ package struct SavedStore: Sendable {
     private var configs: Shelf<ConfigID, Config>.Iterator
     private var services: Shelf<ServiceID, Service>.Iterator
     private var tasks: Shelf<TaskID, StoredTask>.Iterator
+    private var rollouts: Shelf<RolloutID, Rollout>.Iterator
+    private var exposures: Shelf<Joint<SecretID, NodeID>, Exposure>.Iterator
+    /// The contents of the last config's versions that are still to come.
+    private var contents: ArraySlice<Bytes> = []
     private let requests: RequestMemory
     /// Pieces of deployments that are still to come.
     private var staged: ArraySlice<(id: DeploymentID, begun: Timestamp, piece: Deployment.Piece)>
@@ -62,6 +66,8 @@ package struct SavedStore: Sendable {
         configs = store.configs.makeIterator()
         services = store.services.makeIterator()
         tasks = store.tasks.makeIterator()
+        rollouts = store.rollouts.makeIterator()
+        exposures = store.exposures.makeIterator()
         requests = store.requests.saved
         staged =
             store.deployments.flatMap { (id, deployment) in
@@ -134,8 +140,12 @@ package struct SavedStore: Sendable {
                 step = .configs
             }
         case .configs:
-            if let (id, config) = configs.next() {
-                try addRecord(.config, config.encoded(), of: "config \(id)")
+            if let data = contents.popFirst() {
+                try addRecord(.configData, data, of: "a config's data")
+            } else if var config = configs.next()?.value {
+                (contents, config.data) = (config.versions.map(\.data)[...], Bytes())
+                for place in config.versions.indices { config.versions[place].data = Bytes() }
+                try addRecord(.config, config.encoded(), of: "config \(config.id)")
             } else {
                 step = .services
             }
@@ -149,6 +159,19 @@ package struct SavedStore: Sendable {
         case .tasks:
             if let (id, task) = tasks.next() {
                 try addRecordUnlessOmitted(.task, task, Duty(.saving, task), of: "task \(id)")
+            } else {
+                step = .rollouts
+            }
+        case .rollouts:
+            if let (id, rollout) = rollouts.next() {
+                try addRecord(.rollout, rollout.encoded(), of: "rollout \(id)")
+            } else {
+                step = .exposures
+            }
+        case .exposures:
+            if let (_, exposure) = exposures.next() {
+                try addRecord(
+                    .exposure, exposure.encoded(), of: "the list of nodes that held secret \(exposure.secretID)")
             } else {
                 step = .requests
             }

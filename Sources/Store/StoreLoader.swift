@@ -14,9 +14,11 @@ package struct StoreLoader: Sendable {
     /// The number of records read, and their hash; the stream's end record must match both.
     private(set) var records = 0
     private(set) var hash = RollingHash(0)
-    private var last: SavedKind?
-    /// The secret whose envelopes are arriving, and how many have arrived.
+    /// The place of the last object's kind in `SavedKind.order`.
+    private var last: Int?
+    /// The secret or config whose contents are arriving, and how many have arrived.
     private var secret: Secret?
+    private var config: Config?
     private var values = 0
     /// The staged piece whose envelope is to come.
     private var staged: SavedStaged?
@@ -103,10 +105,17 @@ package struct StoreLoader: Sendable {
             self.secret = secret
             values = 0
         case .sealed: try staged == nil ? loadSecretEnvelope(body) : keep(body)
-        case .config:
-            var loaded = try decode(Config.self, body)
-            if !keepsContent { loaded.data = Bytes() }
-            try loadConfig(loaded)
+        case .config: try beginConfig(decode(Config.self, body))
+        case .configData: try loadConfigData(body)
+        case .rollout:
+            let rollout = try decode(Rollout.self, body)
+            try checkIsNew(store.rollouts[rollout.id] == nil)
+            store.rollouts[rollout.id] = rollout
+            store.indexes.replace(nil, rollout)
+        case .exposure:
+            let exposure = try decode(Exposure.self, body)
+            try checkIsNew(store.exposures[Joint(exposure.secretID, exposure.nodeID)] == nil)
+            store.exposures[Joint(exposure.secretID, exposure.nodeID)] = exposure
         case .service: try loadService(decode(Service.self, body))
         case .task:
             var task = try decode(StoredTask.self, body)
@@ -123,7 +132,7 @@ package struct StoreLoader: Sendable {
         records += 1
         hash.fold(UInt64(kind.rawValue))
         hash.fold(body)
-        last = kind
+        last = SavedKind.order.firstIndex(of: kind) ?? last
     }
 
     private func checkOrder(_ kind: SavedKind) throws(StoreError) {
@@ -132,9 +141,11 @@ package struct StoreLoader: Sendable {
         case (nil, .head): isNext = true
         case (nil, _), (_, .head): isNext = false
         case (_, .sealed): isNext = secret != nil || staged != nil
-        case (.cluster, .cluster): isNext = false
+        case (_, .configData): isNext = config != nil
         case (let last?, _):
-            isNext = secret == nil && staged == nil && kind.rawValue >= owningKind(last).rawValue
+            isNext =
+                secret == nil && config == nil && staged == nil
+                && SavedKind.order[(kind == .cluster ? last + 1 : last)...].contains(kind)
         }
         guard isNext else { throw .saved(.malformed(record: records)) }
     }
@@ -153,12 +164,22 @@ package struct StoreLoader: Sendable {
         store.time = head.time
     }
 
-    private mutating func loadConfig(_ config: Config) throws(StoreError) {
-        try checkIsNew(store.configs[config.id] == nil)
-        guard store.indexes.configNames[config.name.folded] == nil else { throw .saved(.inconsistent("S2")) }
-        store.configs[config.id] = config
-        store.indexes.replace(nil, config)
-        store.weight += ReplicatedStore.weight(config)
+    private mutating func beginConfig(_ loaded: Config) throws(StoreError) {
+        try checkIsNew(store.configs[loaded.id] == nil)
+        guard store.indexes.configNames[loaded.name.folded] == nil else { throw .saved(.inconsistent("S2")) }
+        (config, values) = (loaded, 0)
+        guard loaded.versions.isEmpty else { return }
+        // A config from before configs had versions.
+        config?.versions = [StoredVersion { ($0.number, $0.created) = (1, loaded.meta?.updated ?? .zero) }]
+        try loadConfigData(loaded.data)
+    }
+
+    private mutating func loadConfigData(_ data: Bytes) throws(StoreError) {
+        if keepsContent { config?.versions[values].data = data }
+        values += 1
+        guard let whole = config, values == whole.versions.count else { return }
+        store.shelve(whole)
+        config = nil
     }
 
     private mutating func loadService(_ service: Service) throws(StoreError) {
@@ -187,16 +208,8 @@ package struct StoreLoader: Sendable {
             return
         }
         guard store.indexes.secretNames[secret.name.folded] == nil else { throw .saved(.inconsistent("S2")) }
-        store.secrets[secret.id] = secret
-        store.indexes.replace(nil, secret)
-        store.weight += ReplicatedStore.weight(secret)
+        store.shelve(secret)
         self.secret = nil
-    }
-
-    /// An envelope belongs to the record before it.
-    private func owningKind(_ last: SavedKind) -> SavedKind {
-        guard last == .sealed else { return last }
-        return store.deployments.isEmpty ? .secret : .staged
     }
 
     private mutating func keep(_ sealed: Bytes) throws(StoreError) {

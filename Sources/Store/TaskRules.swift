@@ -19,6 +19,7 @@ enum TaskRules {
             throw Failure(
                 .invalid, "a service can have at most \(StoreLimits.references) references to secrets and configs")
         }
+        for reference in Optional(task).files { try checkReaction(of: reference) }
         try checkHealthCheck(program.health)
         for ulimit in program.ulimits { try checkUlimit(ulimit) }
         for name in program.capabilitiesAdded + program.capabilitiesDropped { try checkCapability(capability: name) }
@@ -96,6 +97,30 @@ enum TaskRules {
         }
         guard resources.memoryBytes == 0 || resources.memoryBytes >= 4 << 20 else {
             throw Failure(.invalid, "invalid memory value \(resources.memoryBytes): Must be at least 4MiB")
+        }
+    }
+
+    private static func checkReaction(of reference: SourceReference) throws(Failure) {
+        guard let reaction = reference.reaction else { return }
+        func refusal(_ why: String, try advice: String = "") -> Failure {
+            Failure(
+                .invalid, "invalid on-change or verify for \(reference.source.kind) \(reference.name)", why: why,
+                try: advice)
+        }
+        guard [reaction.restart, !reaction.signal.isEmpty, !reaction.command.isEmpty].count(where: \.self) <= 1 else {
+            throw refusal("a change can be followed by only one of signal, exec and restart")
+        }
+        guard SignalName.number(reaction.signal) != nil else { throw refusal("there is no signal \(reaction.signal)") }
+        guard !reaction.restart || reaction.verify.isEmpty else {
+            throw refusal(
+                "a task that is restarted never gets the new file", try: "a health check, which guards a restart")
+        }
+        for words in [reaction.verify, reaction.command]
+        where words.first == "" || words.contains(where: { $0.utf8.contains(0) }) {
+            throw refusal("a command needs a program, and can't have a zero byte")
+        }
+        guard reaction.timeoutMilliseconds <= StoreLimits.reactionMilliseconds else {
+            throw refusal("a command may take at most \(StoreLimits.reactionMilliseconds / 60_000) minutes")
         }
     }
 

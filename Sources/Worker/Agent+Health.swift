@@ -9,7 +9,7 @@ extension Agent {
         tasks[id]?.status.containerID = prepared.containerID
         tasks[id]?.status.imageDigest = prepared.imageDigest
         tasks[id]?.status.imageFetched = prepared.imageFetched
-        tasks[id]?.values.removeAll { !held.isShown($0.secretID) }
+        tasks[id]?.values.removeAll { held.files.references(to: .secret($0.secretID)).isEmpty }
         guard let image = prepared.health else { return }
         tasks[id]?.task.spec?.program?.health = (held.task.spec?.program?.health ?? HealthCheck()).withDefaults(image)
     }
@@ -44,6 +44,11 @@ extension Agent {
         guard let held = tasks[id], held.phase == .running, held.complaint == nil,
             let verdict = tasks[id]?.health?.checkFinished(number, result, at: now)
         else { return }
+        if result == .passed, number >= held.confirmingCheck ?? .max, var held = tasks[id] {
+            held.confirmingCheck = nil
+            if held.change == nil { held.files.confirmShown() }
+            storeTask(held)
+        }
         switch verdict {
         case .unchanged: return
         case .healthy: if !held.isStopping { setTaskState(id, .running, "started") }

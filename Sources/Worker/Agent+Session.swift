@@ -21,7 +21,7 @@ extension Agent {
         // Statuses that do not fit, and later changes, are reported in the new session.
         // Live tasks go first: the dispatcher takes an unreported task for new, and may leave it out of the assignment.
         dirty = liveTasks + order.filter { tasks[$0]?.isLive == false }
-        dirtyHeld = order.flatMap { tasks[$0]?.shown ?? [] }
+        dirtyHeld = order.flatMap { tasks[$0]?.files.lines ?? [] }
         (register.tasks, register.held) = takeUnreported()
         effects.append(.register(register))
     }
@@ -35,8 +35,7 @@ extension Agent {
         applied = 0
         acknowledging = 0
         parts = []
-        opening = [:]
-        heldChanges = []
+        opening = []
         reporting = 0
         extendLease(milliseconds: answer.leaseMilliseconds)
         updateManagers(answer.managers, &effects)

@@ -14,7 +14,8 @@ extension Agent {
         let id = adopted.task.id
         guard tasks[id] == nil else { return }
         var held = HeldTask(adopted.task)
-        held.shown = adopted.shown
+        held.files.recall(adopted.shown, unnotified: adopted.unnotified)
+        held.needsWrite = !held.files.sources.isEmpty
         order.append(id)
         switch adopted.found {
         case .unknown:
@@ -42,7 +43,6 @@ extension Agent {
             tasks[id] = held
             failTask(id, .failed, why, &effects)
         case .over:
-            held.shown = []
             tasks[id] = held
             cleanUpTask(id, &effects)
         }
@@ -51,7 +51,7 @@ extension Agent {
     mutating func acceptTask(_ task: StoredTask, at now: Moment, _ effects: inout [Effect]) {
         if tasks[task.id] == nil {
             var held = HeldTask(task)
-            held.status = TaskStatus()
+            (held.status, held.isStale) = (TaskStatus(), true)
             order.append(task.id)
             tasks[task.id] = held
             setTaskState(task.id, .accepted, "accepted")
@@ -74,12 +74,13 @@ extension Agent {
         guard let held = tasks[id], !held.isStopping else { return }
         switch held.phase {
         case .accepted:
-            guard let files = files(of: held) else { return }
-            let credentials = held.values.first { $0.secretID == held.registry?.secretID }?.value
-            if held.registry != nil, credentials == nil { return }
+            let credentials = held.registry.flatMap {
+                held.value(of: $0.secretID, held.files.wanted[.secret($0.secretID)]?.version)
+            }
+            guard held.registry == nil || credentials != nil, let files = advanceFiles(of: id, at: now, &effects) else {
+                return
+            }
             tasks[id]?.phase = .preparing
-            tasks[id]?.generation = 1
-            tasks[id]?.isStale = false
             setTaskState(id, .preparing, "preparing")
             effects.append(.prepare(held.task, files, credentials: credentials))
         case .ready:
@@ -90,22 +91,13 @@ extension Agent {
             else { return }
             // Values that arrived during the image fetch are published first: many programs read their secrets only
             // once.
-            if held.isStale, let files = files(of: held) { publishGeneration(id, files, &effects) }
+            advanceFiles(of: id, at: now, &effects)
             tasks[id]?.phase = .starting
             setTaskState(id, .starting, "starting")
             effects.append(.start(id))
-        case .running, .starting:
-            // All changes of one assignment become visible together.
-            guard applied > 0, opening.isEmpty, held.isStale, let files = files(of: held) else { return }
-            publishGeneration(id, files, &effects)
+        case .running, .starting: advanceFiles(of: id, at: now, &effects)
         case .preparing, .cleaning, .cleaned: return
         }
-    }
-
-    private mutating func publishGeneration(_ id: TaskID, _ files: [PublishedFile], _ effects: inout [Effect]) {
-        tasks[id]?.isStale = false
-        tasks[id]?.generation += 1
-        effects.append(.publish(id, generation: tasks[id]?.generation ?? 0, files))
     }
 
     /// Ends a task: stops its program if it may be alive, else cleans up at once.
@@ -132,7 +124,7 @@ extension Agent {
             guard held.phase == .preparing else { return }
             tasks[id]?.phase = .ready
             recordPreparation(prepared, of: id)
-            if !held.isStale { recordShownVersions(id) }
+            filesPublished(of: id, at: now, &effects)
             setTaskState(id, .ready, "prepared")
             if held.isStopping {
                 setTaskState(id, .shutdown, "shutdown")
@@ -151,42 +143,16 @@ extension Agent {
             guard held.phase == .preparing || held.phase == .starting else { return }
             failTask(id, held.phase == .preparing ? .rejected : .failed, why, &effects)
         case .published(let generation):
-            guard generation == held.generation, !held.isStale else { return }
-            recordShownVersions(id)
+            if generation == held.generation { filesPublished(of: id, at: now, &effects) }
         case .publishFailed(let generation, let why):
-            guard generation == held.generation else { return }
-            for value in held.values {
-                let failed = HeldVersion {
-                    $0.taskID = id
-                    $0.secretID = value.secretID
-                    $0.version = value.version
-                    $0.stage = .failed
-                    $0.error = why.abridged
-                }
-                dirtyHeld.append(failed)
-            }
+            if generation == held.generation { publishingFailed(of: id, why) }
+        case .actionEnded(let generation, let result):
+            if generation == held.generation { actionEnded(in: id, result, at: now, &effects) }
         case .cleaned:
             guard held.phase == .cleaning else { return }
             tasks[id]?.phase = .cleaned
             if held.isRemoved { forgetTask(id, &effects) }
         }
-    }
-
-    /// Records that the task's files now show the held values.
-    private mutating func recordShownVersions(_ id: TaskID) {
-        guard let held = tasks[id] else { return }
-        var shown: [HeldVersion] = []
-        for value in held.values {
-            let version = HeldVersion {
-                $0.taskID = id
-                $0.secretID = value.secretID
-                $0.version = value.version
-                $0.stage = .swapped
-            }
-            shown.append(version)
-        }
-        tasks[id]?.shown = shown
-        dirtyHeld.append(contentsOf: shown)
     }
 
     private mutating func programExited(_ id: TaskID, code: Int32, message: String, _ effects: inout [Effect]) {
@@ -221,7 +187,9 @@ extension Agent {
         tasks[id]?.phase = .cleaning
         watched.removeAll { $0 == id }
         tasks[id]?.values = []
-        tasks[id]?.shown = []
+        tasks[id]?.change = nil
+        tasks[id]?.shownConfigs = [:]
+        tasks[id]?.files.forgetLines()
         effects.append(.cleanUp(id))
     }
 

@@ -58,6 +58,8 @@ package struct Agent {
         /// The files of a generation are in place; the number is `publish`'s.
         case published(generation: UInt64)
         case publishFailed(generation: UInt64, String)
+        /// The result of `verify` or `notify`.
+        case actionEnded(generation: UInt64, CommandResult)
         /// Nothing of the task is left on this host but its record.
         case cleaned
     }
@@ -78,6 +80,12 @@ package struct Agent {
         case start(TaskID)
         /// Shows another generation of the same task's files.
         case publish(TaskID, generation: UInt64, [PublishedFile])
+        /// Writes a generation beside the one that the task sees, and runs a command on it inside the task.
+        case verify(TaskID, generation: UInt64, [PublishedFile], TaskAction)
+        /// Removes the generation that `verify` wrote.
+        case discard(TaskID)
+        /// Tells a task that its files have changed.
+        case notify(TaskID, generation: UInt64, TaskAction)
         /// Runs a health check of a running task.
         case check(TaskID, number: UInt64, HealthCheck)
         /// Ends the program: sends its stop signal, then KILL after the grace period.
@@ -94,7 +102,9 @@ package struct Agent {
         package var task: TaskID? {
             switch self {
             case .prepare(let task, _, _): task.id
-            case .start(let task), .publish(let task, _, _), .check(let task, _, _), .stop(let task, _): task
+            case .start(let task), .publish(let task, _, _), .check(let task, _, _), .stop(let task, _),
+                .verify(let task, _, _, _), .notify(let task, _, _):
+                task
             default: nil
             }
         }
@@ -110,6 +120,8 @@ package struct Agent {
     var description: NodeDescription
     let sealKey: Bytes
     let caution: Caution
+    /// The wall clock of the current event, for the ledger.
+    var time = Timestamp.zero
     var generator: any RandomNumberGenerator & Sendable
 
     // The session.
@@ -132,15 +144,14 @@ package struct Agent {
     // The assignment.
     var applied: UInt64 = 0
     var parts: [AssignmentChange] = []
-    /// The version of each value that is being opened.
-    var opening: [OpeningKey: UInt64] = [:]
+    /// The values that are being opened.
+    var opening: Set<OpeningKey> = []
     var acknowledging: UInt64 = 0
-    var heldChanges: [HeldVersion] = []
 
     // Tasks and their configs; the dictionaries are iterated only in the order of `order`.
     var order: [TaskID] = []
     var tasks: [TaskID: HeldTask] = [:]
-    var configs: [ConfigID: HeldConfig] = [:]
+    var configs: [ConfigKey: Bytes] = [:]
     /// The running tasks that have a health check, in the order in which they started.
     var watched: [TaskID] = []
 
@@ -161,8 +172,9 @@ package struct Agent {
     }
 
     /// Takes one event at `now`, which never goes back, and returns what the driver must do, in order.
-    package mutating func step(_ event: Event, at now: Moment) -> [Effect] {
+    package mutating func step(_ event: Event, at now: Moment, time: Timestamp = .zero) -> [Effect] {
         var effects: [Effect] = []
+        self.time = time
         events += 1
         switch event {
         case .started(let adopted, let known):

@@ -30,6 +30,7 @@ package struct HealthWatch: Sendable {
     private(set) var due: Moment?
     private var number: UInt64 = 0
     private var failures: UInt32 = 0
+    private var isHurried = false
 
     /// - Parameter isHealthy: whether an earlier agent found the task healthy.
     init(_ check: HealthCheck, started: Moment, isHealthy: Bool = false) {
@@ -38,6 +39,12 @@ package struct HealthWatch: Sendable {
         startEnds = started + .milliseconds(isHealthy ? 0 : check.startPeriodMilliseconds)
         due = started
         due = started + checkInterval(at: started)
+    }
+
+    /// Makes a check due now, or right after the one that is under way; returns its number.
+    mutating func checkSoon(at now: Moment) -> UInt64 {
+        if due == nil { isHurried = true } else { due = now }
+        return number + 1
     }
 
     /// Begins the check that is due.
@@ -52,7 +59,7 @@ package struct HealthWatch: Sendable {
 
     mutating func checkFinished(_ number: UInt64, _ result: Result, at now: Moment) -> Verdict {
         guard number == self.number, due == nil else { return .unchanged }
-        defer { due = now + checkInterval(at: now) }
+        defer { (due, isHurried) = (isHurried ? now : now + checkInterval(at: now), false) }
         switch result {
         case .unknown: return .unchanged
         case .passed:

@@ -21,14 +21,21 @@ package struct HeldTask: Sendable {
     package var task: StoredTask
     package var phase = Phase.accepted
     package var status = TaskStatus()
-    /// The values, one per secret, in the order of the task's references; held only while the task needs them.
+    /// The values of the versions that the files show or should show; held only while the task needs them.
     package var values: [HeldValue] = []
-    /// The secrets and versions that the files show, in the order of the task's references.
-    package var shown: [HeldVersion] = []
-    /// The last generation asked for.
+    package internal(set) var files: TaskLedger
+    /// The number of the last change of the files.
     var generation: UInt64 = 0
-    /// Whether values arrived since the last generation.
+    /// The change of the files that is under way.
+    var change: FileChange?
+    /// Whether versions or contents arrived since the files were last compared with them.
     var isStale = false
+    /// Whether the files may differ from what is held for the versions that they show.
+    var needsWrite = false
+    /// The data of the configs that the files show, which the node may no longer be assigned.
+    var shownConfigs: [ConfigKey: Bytes] = [:]
+    /// The first health check whose success confirms the last change; `nil`: none is awaited.
+    var confirmingCheck: UInt64?
     var isStopping = false
     /// `nil`: the task has no health check.
     var health: HealthWatch?
@@ -43,6 +50,7 @@ package struct HeldTask: Sendable {
 
     init(_ task: StoredTask) {
         self.task = task
+        files = TaskLedger(of: task)
         status = task.status ?? TaskStatus()
     }
 
@@ -57,15 +65,29 @@ package struct HeldTask: Sendable {
     /// Whether the task has not ended: nothing would wipe a value that arrived later.
     var mayHoldValues: Bool { phase != .cleaning && phase != .cleaned }
 
-    /// The secrets that the task sees.
-    package var secrets: [SecretReference] { task.spec?.program?.secrets ?? [] }
     /// The credentials for the image's registry, which the task does not see.
     var registry: SecretReference? { task.spec?.container?.registry }
-    func isShown(_ secret: SecretID) -> Bool { secrets.contains { $0.secretID == secret } }
-    package var configs: [ConfigReference] { task.spec?.program?.configs ?? [] }
 
-    func holds(_ secret: SecretID, _ version: UInt64, _ value: SecretBox) -> Bool {
-        values.contains { $0.secretID == secret && $0.version == version && $0.value == value }
+    func value(of secret: SecretID, _ version: UInt64?) -> SecretBox? {
+        values.first { $0.secretID == secret && $0.version == version }?.value
+    }
+
+    /// Notes content that has arrived. A restored cluster reuses version numbers, so the bytes are compared too.
+    mutating func noteContent(of source: Source, _ version: UInt64, replacesOther: Bool) {
+        isStale = true
+        guard replacesOther, files.showing[source]?.version == version else { return }
+        needsWrite = true
+        files.oweNotice(of: [source])
+    }
+
+    /// Forgets the values that the files neither show nor should show. The registry's credentials are used only once.
+    mutating func dropUnneededValues() {
+        let (files, isPrepared) = (files, phase != .accepted)
+        values.removeAll { value in
+            let source = Source.secret(value.secretID)
+            let needs = [files.showing[source], files.wanted[source]].flatMap { [$0?.version, $0?.previous] }
+            return !needs.contains(value.version) || isPrepared && files.references(to: source).isEmpty
+        }
     }
 }
 
@@ -76,16 +98,17 @@ package struct HeldValue: Sendable {
     package var value: SecretBox
 }
 
-/// A config that tasks of this node need.
-struct HeldConfig: Sendable {
-    var revision: Revision
-    var data: Bytes
+/// A version of a config that tasks of this node need.
+struct ConfigKey: Hashable, Sendable {
+    var config: ConfigID
+    var version: UInt64
 }
 
 /// A value that is being opened.
 struct OpeningKey: Hashable, Sendable {
     var task: TaskID
     var secret: SecretID
+    var version: UInt64
 }
 
 /// A file of a task's generation.
@@ -118,6 +141,8 @@ package struct AdoptedTask: Sendable {
     package var shown: [HeldVersion]
     /// Whether the task was found healthy.
     package var isHealthy: Bool
+    /// The files whose change the task may not have been told of.
+    package var unnotified: [Source] = []
 
     package init(task: StoredTask, found: Found, shown: [HeldVersion], isHealthy: Bool = false) {
         self.task = task

@@ -1,6 +1,7 @@
 import CommandLine
 import Managing
 import NodeAgent
+import Runners
 import Storage
 import Text
 
@@ -22,6 +23,9 @@ struct DaemonOptions: Equatable, Sendable {
     /// The node's name; empty: the host name.
     var name = ""
     var taskUsers = TaskUsers()
+    var hooks = HookRunner.Options()
+    /// Empty: an ID without an account.
+    var hookUser = ""
     /// Socket of the container engine, or `none`; empty: Docker's and Podman's default sockets are tried.
     var engine = ""
     /// `debug`, `info`, `warning` or `error`.
@@ -105,6 +109,9 @@ extension DaemonOptions {
                 standard: "\(standard.taskUsers.range.lowerBound)-\(standard.taskUsers.range.upperBound)"),
             .truth("allow-root-tasks", nil, "Let services run as user 0, and with any group"),
             .list("allow-task-group", nil, "group", "Let services run with this host group"),
+            .text("hook-dir", nil, "path", "Directory of a manager's hooks", standard: standard.hooks.folder),
+            .text("hook-user", nil, "user", "User that runs hooks (default the ID after --task-uids)"),
+            .text("hook-timeout", nil, "duration", "Time after which a hook is killed", standard: "30s"),
             .text(
                 "engine", nil, "address", "Socket of the container engine, or none (default Docker's or Podman's own)"),
             .choice(
@@ -136,6 +143,14 @@ extension DaemonOptions {
         engine = try Self.engine(parsed)
         logLevel = parsed.text("log-level") ?? logLevel
         backups = try Self.backups(parsed)
+        (hooks.folder, hookUser) = (try Self.path(parsed, "hook-dir"), parsed.text("hook-user") ?? "")
+        let limit = parsed.text("hook-timeout") ?? ""
+        guard let nanoseconds = try? Moments.read(duration: limit),
+            (1_000_000...3_600_000_000_000).contains(nanoseconds)
+        else {
+            throw parsed.failure(limit, of: "hook-timeout", "must be a duration from 1ms to 1h")
+        }
+        hooks.limit = .nanoseconds(nanoseconds)
         for text in parsed.list("peer") {
             let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
             guard parts.count == 2, let address = SocketAddress(parts[1], defaultPort: 7377), address.host != nil else {

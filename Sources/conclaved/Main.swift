@@ -88,6 +88,7 @@ private final class Running {
             throw Failure(.invalid, "\(options.listen) is not a valid address", try: "--listen host:port")
         }
         try options.taskUsers.checkRange(in: environment.files)
+        let hookUser = try options.taskUsers.hookUser(named: options.hookUser, in: environment.files)
         try makeFolders()
         var settings = DaemonSettings(
             listen: listen, advertise: options.advertise, socket: options.socket, socketGroup: try socketGroupID(),
@@ -96,7 +97,8 @@ private final class Running {
         settings.unlockFile = options.unlockFile.isEmpty ? unlockCredential : options.unlockFile
         let daemon = Daemon(
             settings: settings, environment: environment, logger: logger, version: Main.version,
-            parts: { [self] in makeNodeParts() }, fatal: { [logger] failure in Main.exitWithFailure(failure, logger) })
+            parts: { [self] in makeNodeParts(hookUser: hookUser) },
+            fatal: { [logger] failure in Main.exitWithFailure(failure, logger) })
         self.daemon = daemon
         try daemon.lockState()
         do throws(SystemError) { environment.caution = try crashes.startRecording() } catch {
@@ -168,7 +170,7 @@ private final class Running {
         return []
     }
 
-    private func makeNodeParts() -> NodeParts {
+    private func makeNodeParts(hookUser: (uid: UInt32, gid: UInt32)) -> NodeParts {
         var runnerOptions = ProcessRunner.Options(stateDirectory: options.stateDirectory)
         runnerOptions.allowsRoot = options.taskUsers.allowsRoot
         let runner = ProcessRunner(host: environment, options: runnerOptions)
@@ -186,10 +188,12 @@ private final class Running {
         var agent = AgentDriver.Options(stateDirectory: options.stateDirectory, runDirectory: options.runDirectory)
         agent.maskedPaths = registry.paths()
         agent.users = options.taskUsers
-        return NodeParts(
+        var parts = NodeParts(
             environment: environment,
             runners: [runner, ContainerRunner(host: environment, options: containers)], taskFiles: files,
             logger: logger, agentOptions: agent, version: Main.version, backups: options.backups)
+        parts.hooks = HookRunner(host: environment, options: options.hooks, user: hookUser)
+        return parts
     }
 
     /// The path of systemd's credential for unlocking; empty: the unit has none.

@@ -28,7 +28,7 @@ struct Bench {
         }
         var secret = Secret()
         secret.id = self.secret
-        var version = SecretVersion()
+        var version = StoredVersion()
         version.number = 1
         version.sealed = [9, 9]
         secret.versions = [version]
@@ -128,7 +128,7 @@ struct Bench {
     /// Adds a second version of the secret.
     mutating func updateSecret(bytes: Int = 1) {
         guard var changed = store.secret(secret) else { preconditionFailure("no secret") }
-        var version = SecretVersion()
+        var version = StoredVersion()
         version.number = 2
         version.sealed = Bytes([UInt8](repeating: 9, count: bytes))
         changed.versions.append(version)

@@ -24,6 +24,7 @@ public struct Bootstrap: Message {
 public struct CreateSecret: Message {
     public var id = SecretID.none
     public var spec: SecretSpec?
+    public var change: VersionChange?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -33,6 +34,7 @@ public struct CreateSecret: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "spec", &spec)
+        try coder.message(3, "change", &change)
         try coder.unknown(&unknown)
     }
 }
@@ -46,6 +48,8 @@ public struct UpdateSecret: Message {
     public var expected = Index.zero
     /// Absent: unchanged.
     public var spec: SecretSpec?
+    /// Absent: every task gets the new version at once, without a rollout.
+    public var change: VersionChange?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -56,6 +60,7 @@ public struct UpdateSecret: Message {
         try coder.bytes(1, "id", &id)
         try coder.uint64(2, "expected", &expected)
         try coder.message(3, "spec", &spec)
+        try coder.message(4, "change", &change)
         try coder.unknown(&unknown)
     }
 }
@@ -82,6 +87,7 @@ public struct CreateConfig: Message {
     public var id = ConfigID.none
     public var spec: ConfigSpec?
     public var data = Bytes()
+    public var change: VersionChange?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -92,6 +98,7 @@ public struct CreateConfig: Message {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "spec", &spec)
         try coder.bytes(3, "data", &data)
+        try coder.message(4, "change", &change)
         try coder.unknown(&unknown)
     }
 }
@@ -390,6 +397,8 @@ public struct ChangeTasks: Message {
     public var changes: [TaskChange] = []
     public var updates: [UpdateProgress] = []
     public var pins: [ImagePin] = []
+    public var rollouts: [RolloutProgress] = []
+    public var releases: [Release] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -400,6 +409,8 @@ public struct ChangeTasks: Message {
         try coder.messages(1, "changes", &changes)
         try coder.messages(2, "updates", &updates)
         try coder.messages(3, "pins", &pins)
+        try coder.messages(4, "rollouts", &rollouts)
+        try coder.messages(5, "releases", &releases)
         try coder.unknown(&unknown)
     }
 }
@@ -433,6 +444,10 @@ public struct Outcome: Message {
     public var version: UInt64 = 0
     /// The member ID of a new manager.
     public var member = MemberID.none
+    /// The rollout that leads to the version; none: no task needs one.
+    public var rolloutID = RolloutID.none
+    /// The content was in use already.
+    public var unchanged = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -445,6 +460,8 @@ public struct Outcome: Message {
         try coder.uint64(3, "revision", &revision)
         try coder.uint64(4, "version", &version)
         try coder.uint64(5, "member", &member)
+        try coder.bytes(6, "rollout_id", &rolloutID)
+        try coder.bool(7, "unchanged", &unchanged)
         try coder.unknown(&unknown)
     }
 }

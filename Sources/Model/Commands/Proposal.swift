@@ -63,6 +63,9 @@ public indirect enum Command: OneOf {
     case renewNode(RenewNode)
     case turnKeys(TurnKeys)
     case changeCluster(ChangeCluster)
+    case updateConfig(UpdateConfigData)
+    case steerRollout(SteerRollout)
+    case hookResult(HookResult)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -131,6 +134,15 @@ public indirect enum Command: OneOf {
         }
         try coder.message(69, "change_cluster", &value, Self.changeCluster) {
             if case .changeCluster(let message) = $0 { message } else { nil }
+        }
+        try coder.message(70, "update_config", &value, Self.updateConfig) {
+            if case .updateConfig(let message) = $0 { message } else { nil }
+        }
+        try coder.message(71, "steer_rollout", &value, Self.steerRollout) {
+            if case .steerRollout(let message) = $0 { message } else { nil }
+        }
+        try coder.message(72, "hook_result", &value, Self.hookResult) {
+            if case .hookResult(let message) = $0 { message } else { nil }
         }
     }
 }

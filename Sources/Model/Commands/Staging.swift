@@ -8,8 +8,10 @@ public struct StagedSecret: Message {
     /// The ID of the secret with this name, or a new ID.
     public var id = SecretID.none
     public var spec: SecretSpec?
-    /// The version that was current when it was staged; 0: there was no such secret.
+    /// The newest version when it was staged; 0: there was no such secret.
     public var current: UInt64 = 0
+    /// Its `rollout` is unused.
+    public var change: VersionChange?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -20,6 +22,7 @@ public struct StagedSecret: Message {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "spec", &spec)
         try coder.uint64(3, "current", &current)
+        try coder.message(4, "change", &change)
         try coder.unknown(&unknown)
     }
 }
@@ -30,6 +33,8 @@ public struct StagedConfig: Message {
     public var id = ConfigID.none
     public var spec: ConfigSpec?
     public var data = Bytes()
+    /// Its `rollout` is unused.
+    public var change: VersionChange?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -40,6 +45,7 @@ public struct StagedConfig: Message {
         try coder.bytes(1, "id", &id)
         try coder.message(2, "spec", &spec)
         try coder.bytes(3, "data", &data)
+        try coder.message(4, "change", &change)
         try coder.unknown(&unknown)
     }
 }
@@ -112,6 +118,10 @@ public struct PublishStack: Message {
     public var pieces: UInt64 = 0
     /// Services of the stack that the deployment does not have are removed.
     public var prune = false
+    /// Absent: every task gets the new versions at once, without a rollout.
+    public var rollout: RolloutSpec?
+    /// The pieces are new versions of existing secrets and configs, of any stack or none.
+    public var set = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -123,6 +133,8 @@ public struct PublishStack: Message {
         try coder.string(2, "stack", &stack)
         try coder.uint64(3, "pieces", &pieces)
         try coder.bool(4, "prune", &prune)
+        try coder.message(5, "rollout", &rollout)
+        try coder.bool(6, "set", &set)
         try coder.unknown(&unknown)
     }
 }

@@ -19,6 +19,10 @@ public struct Reply: Message {
     public var warning = ""
     /// The requested data.
     public var result: Answer?
+    /// The rollout that leads to `version`; none: no task needs one.
+    public var rolloutID = RolloutID.none
+    /// The content was in use already.
+    public var unchanged = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -32,6 +36,8 @@ public struct Reply: Message {
         try coder.uint64(4, "version", &version)
         try coder.bytes(5, "next_page", &nextPage)
         try coder.string(6, "warning", &warning)
+        try coder.bytes(7, "rollout_id", &rolloutID)
+        try coder.bool(8, "unchanged", &unchanged)
         try coder.oneof("result", &result)
         try coder.unknown(&unknown)
     }
@@ -48,6 +54,8 @@ public indirect enum Answer: OneOf {
     case token(ShownToken)
     case joined(Joined)
     case events(EventList)
+    case rollouts(RolloutList)
+    case preview(ChangePreview)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -77,6 +85,12 @@ public indirect enum Answer: OneOf {
         }
         try coder.message(24, "events", &value, Self.events) {
             if case .events(let message) = $0 { message } else { nil }
+        }
+        try coder.message(25, "rollouts", &value, Self.rollouts) {
+            if case .rollouts(let message) = $0 { message } else { nil }
+        }
+        try coder.message(26, "preview", &value, Self.preview) {
+            if case .preview(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -216,6 +230,8 @@ public struct ClusterStatus: Message {
     public var warnings: [String] = []
     /// This manager waits to be unlocked.
     public var locked = false
+    /// Secrets and configs in use that have expired, or will soon.
+    public var expiring: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -252,6 +268,7 @@ public struct ClusterStatus: Message {
         try coder.message(27, "keys", &keys)
         try coder.strings(28, "warnings", &warnings)
         try coder.bool(29, "locked", &locked)
+        try coder.uint64(30, "expiring", &expiring)
         try coder.unknown(&unknown)
     }
 }
@@ -305,12 +322,18 @@ public struct ShownSecret: Message {
     /// The secret; its versions have no `sealed`.
     public var secret: Secret?
     public var current: UInt64 = 0
-    /// Running tasks that hold the current version.
+    /// Running tasks that have taken the current version.
     public var holding: UInt64 = 0
     /// Running tasks that use the secret.
     public var using: UInt64 = 0
     /// The services that use the secret; after 1000 names, a last item says how many more there are.
     public var services: [String] = []
+    /// Only for a secret that was asked for by name; as many as fit in 512 KiB.
+    public var exposures: [Exposure] = []
+    /// Including those that are not listed.
+    public var exposedNodes: UInt64 = 0
+    /// The state of the latest rollout.
+    public var rollout = RolloutState.unspecified
     public var unknown = UnknownFields()
 
     @inlinable
@@ -323,6 +346,9 @@ public struct ShownSecret: Message {
         try coder.uint64(3, "holding", &holding)
         try coder.uint64(4, "using", &using)
         try coder.strings(5, "services", &services)
+        try coder.messages(6, "exposures", &exposures)
+        try coder.uint64(7, "exposed_nodes", &exposedNodes)
+        try coder.enumeration(8, "rollout", &rollout)
         try coder.unknown(&unknown)
     }
 }
@@ -349,6 +375,11 @@ public struct ShownConfig: Message {
     public var config: Config?
     /// The services that use the config; after 1000 names, a last item says how many more there are.
     public var services: [String] = []
+    public var current: UInt64 = 0
+    /// As in `ShownSecret`.
+    public var holding: UInt64 = 0
+    public var using: UInt64 = 0
+    public var rollout = RolloutState.unspecified
     public var unknown = UnknownFields()
 
     @inlinable
@@ -358,6 +389,10 @@ public struct ShownConfig: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "config", &config)
         try coder.strings(2, "services", &services)
+        try coder.uint64(3, "current", &current)
+        try coder.uint64(4, "holding", &holding)
+        try coder.uint64(5, "using", &using)
+        try coder.enumeration(6, "rollout", &rollout)
         try coder.unknown(&unknown)
     }
 }
@@ -421,6 +456,8 @@ public struct ShownTask: Message {
     public var task: StoredTask?
     public var nodeName = ""
     public var held: [HeldVersion] = []
+    /// The versions that a live task should have.
+    public var due: [SourceVersion] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -431,6 +468,7 @@ public struct ShownTask: Message {
         try coder.message(1, "task", &task)
         try coder.string(2, "node_name", &nodeName)
         try coder.messages(3, "held", &held)
+        try coder.messages(4, "due", &due)
         try coder.unknown(&unknown)
     }
 }

@@ -37,7 +37,11 @@ extension Reply {
             for case .tasks(let page)? in more { list.tasks += page.tasks }
             list.tasks.sort { StoredTask.precedes($0.task ?? StoredTask(), $1.task ?? StoredTask()) }
             result = .tasks(list)
-        case .status?, .token?, .joined?, .events?, nil: break
+        case .rollouts(var list)?:
+            for case .rollouts(let page)? in more { list.rollouts += page.rollouts }
+            if operation?.namesObjects != true { list.rollouts.sort { $0.begun > $1.begun } }
+            result = .rollouts(list)
+        case .status?, .token?, .joined?, .events?, .preview?, nil: break
         }
     }
 }
@@ -45,7 +49,8 @@ extension Reply {
 extension Operation {
     fileprivate var namesObjects: Bool {
         switch self {
-        case .listNodes(let list), .listSecrets(let list), .listConfigs(let list), .listServices(let list):
+        case .listNodes(let list), .listSecrets(let list), .listConfigs(let list), .listServices(let list),
+            .listRollouts(let list):
             !list.references.isEmpty
         default: false
         }
@@ -69,4 +74,8 @@ extension Reply {
         self.init()
         self.failure = failure.bounded
     }
+}
+
+extension ShownRollout {
+    fileprivate var begun: Index { rollout?.meta?.specRevision ?? .zero }
 }

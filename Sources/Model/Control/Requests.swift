@@ -70,6 +70,10 @@ public indirect enum Operation: OneOf {
     case changeCluster(ChangeCluster)
     case getUnlockKey(GetUnlockKey)
     case unlockNode(UnlockNode)
+    case replaceConfig(ReplaceConfig)
+    case listRollouts(ListObjects)
+    case changeRollout(ChangeRollout)
+    case previewChange(PreviewChange)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -159,6 +163,18 @@ public indirect enum Operation: OneOf {
         }
         try coder.message(69, "unlock_node", &value, Self.unlockNode) {
             if case .unlockNode(let message) = $0 { message } else { nil }
+        }
+        try coder.message(43, "replace_config", &value, Self.replaceConfig) {
+            if case .replaceConfig(let message) = $0 { message } else { nil }
+        }
+        try coder.message(72, "list_rollouts", &value, Self.listRollouts) {
+            if case .listRollouts(let message) = $0 { message } else { nil }
+        }
+        try coder.message(73, "change_rollout", &value, Self.changeRollout) {
+            if case .changeRollout(let message) = $0 { message } else { nil }
+        }
+        try coder.message(74, "preview_change", &value, Self.previewChange) {
+            if case .previewChange(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -365,6 +381,8 @@ public struct PutSecret: Message {
     public var spec: SecretSpec?
     /// 1 … 511,999 bytes.
     public var value: SecretBox?
+    /// With a `recipe`, `value` is absent.
+    public var change: VersionChange?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -374,6 +392,7 @@ public struct PutSecret: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "spec", &spec)
         try coder.secret(2, "value", &value)
+        try coder.message(3, "change", &change)
         try coder.unknown(&unknown)
     }
 }
@@ -388,6 +407,11 @@ public struct ReplaceSecret: Message {
     public var value: SecretBox?
     public var labelsAdded = StringMap()
     public var labelsRemoved: [String] = []
+    public var change: VersionChange?
+    /// Absent: unchanged.
+    public var keep: UInt32?
+    /// Absent: unchanged.
+    public var hook: String?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -400,6 +424,9 @@ public struct ReplaceSecret: Message {
         try coder.secret(3, "value", &value)
         try coder.map(4, "labels_added", &labelsAdded)
         try coder.strings(5, "labels_removed", &labelsRemoved)
+        try coder.message(6, "change", &change)
+        try coder.uint32(7, "keep", &keep)
+        try coder.string(8, "hook", &hook)
         try coder.unknown(&unknown)
     }
 }
@@ -425,6 +452,7 @@ public struct DeleteObject: Message {
 public struct PutConfig: Message {
     public var spec: ConfigSpec?
     public var data = Bytes()
+    public var change: VersionChange?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -434,6 +462,7 @@ public struct PutConfig: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "spec", &spec)
         try coder.bytes(2, "data", &data)
+        try coder.message(3, "change", &change)
         try coder.unknown(&unknown)
     }
 }
@@ -489,6 +518,10 @@ public struct ListTasks: Message {
     public var nodes: [String] = []
     public var references: [String] = []
     public var filters: [Filter] = []
+    /// A reference to a secret: only the live tasks that use it.
+    public var secret = ""
+    /// Likewise.
+    public var config = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -500,6 +533,8 @@ public struct ListTasks: Message {
         try coder.strings(2, "nodes", &nodes)
         try coder.strings(3, "references", &references)
         try coder.messages(4, "filters", &filters)
+        try coder.string(5, "secret", &secret)
+        try coder.string(6, "config", &config)
         try coder.unknown(&unknown)
     }
 }

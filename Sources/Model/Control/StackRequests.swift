@@ -30,6 +30,8 @@ public struct PutPiece: Message {
     public var deployment = DeploymentID.none
     /// The object to deploy.
     public var piece: PieceContent?
+    /// As in `DeployStack`.
+    public var set = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -39,6 +41,7 @@ public struct PutPiece: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "deployment", &deployment)
         try coder.oneof("piece", &piece)
+        try coder.bool(5, "set", &set)
         try coder.unknown(&unknown)
     }
 }
@@ -52,6 +55,10 @@ public struct DeployStack: Message {
     public var pieces: UInt64 = 0
     /// Removes the stack's services that the deployment does not have.
     public var prune = false
+    /// For the secrets and configs that change.
+    public var rollout: RolloutSpec?
+    /// The pieces are new versions of existing secrets and configs; `stack` is empty.
+    public var set = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -63,6 +70,8 @@ public struct DeployStack: Message {
         try coder.string(2, "stack", &stack)
         try coder.uint64(3, "pieces", &pieces)
         try coder.bool(4, "prune", &prune)
+        try coder.message(5, "rollout", &rollout)
+        try coder.bool(6, "set", &set)
         try coder.unknown(&unknown)
     }
 }

@@ -7,6 +7,8 @@ public struct ConfigSpec: Message {
     public var name = ""
     public var labels = StringMap()
     public var templating: Driver?
+    /// Versions kept; 0: ten.
+    public var keep: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -17,6 +19,7 @@ public struct ConfigSpec: Message {
         try coder.string(1, "name", &name)
         try coder.map(2, "labels", &labels)
         try coder.message(3, "templating", &templating)
+        try coder.uint32(4, "keep", &keep)
         try coder.unknown(&unknown)
     }
 }
@@ -27,8 +30,11 @@ public struct Config: Message {
     public var id = ConfigID.none
     public var meta: Meta?
     public var spec: ConfigSpec?
-    /// 1 … 1,023,999 bytes.
+    /// The content of the version in use; 1 … 1,023,999 bytes.
     public var data = Bytes()
+    /// Ascending.
+    public var versions: [StoredVersion] = []
+    public var standing: Standing?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -40,6 +46,8 @@ public struct Config: Message {
         try coder.message(2, "meta", &meta)
         try coder.message(3, "spec", &spec)
         try coder.bytes(4, "data", &data)
+        try coder.messages(5, "versions", &versions)
+        try coder.message(6, "standing", &standing)
         try coder.unknown(&unknown)
     }
 }

@@ -21,6 +21,10 @@ extension UpdateConfig {
     package var effectiveMonitorMilliseconds: UInt64 { monitorMilliseconds ?? 5000 }
 }
 
+extension Reaction {
+    package var effectiveTimeout: Duration { .milliseconds(timeoutMilliseconds.orDefault(30_000)) }
+}
+
 extension RestartPolicy {
     /// The delay before an ended task is first replaced.
     package var effectiveDelayMilliseconds: UInt64 { delayMilliseconds ?? 5000 }

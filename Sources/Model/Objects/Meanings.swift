@@ -2,8 +2,6 @@
 
 extension Secret {
     public var name: String { spec?.name ?? "" }
-    /// The version that unpinned references get.
-    public var current: SecretVersion? { versions.last }
 }
 
 extension Config {

@@ -32,8 +32,10 @@ public struct SecretReference: Message {
     public var secretID = SecretID.none
     public var secretName = ""
     public var target: FileTarget?
-    /// Pins a version; 0 follows the current one.
+    /// Pins a version; 0 follows the rollouts.
     public var version: UInt64 = 0
+    /// Absent: only the file changes.
+    public var reaction: Reaction?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -45,6 +47,7 @@ public struct SecretReference: Message {
         try coder.string(2, "secret_name", &secretName)
         try coder.message(3, "target", &target)
         try coder.uint64(4, "version", &version)
+        try coder.message(9, "reaction", &reaction)
         try coder.unknown(&unknown)
     }
 }
@@ -55,6 +58,10 @@ public struct ConfigReference: Message {
     public var configID = ConfigID.none
     public var configName = ""
     public var target: FileTarget?
+    /// Pins a version; 0 follows the rollouts.
+    public var version: UInt64 = 0
+    /// Absent: only the file changes.
+    public var reaction: Reaction?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -65,6 +72,8 @@ public struct ConfigReference: Message {
         try coder.bytes(1, "config_id", &configID)
         try coder.string(2, "config_name", &configName)
         try coder.message(3, "target", &target)
+        try coder.uint64(4, "version", &version)
+        try coder.message(5, "reaction", &reaction)
         try coder.unknown(&unknown)
     }
 }

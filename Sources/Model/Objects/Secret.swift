@@ -30,6 +30,8 @@ public struct SecretSpec: Message {
     public var templating: Driver?
     /// Versions kept; 0: ten.
     public var keep: UInt32 = 0
+    /// The name of a folder on the managers with the programs `prepare` and `retire`; empty: no hooks.
+    public var hook = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -42,19 +44,32 @@ public struct SecretSpec: Message {
         try coder.message(3, "driver", &driver)
         try coder.message(4, "templating", &templating)
         try coder.uint32(5, "keep", &keep)
+        try coder.string(6, "hook", &hook)
         try coder.unknown(&unknown)
     }
 }
 
-/// One immutable version of a secret. `SecretVersion` in `proto/model.proto`.
+/// One version of a secret or config, whose content never changes. `StoredVersion` in `proto/model.proto`.
 @frozen
-public struct SecretVersion: Message {
+public struct StoredVersion: Message {
     /// From 1, without gaps in the order of updates.
     public var number: UInt64 = 0
     public var created = Timestamp.zero
     /// The value in its `ValueEnvelope`; opaque to the store, and never compressed.
     public var sealed = Bytes()
     public var actor: Actor?
+    /// A config's content; empty for a secret.
+    public var data = Bytes()
+    /// At most 256 bytes.
+    public var note = ""
+    /// As the user gave it, or the end of the certificate in the value; 0: never.
+    public var expires = Timestamp.zero
+    /// How a manager generated the value, such as `password:32`; empty: a user gave it.
+    public var recipe = ""
+    /// The public half of a generated key pair; 32 bytes.
+    public var publicKey = Bytes()
+    /// Absent without hooks.
+    public var hook: HookStatus?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -66,6 +81,12 @@ public struct SecretVersion: Message {
         try coder.uint64(2, "created", &created)
         try coder.bytes(3, "sealed", &sealed)
         try coder.message(4, "actor", &actor)
+        try coder.bytes(5, "data", &data)
+        try coder.string(6, "note", &note)
+        try coder.uint64(7, "expires", &expires)
+        try coder.string(8, "recipe", &recipe)
+        try coder.bytes(9, "public_key", &publicKey)
+        try coder.message(10, "hook", &hook)
         try coder.unknown(&unknown)
     }
 }
@@ -76,8 +97,9 @@ public struct Secret: Message {
     public var id = SecretID.none
     public var meta: Meta?
     public var spec: SecretSpec?
-    /// Ascending; the last is the current one.
-    public var versions: [SecretVersion] = []
+    /// Ascending.
+    public var versions: [StoredVersion] = []
+    public var standing: Standing?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -89,6 +111,7 @@ public struct Secret: Message {
         try coder.message(2, "meta", &meta)
         try coder.message(3, "spec", &spec)
         try coder.messages(4, "versions", &versions)
+        try coder.message(5, "standing", &standing)
         try coder.unknown(&unknown)
     }
 }

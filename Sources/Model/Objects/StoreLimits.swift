@@ -2,8 +2,9 @@
 package enum StoreLimits {
     /// The level that this member understands: entries with a higher `min_level` are not applied.
     ///
-    /// Level 2 renews certificates and turns keys; a member of level 1 would apply such entries differently.
-    package static let level: UInt32 = 2
+    /// Level 2 renews certificates and turns keys; a member of level 1 would apply such entries differently. Level
+    /// 3 has rollouts.
+    package static let level: UInt32 = 3
     /// Bytes of a secret's or config's name.
     package static let nameBytes = 64
     /// Bytes of a service's name: a DNS label.
@@ -41,6 +42,18 @@ package enum StoreLimits {
     package static let versionsKeptMost = 100
     /// Versions of a secret, including those that services pin: their list must fit in one record.
     package static let versionsPinnedMost = 1024
+    /// A version's note, and the reason why its hook failed: all versions of a secret must fit in one record.
+    package static let noteBytes = 256
+    /// Ended rollouts that are remembered, and the tasks that each names as failed or as unreachable.
+    package static let endedRollouts = 256
+    package static let troubles = 16
+    /// Positions that a rollout lists, which must fit in one record; all further ones form its last batch.
+    package static let rolloutPositions = 32_768
+    /// Ranges of versions in an `Exposure`; and exposures beyond which those of a removed node are forgotten.
+    package static let exposedRanges = 16
+    package static let exposures = 1 << 20
+    /// The time limit of a reaction's commands: a rollback waits for a command that is running.
+    package static let reactionMilliseconds: UInt64 = 600_000
     /// All values and configs, as `ReplicatedStore.weight` counts them.
     package static let stateBytes = 1 << 30
     /// All specs and tasks, as `Footprint` counts them. A separate bound, so that no service can block a secret's

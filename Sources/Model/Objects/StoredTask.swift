@@ -69,6 +69,8 @@ public struct StoredTask: Message {
     public var boundNode = NodeID.none
     /// The service's digest when the task was assigned, used to fetch the image. Empty: the tag is used.
     public var imageDigest = ""
+    /// The versions that the task keeps for life, because a change of them restarts it.
+    public var frozen: [SourceVersion] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -91,6 +93,7 @@ public struct StoredTask: Message {
         try coder.uint64(13, "start_after", &startAfter)
         try coder.bytes(14, "bound_node", &boundNode)
         try coder.string(15, "image_digest", &imageDigest)
+        try coder.messages(16, "frozen", &frozen)
         try coder.unknown(&unknown)
     }
 }

@@ -16,6 +16,12 @@ package struct ValueEnvelope: Message {
     package var ciphertext = Bytes()
     /// The epoch that `ciphertext` is bound to, once the key was wrapped again; 0: `epoch`.
     package var valueEpoch: UInt32 = 0
+    /// A digest of the value and its secret's ID, keyed by a payload key; 16 bytes. Empty for a token.
+    package var digest = Bytes()
+    /// The end of the first certificate in the value; 0: there is none.
+    package var certificateEnd = Timestamp.zero
+    /// The public half of a generated key pair; 32 bytes.
+    package var publicKey = Bytes()
     package var unknown = UnknownFields()
 
     package static let suite1: UInt32 = 1
@@ -30,6 +36,9 @@ package struct ValueEnvelope: Message {
         try coder.bytes(5, "wrapped_key", &wrappedKey)
         try coder.bytes(6, "ciphertext", &ciphertext)
         try coder.uint32(32, "value_epoch", &valueEpoch)
+        try coder.bytes(33, "digest", &digest)
+        try coder.uint64(34, "certificate_end", &certificateEnd)
+        try coder.bytes(35, "public_key", &publicKey)
         try coder.unknown(&unknown)
     }
 }

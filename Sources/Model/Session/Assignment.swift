@@ -44,6 +44,7 @@ public struct AssignedValue: Message {
 @frozen
 public struct AssignedConfig: Message {
     public var configID = ConfigID.none
+    /// The number of the config's version.
     public var revision = Index.zero
     public var data = Bytes()
 
@@ -101,6 +102,7 @@ public indirect enum AssignedThing: OneOf {
     case removedValue(RemovedValue)
     case config(AssignedConfig)
     case removedConfig(RemovedConfig)
+    case versions(AssignedVersions)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -121,6 +123,9 @@ public indirect enum AssignedThing: OneOf {
         }
         try coder.message(6, "removed_config", &value, Self.removedConfig) {
             if case .removedConfig(let message) = $0 { message } else { nil }
+        }
+        try coder.message(7, "versions", &value, Self.versions) {
+            if case .versions(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -144,6 +149,8 @@ public struct RemovedTask: Message {
 @frozen
 public struct RemovedConfig: Message {
     public var configID = ConfigID.none
+    /// As in `AssignedConfig`.
+    public var revision = Index.zero
 
     @inlinable
     public init() {}
@@ -151,6 +158,7 @@ public struct RemovedConfig: Message {
     @inlinable
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "config_id", &configID)
+        try coder.uint64(2, "revision", &revision)
         coder.dropUnknown()
     }
 }
@@ -184,7 +192,7 @@ public struct Assignment: Message {
     }
 }
 
-/// The version of a secret that a task sees, and the stage of its delivery. `HeldVersion` in `proto/session.proto`.
+/// A line of the ledger: how far a task has come with a secret or config. `HeldVersion` in `proto/session.proto`.
 @frozen
 public struct HeldVersion: Message {
     public var taskID = TaskID.none
@@ -194,6 +202,24 @@ public struct HeldVersion: Message {
     public var error = ""
     /// The protection of the memory that holds the task's files; unspecified: there are no files yet.
     public var protection = Protection.unspecified
+    /// Set instead of `secretID`.
+    public var configID = ConfigID.none
+    /// The version in the task's file, which is not `version` before that is swapped; 0: none.
+    public var shown: UInt64 = 0
+    /// As in the last `SourceVersion` that the agent has acted on.
+    public var attempt = Index.zero
+    /// Nothing is left to do for `version`: it is swapped, the task was notified if it asks for that, and a health
+    /// check has passed since if it has one.
+    public var confirmed = false
+    /// The task's program started with `version`.
+    public var atStart = false
+    /// The end of the last command's output, without values.
+    public var output = ""
+    /// This time and the next three are by the node's clock; 0: not reached.
+    public var delivered = Timestamp.zero
+    public var verified = Timestamp.zero
+    public var swapped = Timestamp.zero
+    public var notified = Timestamp.zero
 
     @inlinable
     public init() {}
@@ -206,6 +232,16 @@ public struct HeldVersion: Message {
         try coder.enumeration(4, "stage", &stage)
         try coder.string(5, "error", &error)
         try coder.enumeration(6, "protection", &protection)
+        try coder.bytes(7, "config_id", &configID)
+        try coder.uint64(8, "shown", &shown)
+        try coder.uint64(9, "attempt", &attempt)
+        try coder.bool(10, "confirmed", &confirmed)
+        try coder.bool(11, "at_start", &atStart)
+        try coder.string(12, "output", &output)
+        try coder.uint64(13, "delivered", &delivered)
+        try coder.uint64(14, "verified", &verified)
+        try coder.uint64(15, "swapped", &swapped)
+        try coder.uint64(16, "notified", &notified)
         coder.dropUnknown()
     }
 }
@@ -306,6 +342,23 @@ public struct ReportTasksAnswer: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bytes(1, "session", &session)
         try coder.uint64(2, "number", &number)
+        coder.dropUnknown()
+    }
+}
+
+/// The versions that a task's files should show. Values and configs that it does not name are dropped. `AssignedVersions` in `proto/session.proto`.
+@frozen
+public struct AssignedVersions: Message {
+    public var taskID = TaskID.none
+    public var versions: [SourceVersion] = []
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "task_id", &taskID)
+        try coder.messages(2, "versions", &versions)
         coder.dropUnknown()
     }
 }

@@ -14,6 +14,8 @@ public struct TaskNote: Message {
     public var gid: UInt32 = 0
     /// Whether the task was found healthy.
     public var isHealthy = false
+    /// The files whose change the task may not have been told of.
+    public var unnotified: [SourceVersion] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -27,6 +29,7 @@ public struct TaskNote: Message {
         try coder.uint32(4, "uid", &uid)
         try coder.uint32(5, "gid", &gid)
         try coder.bool(6, "is_healthy", &isHealthy)
+        try coder.messages(7, "unnotified", &unnotified)
         try coder.unknown(&unknown)
     }
 }

@@ -19,6 +19,8 @@ struct ContainerLayout {
     private(set) var files: [MountedFile] = []
     /// The folders of secrets and of configs.
     private(set) var folders: [Bind] = []
+    /// Where the container sees each tree.
+    private(set) var treeFolders: [FileTree: String] = [:]
     /// The task's in-memory file system.
     private let memory: String?
     /// The targets of the service's own mounts.
@@ -38,6 +40,7 @@ struct ContainerLayout {
         }
         mounted = program.mounts.map(\.target.pathParts)
         memory = launch.memoryFolder
+        for tree in FileTree.allCases { treeFolders[tree] = folder(of: tree) }
         guard let memory else { return }
         for (tree, source) in [(FileTree.secrets, launch.secretsDirectory), (.configs, launch.configsDirectory)] {
             if let source, places.contains(where: { $0.tree == tree }) { folders.append((source, folder(of: tree))) }

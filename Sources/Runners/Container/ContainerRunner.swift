@@ -98,6 +98,10 @@ package final class ContainerRunner: Runner, TaskKeeper {
     }
 
     package func stopTask(_ task: TaskID, grace: Duration) { tasks[task]?.stop(grace: grace) }
+    package func signalTask(_ task: TaskID, _ number: Int32) -> Bool { tasks[task]?.signal(number) ?? false }
+    package func folder(of tree: FileTree, in launch: TaskLaunch) -> String {
+        ContainerLayout(launch).treeFolders[tree] ?? tree.folder
+    }
     package func killTask(_ task: TaskID) { tasks[task]?.kill() }
 
     package func exec(

@@ -318,7 +318,8 @@ final class ContainerTask: KeptTask {
         graceTimer = host.time.after(grace) { [weak self] in self?.kill() }
     }
 
-    func signal(_ number: Int32) { _ = try? program?.signal(number) }
+    @discardableResult
+    func signal(_ number: Int32) -> Bool { (try? program?.signal(number)) ?? false }
 
     /// Kills the task. A container that is just starting may still start, and is killed then.
     func kill() {

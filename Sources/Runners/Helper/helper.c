@@ -5,6 +5,7 @@
 //   enter OPTION… -- PROGRAM ARG…   joins a task's namespaces, runs PROGRAM without any privilege, and waits
 //   watch OPTION…                   waits for a task's end, then wipes and unmounts its files if the agent did not
 //   replace OPTION…                 replaces a file that is mounted into a container; has exit codes of its own
+//   hook  OPTION… -- PROGRAM        on a manager: runs PROGRAM without any privilege, and ends all that it leaves
 //
 // An option is one word, `name=value`. Descriptors are named by number and were opened by the daemon.
 // The helper exits with 125 for its own failures, 126 if the program cannot be executed, 127 if it is not found.
@@ -16,6 +17,7 @@
 #include "watch.h"
 #include "replace.h"
 #include "start.h"
+#include "hook.h"
 
 __attribute__((noreturn, used)) void enter_program(word *stack) {
     int count = (int)stack[0];
@@ -26,5 +28,6 @@ __attribute__((noreturn, used)) void enter_program(word *stack) {
     if (count >= 2 && same(words[1], "enter")) enter_main(words + 2, environment);
     if (count >= 2 && same(words[1], "watch")) watch_main(words + 2);
     if (count >= 2 && same(words[1], "replace")) replace_main(words + 2);
+    if (count >= 2 && same(words[1], "hook")) hook_main(words + 2, environment);
     leave(125);
 }

@@ -120,6 +120,8 @@ package final class ProcessRunner: Runner, TaskKeeper {
         tasks[task]?.stop(grace: grace)
     }
 
+    package func signalTask(_ task: TaskID, _ number: Int32) -> Bool { tasks[task]?.signal(number) ?? false }
+
     package func killTask(_ task: TaskID) {
         tasks[task]?.kill()
     }

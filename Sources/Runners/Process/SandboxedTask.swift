@@ -298,6 +298,8 @@ final class SandboxedTask: KeptTask {
         graceTimer = host.time.after(grace) { [weak self] in self?.kill() }
     }
 
+    func signal(_ number: Int32) -> Bool { (try? program?.signal(number)) ?? false }
+
     /// Kills the control group's processes and process 1 of the sandbox, which takes all the others with it.
     func kill() {
         guard state != .over else { return }

@@ -146,7 +146,7 @@ struct Generations {
 
     // MARK: - Names
 
-    private static func name(_ number: UInt64) -> String { "..g\(number)" }
+    static func name(_ number: UInt64) -> String { "..g\(number)" }
 
     private static func number(_ name: String) -> UInt64? {
         guard name.hasPrefix("..g") else { return nil }

@@ -11,6 +11,8 @@ package final class MemoryTaskFiles: TaskFiles {
     private var systems: [TaskID: SecretsFileSystem] = [:]
     /// Each task's current configs, so that unchanged configs are not rewritten with each new secret.
     private var configs: [TaskID: [Config]] = [:]
+    /// The generations that tasks are verifying.
+    private var staged: [TaskID: [FileTree: UInt64]] = [:]
     private var timer: (any Seams.Timer)?
     private var timerDue = Moment.zero
 
@@ -67,9 +69,8 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     package func publishFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
-        guard let system = systems[task] else {
-            throw SystemError("write the files of", "task \(task)", detail: "they are not mounted")
-        }
+        let system = try mountedSystem(of: task)
+        discardStagedFiles(task)
         defer { scheduleCollection(after: system) }
         let secrets = files.filter { $0.tree == .secrets }
         let others = files.filter { $0.tree == .configs }
@@ -93,8 +94,30 @@ package final class MemoryTaskFiles: TaskFiles {
         }
     }
 
+    package func stageFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) -> [FileTree: String] {
+        let system = try mountedSystem(of: task)
+        discardStagedFiles(task)
+        do throws(RunnerError) {
+            try system.grow(to: SecretsFileSystem.capacity(for: files))
+            for tree in FileTree.allCases {
+                let number = try system.stage(files.filter { $0.tree == tree }, in: tree, now: time.now)
+                staged[task, default: [:]][tree] = number
+            }
+        } catch {
+            discardStagedFiles(task)
+            throw Self.error(error, task)
+        }
+        return (staged[task] ?? [:]).mapValues(Generations.name)
+    }
+
+    package func discardStagedFiles(_ task: TaskID) {
+        for (tree, number) in staged.removeValue(forKey: task) ?? [:] {
+            systems[task]?.discard(number, in: tree, now: time.now)
+        }
+    }
+
     package func wipeFiles(_ task: TaskID) {
-        configs[task] = nil
+        (configs[task], staged[task]) = (nil, nil)
         if let system = systems.removeValue(forKey: task) {
             system.wipe()
         } else if let left = SecretsFileSystem.adopt(at: path(task), capacity: 0, now: time.now) {
@@ -129,6 +152,13 @@ package final class MemoryTaskFiles: TaskFiles {
     }
 
     // MARK: - Helpers
+
+    private func mountedSystem(of task: TaskID) throws(SystemError) -> SecretsFileSystem {
+        guard let system = systems[task] else {
+            throw SystemError("write the files of", "task \(task)", detail: "they are not mounted")
+        }
+        return system
+    }
 
     private func path(_ task: TaskID) -> String { "\(folder)/\(task)" }
 

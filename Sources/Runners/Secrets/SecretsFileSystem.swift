@@ -39,8 +39,8 @@ package final class SecretsFileSystem {
 
     /// How long a generation outlives its replacement.
     package static let retention = Duration.seconds(5)
-    /// The maximum number of files in one set: a service's 512, each of which may appear at two paths.
-    package static let mostFiles = 1024
+    /// The maximum number of files in one set: a service's 512, each of which may appear at two paths, in two versions.
+    package static let mostFiles = 2048
 
     /// The absolute path of the file system.
     package let folder: String

@@ -40,6 +40,7 @@ extension ClusterSimulation {
                 checkDeliveries(by: leading, member.store, node)
             }
         }
+        if let leading = daemon.leading { rotation?.checkLedger(leading.dispatcher.held) }
         if let driver = daemon.agent, let id = daemon.inspectedNode { checkAgentDriver(driver, id, node) }
     }
 
@@ -89,6 +90,7 @@ extension ClusterSimulation {
             recordViolation("S1: \(node.host.name) has another state at \(store.index)")
         }
         if store.index >= committed { checkKeys(store) }
+        rotation?.checkStore(store)
         // This check reads the whole store, so it runs only occasionally.
         if store.index.rawValue.isMultiple(of: 16), let rule = store.brokenInvariant() {
             recordViolation("\(node.host.name): \(rule)")
@@ -108,6 +110,11 @@ extension ClusterSimulation {
             if task?.nodeID != delivery.node || !needs || task?.hasEnded == true {
                 recordViolation(
                     "D1: node \(delivery.node) was sent \(delivery.secret) for \(delivery.task), which is unneeded")
+            }
+            let ranges = store.exposures(of: delivery.secret).first { $0.nodeID == delivery.node }?.versions ?? []
+            if !ranges.contains(where: { $0.first <= delivery.version && delivery.version <= $0.last }) {
+                recordViolation(
+                    "O6: node \(delivery.node) was sent version \(delivery.version) of \(delivery.secret) unrecorded")
             }
             sent[delivery.task, default: []].append(
                 SentValue(node: delivery.node, secret: delivery.secret, version: delivery.version))
@@ -135,10 +142,11 @@ extension ClusterSimulation {
         for task in held {
             guard let task = agent.task(task) else { continue }
             for value in task.values {
-                guard task.secrets.contains(where: { $0.secretID == value.secretID }) else {
+                guard task.task.spec.secretIDs.contains(value.secretID) else {
                     return recordViolation(
                         "D1: \(node.host.name) holds \(value.secretID), which \(task.task.id) does not need")
                 }
+                rotation?.learnValue(value)
                 let trace = SentValue(node: id, secret: value.secretID, version: value.version)
                 guard sent[task.task.id]?.contains(trace) == true else {
                     return recordViolation(
@@ -230,8 +238,8 @@ extension ClusterSimulation {
     private func difference(_ user: SimulatedUser, _ store: ReplicatedStore) -> String? {
         for secret in user.secrets {
             guard let kept = try? store.findSecret(secret.name) else { return "secret \(secret.name) is lost" }
-            guard kept.current?.number == secret.version else {
-                return "\(secret.name) is at \(kept.current?.number ?? 0) in place of \(secret.version)"
+            guard kept.newest?.number == secret.version else {
+                return "\(secret.name) is at \(kept.newest?.number ?? 0) in place of \(secret.version)"
             }
         }
         for service in user.services {

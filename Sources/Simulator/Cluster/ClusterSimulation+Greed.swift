@@ -105,7 +105,7 @@ extension ClusterSimulation {
         try restartAll()
         for secret in store.allSecrets where secret.name.hasPrefix(GreedyUser.prefix) {
             try advance(
-                for: 30, until: { managers[0].daemon?.store?.users(of: secret.id).isEmpty == true },
+                for: 30, until: { managers[0].daemon?.store?.users(of: secret.source).isEmpty == true },
                 else: { "the tasks of a removed service stay" })
             try awaitReply(managers[0], .deleteSecret(make { $0.reference = secret.name }))
         }

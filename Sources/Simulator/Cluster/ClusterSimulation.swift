@@ -33,6 +33,8 @@ package final class ClusterSimulation {
     private(set) var operators: [SimulatedOperator] = []
     /// The requests about secrets, and their answers.
     var history = History()
+    /// `nil` except in the scenario of rollouts.
+    var rotation: RotationChecks?
     /// The longest pause between two requests of a user, in microseconds.
     var thinking: UInt64
     /// The kinds of request that users send.

@@ -68,7 +68,7 @@ final class SimulatedNode: SimulatedLife {
                 var parts = NodeParts(
                     environment: process, runners: [SimulatedRunner(process)], taskFiles: SimulatedTaskFiles(host),
                     logger: logger, agentOptions: options, version: "simulated")
-                parts.logSizes = logSizes
+                (parts.logSizes, parts.hooks) = (logSizes, SimulatedHooks(process))
                 return parts
             }, fatal: fatal)
         self.daemon = daemon

@@ -36,7 +36,8 @@ final class SimulatedReader {
         switch answer {
         case .success(let reply):
             guard case .secrets(let list)? = reply.result, let shown = list.secrets.first else { return .unknown }
-            return .present(version: shown.current, revision: shown.secret?.meta?.specRevision.rawValue ?? 0)
+            return .present(
+                version: shown.secret?.newest?.number ?? 0, revision: shown.secret?.meta?.specRevision.rawValue ?? 0)
         case .failure(let failure): return failure.code == .notFound ? .absent : .unknown
         }
     }

@@ -132,6 +132,10 @@ final class SimulatedUser {
         let replace = ReplaceSecret {
             $0.reference = name
             $0.value = box
+            // A task that fails under faults must not take the value back: the user's belief is exact.
+            $0.change = VersionChange {
+                $0.rollout = RolloutSpec { $0.pace = UpdateConfig { $0.failureAction = .continue } }
+            }
         }
         return Asked(
             request: request(.replaceSecret(replace)), what: "update secret \(name)",
@@ -283,7 +287,7 @@ final class SimulatedUser {
     }
 
     /// Whether the request may or may not have been executed.
-    private static func isOutcomeUnknown(_ code: FailureCode) -> Bool {
+    static func isOutcomeUnknown(_ code: FailureCode) -> Bool {
         // A node that has just left answers `denied`, since it is not a manager.
         [.unavailable, .timedOut, .notLeader, .denied, .locked, .unknownOutcome].contains(code)
     }

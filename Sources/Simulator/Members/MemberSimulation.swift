@@ -285,7 +285,7 @@ package final class MemberSimulation {
         }
         if openRequests > 0 { return "\(openRequests) requests are not answered" }
         for id in versions.keys.sorted() {
-            let held = leader.store.secrets[id]?.current?.number ?? 0
+            let held = leader.store.secrets[id]?.newest?.number ?? 0
             if held != versions[id] {
                 recordViolation("S5: clients made \(versions[id] ?? 0) versions of \(id), and there are \(held)")
             }

@@ -25,6 +25,8 @@ package final class SimulatedHost {
     package internal(set) var programs: [TaskID: SimulatedProgram] = [:]
     /// The files that each task sees: path and content.
     package internal(set) var shown: [TaskID: [String: [UInt8]]] = [:]
+    /// The files that each task is verifying.
+    var staged: [TaskID: [String: [UInt8]]] = [:]
     /// The chance in a thousand that an undisturbed program fails by itself.
     package var failuresInThousand: UInt64 = 0
     /// The daemon's crashes since power-on.
@@ -92,7 +94,7 @@ package final class SimulatedHost {
         listeners = [:]
         programs = [:]
         crashes = []
-        shown = [:]
+        (shown, staged) = ([:], [:])
         files.crash(&world.random)
     }
 

@@ -13,6 +13,8 @@ package final class SimulatedProgram {
     package internal(set) var startedAt: UInt64 = 0
     /// The event handler of the current agent's runner.
     var events: ((TaskEvent) -> Void)?
+    /// Makes the program fail within a moment.
+    var fail: () -> Void = {}
     fileprivate weak var process: SimulatedProcess?
 
     fileprivate init(_ launch: TaskLaunch) { self.launch = launch }
@@ -58,6 +60,10 @@ package final class SimulatedRunner: Runner {
         program.isStarted = true
         program.startedAt = world.now
         world.started?(host, program)
+        program.fail = { [self, unowned program] in
+            endProgram(program, after: world.below(300_000), code: 1, reason: "it failed")
+        }
+        world.behaviour?.readFiles(program.launch.task, on: host)
         notifyAgent(program, .started(pid: 100))
         guard world.below(1000) < host.failuresInThousand * 20 else { return }
         endProgram(program, after: world.below(20_000_000), code: 1, reason: "it failed")
@@ -83,12 +89,24 @@ package final class SimulatedRunner: Runner {
         }
     }
 
+    package func signalTask(_ task: TaskID, _ number: Int32) -> Bool {
+        guard let program = host.programs[task], program.isAlive, program.isStarted else { return false }
+        world.behaviour?.readFiles(task, on: host)
+        return true
+    }
+
     package func killTask(_ task: TaskID) {
         if let program = host.programs[task], program.isAlive { endProgram(program, after: 200, code: 137, reason: "") }
     }
 
     package func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution {
-        world.plan(after: 500, in: process) { events(.failed(code: 126, reason: "nothing runs in a simulation")) }
+        world.plan(after: 500 + (world.behaviour == nil ? 0 : world.below(300_000)), in: process) { [self] in
+            guard let behaviour = world.behaviour, host.programs[task]?.isAlive == true else {
+                return events(.failed(code: 126, reason: "nothing runs in a simulation"))
+            }
+            events(.started)
+            events(.ended(code: behaviour.runCommand(launch.arguments, in: task, staged: host.staged[task], on: host)))
+        }
         return NoExecution()
     }
 

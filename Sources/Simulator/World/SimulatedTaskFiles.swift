@@ -29,10 +29,25 @@ package final class SimulatedTaskFiles: TaskFiles {
         if host.world.below(1000) < host.failuresInThousand {
             throw SystemError("publish", "\(task)", code: ENOSPC, detail: "no room beside the older ones")
         }
-        host.shown[task] = [:]
-        for file in files {
-            guard case .secret(let value) = file.content else { continue }
-            host.shown[task]?[file.path] = unsafe value.borrow { unsafe [UInt8]($0) }
+        let contents = Self.contents(of: files)
+        (host.shown[task], host.staged[task]) = (contents, nil)
+        host.world.behaviour?.filesShown(contents, to: task, on: host)
+    }
+
+    package func stageFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) -> [FileTree: String] {
+        guard host.shown[task] != nil else { throw SystemError("stage", "\(task)", detail: "it has no file system") }
+        host.staged[task] = Self.contents(of: files)
+        return [.secrets: "..staged", .configs: "..staged"]
+    }
+
+    package func discardStagedFiles(_ task: TaskID) { host.staged[task] = nil }
+
+    private static func contents(of files: [TaskFile]) -> [String: [UInt8]] {
+        files.reduce(into: [:]) { contents, file in
+            switch file.content {
+            case .secret(let value): contents[file.path] = unsafe value.borrow { unsafe [UInt8]($0) }
+            case .config(let data): contents[file.path] = data.array
+            }
         }
     }
 
@@ -40,7 +55,7 @@ package final class SimulatedTaskFiles: TaskFiles {
         if let program = host.programs[task], program.isAlive {
             recordViolation("W2: the files of \(task) are wiped and it runs on \(host.name)")
         }
-        host.shown[task] = nil
+        (host.shown[task], host.staged[task]) = (nil, nil)
     }
 
     package func wipeOrphanedFiles(keeping tasks: [TaskID]) {

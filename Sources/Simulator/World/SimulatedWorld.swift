@@ -26,6 +26,8 @@ package final class SimulatedWorld {
     package var isRough = false
     /// Called when a task's program has begun to run.
     package var started: ((SimulatedHost, SimulatedProgram) -> Void)?
+    /// The programs that react to files, and the hooks; `nil`: none runs.
+    weak var behaviour: (any ProgramBehaviour)?
     /// The first invariant violation that a simulated part noticed, such as a wipe under a live task.
     package var wrong: String?
     /// Stands for an undiscovered bug: a daemon crashes in any duty for which this is true.

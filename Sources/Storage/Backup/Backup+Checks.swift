@@ -36,7 +36,7 @@ extension Backup {
         do throws(Failure) { secret = try store.findSecret(reference) } catch {
             throw error.code == .notFound ? Failure(.notFound, "\(error.message) in the backup") : error
         }
-        guard let found = version == 0 ? secret.versions.last : secret.versions.first(where: { $0.number == version })
+        guard let found = secret[version: version == 0 ? store.currentVersion(of: secret) : version]
         else {
             let numbers = secret.versions.map { "\($0.number)" }.joined(separator: ", ")
             throw Failure(

@@ -101,6 +101,12 @@ extension Offer {
 
     /// For `--secret` and `--config`: one of `names`, or the fields of a reference.
     static func reference(to names: Offer) -> [Offer] {
-        [names, .fields(["source": [names], "target": [], "uid": [], "gid": [], "mode": []])]
+        [
+            names,
+            .fields([
+                "source": [names], "target": [], "uid": [], "gid": [], "mode": [],
+                "on-change": [.words(["none", "restart", "signal:HUP", "exec:"])], "verify": [], "timeout": [],
+            ]),
+        ]
     }
 }

@@ -15,22 +15,48 @@ enum ConfigCommands {
             A config is a named file whose content, unlike a secret's, can be read back with "config inspect". By default \
             a container finds a config at /NAME, and a program of the host finds it at /run/configs/NAME.
             """,
-        commands: [create, inspect, list, remove], refusedCommands: DockerHabits.config)
+        commands: ([create, inspect, list, remove, update] + VersionCommands(kind: "config").all).sorted {
+            $0.name < $1.name
+        })
 
     private static let create: Verb = Verb(
         "create", "Create a config from a file or standard input",
-        flags: [Flags.label], refused: RefusedFlags.value,
+        flags: [Flags.label, RolloutFlags.keep] + RolloutFlags.version, refused: RefusedFlags.value,
         arguments: [Argument("CONFIG"), Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in
         let spec = ConfigSpec {
             $0.name = session.parsed.arguments[0]
             $0.labels = session.labels(session.parsed.list("label"))
+            $0.keep = UInt32(clamping: session.parsed.number("keep") ?? 0)
         }
         var put = PutConfig()
-        put.spec = spec
+        (put.spec, put.change) = (spec, try RolloutFlags.versionChange(session))
         put.data = try ValueInput.config(session.parsed.arguments[1])
         session.print(ConfigID(bytes: try session.askDaemon(.putConfig(put)).id))
         return 0
+    }
+
+    private static let update: Verb = Verb(
+        "update", "Change a config's data or settings",
+        discussion: """
+            Change a config's data or settings.
+            New data becomes a new version, which a rollout takes to the running tasks, as with "secret update". Without \
+            FILE or "-", only settings change.
+            """,
+        examples: [Example("conclave config update --wait site site.conf", "Store new data, and follow its rollout")],
+        flags: RolloutFlags.update,
+        arguments: [Argument("CONFIG", offering: [.configs]), Argument("FILE|-", .optional, offering: [.files])]
+    ) { session throws(Failure) in
+        let parsed = session.parsed
+        var replace = ReplaceConfig {
+            ($0.reference, $0.expected) = (parsed.arguments[0], Index(parsed.number("revision") ?? 0))
+            ($0.labelsAdded, $0.labelsRemoved) = (session.labels(parsed.list("label-add")), parsed.list("label-rm"))
+            $0.keep = parsed.number("keep").map(UInt32.init(clamping:))
+        }
+        replace.change = try RolloutFlags.versionChange(session)
+        if parsed.arguments.count > 1 { replace.data = try ValueInput.config(parsed.arguments[1]) }
+        return try session.changeVersion(
+            of: replace.reference, by: PreviewChange { $0.config = replace }, hasContent: !replace.data.isEmpty)
     }
 
     private static let list: Verb = Verb(
@@ -42,7 +68,8 @@ enum ConfigCommands {
             throw .unexpected
         }
         var listing = Listing([
-            .id, .name(), .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
+            .id, .name(), .init("Version", "VERSION"), .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT"),
+            .init("Expires", "EXPIRES"), .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
         ])
         for shown in answer.configs {
             let config = shown.config ?? Config()
@@ -53,7 +80,10 @@ enum ConfigCommands {
                     "CreatedAt": .string(session.ago(config.meta?.created ?? .zero)),
                     "UpdatedAt": .string(session.ago(config.meta?.updated ?? .zero)),
                     "Labels": .string(Showing.line(config.spec?.labels.pairs ?? [])),
-                    "Services": .string(shown.services.joined(separator: ",")),
+                    "Services": .string(shown.services.joined(separator: ",")), "Version": .string("v\(shown.current)"),
+                    "Tasks": .string(shown.using == 0 ? "" : "\(shown.holding)/\(shown.using)"),
+                    "Rollout": .string(shown.rollout.word),
+                    "Expires": .string(session.expiry(of: config[version: config.completed])),
                 ], meta: config.meta, cells: session.shortened(config.id))
         }
         try listing.showListing(session)
@@ -67,12 +97,14 @@ enum ConfigCommands {
         // `--pretty` shows text data as it is, and other data by its size.
         var texts: [String: String] = [:]
         return try session.inspect(
-            session.parsed.arguments, pretty: { pretty($0, texts[$0["ID"]?.string ?? ""]) }
+            session.parsed.arguments, pretty: { pretty($0, texts[$0.text]) }
         ) { (reference) throws(Failure) in
             let shown = try findConfig(reference, session)
             let data = shown.config?.data ?? Bytes()
-            texts[shown.config?.id.description ?? ""] = data.text ?? "(\(data.count) bytes that are not text)"
-            return shown.dockerJSON
+            let json = try Showing.selecting(
+                try VersionReference(reference), of: shown.config ?? Config(), in: shown.dockerJSON)
+            texts[json.text] = data.text ?? "(\(data.count) bytes that are not text)"
+            return json
         }
     }
 
@@ -96,10 +128,11 @@ enum ConfigCommands {
     // MARK: - Showing
 
     private static func pretty(_ object: JSON, _ data: String?) -> String {
-        let head = Showing.block([
-            ("ID", object["ID"]?.string ?? ""), ("Name", object["Spec"]?["Name"]?.string ?? ""),
-            ("Created at", object["CreatedAt"]?.string ?? ""), ("Updated at", object["UpdatedAt"]?.string ?? ""),
-        ])
+        let head = Showing.block(
+            [
+                ("ID", object["ID"]?.string ?? ""), ("Name", object["Spec"]?["Name"]?.string ?? ""),
+                ("Created at", object["CreatedAt"]?.string ?? ""), ("Updated at", object["UpdatedAt"]?.string ?? ""),
+            ] + Showing.selectedVersion(in: object))
         return head + Showing.pretty(labels: object["Spec"]?["Labels"]) + "Data:\n"
             + (data ?? "").printableText + "\n"
     }

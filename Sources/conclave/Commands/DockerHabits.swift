@@ -109,10 +109,6 @@ enum DockerHabits {
         (["rotate", "set"], "use conclave secret update SECRET FILE"),
     ])
 
-    static let config = table([
-        (["update"], "a config changes in place only with conclave stack deploy; otherwise create a new config")
-    ])
-
     static let service = table([
         (["restart"], "use conclave service update --force SERVICE"),
         (["stop"], "use conclave service scale SERVICE=0"),

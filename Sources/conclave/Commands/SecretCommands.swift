@@ -1,3 +1,4 @@
+import Bytes
 import CommandLine
 import DockerJSON
 import Glibc
@@ -15,7 +16,9 @@ enum SecretCommands {
             A secret has a name and numbered versions of its value. A task reads the value from a file in /run/secrets, which exists \
             only in memory. No command takes a value as an argument or prints one.
             """,
-        commands: [create, inspect, list, remove, update], refusedCommands: DockerHabits.secret)
+        commands: ([create, inspect, list, remove, update] + VersionCommands(kind: "secret").all).sorted {
+            $0.name < $1.name
+        }, refusedCommands: DockerHabits.secret)
 
     private static let create: Verb = Verb(
         "create", "Create a secret from a file or standard input",
@@ -29,10 +32,14 @@ enum SecretCommands {
         examples: [
             Example("conclave secret create db-password password.txt", "Read the value from a file"),
             Example("pass show db | conclave secret create db-password -", "Read the value from another program"),
+            Example(
+                "conclave secret create --generate password:32 db-password",
+                "Let a manager make a value that nobody sees"),
         ],
         flags: [
-            Flags.label, .number("keep", nil, "Number of versions to keep (default 10)"),
-        ],
+            Flags.label, RolloutFlags.keep, RolloutFlags.generate, RolloutFlags.hook,
+            .truth("or-update", nil, "If the secret exists, give it this value as \"secret update\" does"),
+        ] + RolloutFlags.version,
         refused: RefusedFlags.value, arguments: [Argument("SECRET"), Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
         let arguments = session.parsed.arguments
@@ -40,64 +47,86 @@ enum SecretCommands {
         spec.name = arguments[0]
         spec.labels = session.labels(session.parsed.list("label"))
         spec.keep = UInt32(clamping: session.parsed.number("keep") ?? 0)
-        var put = PutSecret()
-        put.spec = spec
-        put.value = try ValueInput.secret(arguments.count > 1 ? arguments[1] : "-", isNew: true)
+        spec.hook = session.parsed.text("hook") ?? ""
+        var put = PutSecret { $0.spec = spec }
+        put.change = try RolloutFlags.versionChange(session)
+        put.value = try newValue(session)
+        let reply: Reply
         do throws(Failure) {
-            session.print(SecretID(bytes: try session.askDaemon(.putSecret(put)).id))
+            reply = try session.askDaemon(.putSecret(put))
+        } catch  where error.code == .conflict && session.parsed.has("or-update") {
+            var replace = settingsRequest(session)
+            (replace.value, replace.change, replace.labelsAdded) = (put.value, put.change, spec.labels)
+            let reply = try session.askDaemon(.replaceSecret(replace))
+            session.print(SecretID(bytes: reply.id))
+            return try session.reportRollout(reply, of: "version \(reply.version)", kind: "secret", name: spec.name)
         } catch {
             throw error.advising("conclave secret update \(spec.name), to change its value", on: .conflict)
         }
-        return 0
+        session.print(SecretID(bytes: reply.id))
+        // A service that is created next must find its credential.
+        return reply.rolloutID == .none ? 0 : try RolloutWatch.followRollout(reply.rolloutID, isQuiet: true, session)
+    }
+
+    /// The value from the file or standard input; `nil`: a manager generates it.
+    private static func newValue(_ session: Session) throws(Failure) -> SecretBox? {
+        let path = session.parsed.arguments.dropFirst().first
+        guard session.parsed.isGiven("generate") else { return try ValueInput.secret(path ?? "-", isNew: true) }
+        guard path == nil else { throw Failure(.invalid, "a value can be given or generated, not both") }
+        return nil
+    }
+
+    private static func settingsRequest(_ session: Session) -> ReplaceSecret {
+        let parsed = session.parsed
+        return ReplaceSecret {
+            ($0.reference, $0.expected) = (parsed.arguments[0], Index(parsed.number("revision") ?? 0))
+            ($0.labelsAdded, $0.labelsRemoved) = (session.labels(parsed.list("label-add")), parsed.list("label-rm"))
+            ($0.keep, $0.hook) = (parsed.number("keep").map(UInt32.init(clamping:)), parsed.text("hook"))
+        }
     }
 
     private static let update: Verb = Verb(
-        "update", "Change a secret's value or labels",
+        "update", "Change a secret's value or settings",
         discussion: """
-            Change a secret's value or labels.
-
-            Each new value becomes a new version of the secret. Running tasks get the new value at once, at the same \
-            path, and are not restarted.
-
-            Without FILE the value is read from standard input, as with "secret create". With --label-add or --label-rm, \
-            the secret's value changes only if FILE or "-" is given.
+            Change a secret's value or settings.
+            A new value becomes a new version, which a rollout takes to the running tasks: at the same path, without a \
+            restart unless a service asks for one, and back again if tasks fail. The same value again changes nothing.
+            Without FILE the value is read from standard input, as with "secret create". With an option that changes a \
+            setting (labels, --keep, --hook, --note, --expires), the value changes only if FILE, "-" or --generate is given.
+            With --file, several secrets and configs change together. The file has the keys "secrets" and "configs", each \
+            with lines of NAME: PATH, or NAME: {generate: RECIPE}.
             """,
         examples: [
             Example("pass show db | conclave secret update db-password -", "Store a new value"),
+            Example(
+                "conclave secret update --generate password --canary 1 --wait db-password",
+                "Try a new value on one task first"),
+            Example("conclave secret update -f set.yaml", "Change a certificate and its key together"),
             Example("conclave secret update --label-add env=prod db-password", "Change only a label"),
         ],
-        flags: [
-            .list("label-add", nil, "list", "Add or change a label, as key=value"),
-            .list("label-rm", nil, "list", "Remove a label by its key"), Flags.revision,
-        ],
-        arguments: [Argument("SECRET", offering: [.secrets]), Argument("FILE|-", .optional, offering: [.files])]
+        flags: [SetUpdate.flag, RolloutFlags.generate, RolloutFlags.hook] + RolloutFlags.update,
+        arguments: [
+            Argument("SECRET", .optional, offering: [.secrets]), Argument("FILE|-", .optional, offering: [.files]),
+        ]
     ) { session throws(Failure) in
-        let arguments = session.parsed.arguments
-        var replace = ReplaceSecret()
-        replace.reference = arguments[0]
-        replace.expected = Index(session.parsed.number("revision") ?? 0)
-        replace.labelsAdded = session.labels(session.parsed.list("label-add"))
-        replace.labelsRemoved = session.parsed.list("label-rm")
-        if arguments.count > 1 {
-            replace.value = try ValueInput.secret(arguments[1], isNew: true)
-        } else if replace.labelsAdded.isEmpty, replace.labelsRemoved.isEmpty {
+        let parsed = session.parsed
+        if let path = parsed.text("file") { return try SetUpdate.updateSet(from: path, session) }
+        guard let name = parsed.arguments.first else {
+            throw Failure(
+                .invalid, "'\(parsed.path)' requires a secret's name, or --file", try: "\(parsed.path) --help")
+        }
+        var replace = settingsRequest(session)
+        replace.change = try RolloutFlags.versionChange(session)
+        let hasSettings = ["label-add", "label-rm", "keep", "hook", "note", "expires"].contains(where: parsed.isGiven)
+        let hasValue = parsed.arguments.count > 1 || parsed.isGiven("generate") || !hasSettings
+        if hasValue {
             // The name is checked first, so that the user does not type a value twice in vain.
-            if Output.isTerminal(STDIN_FILENO) { _ = try findSecret(arguments[0], session) }
-            replace.value = try ValueInput.secret("-", isNew: true)
+            if parsed.arguments.count == 1, Output.isTerminal(STDIN_FILENO) { _ = try findSecret(name, session) }
+            replace.value = try newValue(session)
+        } else if ValueInput.isPiped {
+            session.printNote("only settings are changed; add \"-\" to read a new value from standard input")
         }
-        let reply = try session.askDaemon(.replaceSecret(replace))
-        session.print(arguments[0])
-        if replace.value == nil, ValueInput.isPiped {
-            session.printNote("only labels were changed; add \"-\" to read a new value from standard input")
-        }
-        if replace.value != nil {
-            session.printNote(
-                """
-                version \(reply.version): running tasks get the new value in place; a program that read the file at its \
-                start still has the old value
-                """)
-        }
-        return 0
+        return try session.changeVersion(of: name, by: PreviewChange { $0.secret = replace }, hasContent: hasValue)
     }
 
     private static let list: Verb = Verb(
@@ -106,9 +135,12 @@ enum SecretCommands {
             List secrets.
 
             TASKS shows how many running tasks have a secret's current version, out of all running tasks that use the \
-            secret.
+            secret. The filter node=NODE lists the secrets that a node ever held.
             """,
-        flags: [Flags.filter(["id": [], "label": [], "name": [.secrets]]), Flags.listFormat, Flags.full, Flags.quiet]
+        flags: [
+            Flags.filter(["id": [], "label": [], "name": [.secrets], "node": [.nodes]]), Flags.listFormat, Flags.full,
+            Flags.quiet,
+        ]
     ) { session throws(Failure) in
         guard case .secrets(let answer)? = try session.askDaemon(.listSecrets(try session.filteredListRequest())).result
         else {
@@ -116,7 +148,8 @@ enum SecretCommands {
         }
         var listing = Listing([
             .id, .name(), .init("Driver", "DRIVER"), .init("Version", "VERSION"),
-            .init("Tasks", "TASKS"), .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
+            .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT"), .init("Expires", "EXPIRES"),
+            .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
         ])
         for shown in answer.secrets {
             let secret = shown.secret ?? Secret()
@@ -131,7 +164,8 @@ enum SecretCommands {
                     "Labels": .string(Showing.line(secret.spec?.labels.pairs ?? [])),
                     "Services": .string(shown.services.joined(separator: ",")),
                     "CurrentVersion": JSON(shown.current), "TasksCurrent": JSON(shown.holding),
-                    "TasksTotal": JSON(shown.using),
+                    "TasksTotal": JSON(shown.using), "Rollout": .string(shown.rollout.word),
+                    "Expires": .string(session.expiry(of: secret[version: secret.completed])),
                 ], meta: secret.meta, cells: session.shortened(secret.id))
         }
         try listing.showListing(session)
@@ -140,10 +174,13 @@ enum SecretCommands {
 
     private static let inspect: Verb = Verb(
         "inspect", "Show secrets in detail, without their values",
+        examples: [Example("conclave secret inspect db-password@3", "Show version 3")],
         flags: [Flags.inspectFormat, Flags.pretty], arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in
         try session.inspect(session.parsed.arguments, pretty: pretty) { (reference) throws(Failure) in
-            try findSecret(reference, session).dockerJSON
+            let reference = try VersionReference(reference)
+            let shown = try findSecret(reference.name, session)
+            return try Showing.selecting(reference, of: shown.secret ?? Secret(), in: shown.dockerJSON)
         }
     }
 
@@ -182,19 +219,20 @@ enum SecretCommands {
 
     private static func pretty(_ object: JSON) -> String {
         let spec = object["Spec"] ?? .null
-        return Showing.block([
-            ("ID", object["ID"]?.string ?? ""), ("Name", spec["Name"]?.string ?? ""),
-            ("Driver", spec["Driver"]?["Name"]?.string ?? ""), ("Created at", object["CreatedAt"]?.string ?? ""),
-            ("Updated at", object["UpdatedAt"]?.string ?? ""),
-            (
-                "Version",
-                "v\(object["CurrentVersion"]?.integer ?? 0), revision \(object["Version"]?["Index"]?.integer ?? 0)"
-            ),
-            (
-                "Held by",
-                "\(object["HeldBy"]?["Current"]?.integer ?? 0) of \(object["HeldBy"]?["Tasks"]?.integer ?? 0) tasks"
-            ),
-            ("Services", (object["Services"]?.array ?? []).compactMap(\.string).joined(separator: ", ")),
-        ]) + Showing.pretty(labels: spec["Labels"])
+        return Showing.block(
+            [
+                ("ID", object["ID"]?.string ?? ""), ("Name", spec["Name"]?.string ?? ""),
+                ("Driver", spec["Driver"]?["Name"]?.string ?? ""), ("Created at", object["CreatedAt"]?.string ?? ""),
+                ("Updated at", object["UpdatedAt"]?.string ?? ""),
+                (
+                    "Version",
+                    "v\(object["CurrentVersion"]?.integer ?? 0), revision \(object["Version"]?["Index"]?.integer ?? 0)"
+                ),
+                (
+                    "Held by",
+                    "\(object["HeldBy"]?["Current"]?.integer ?? 0) of \(object["HeldBy"]?["Tasks"]?.integer ?? 0) tasks"
+                ),
+                ("Services", (object["Services"]?.array ?? []).compactMap(\.string).joined(separator: ", ")),
+            ] + Showing.selectedVersion(in: object)) + Showing.pretty(labels: spec["Labels"])
     }
 }

@@ -29,8 +29,8 @@ enum StackCommands {
             Deploy a new stack, or update an existing one.
 
             Several compose files are merged, and later files override earlier ones. Variables come from the environment, \
-            then from a .env file beside the first compose file. A secret whose file changed gets a new version, which \
-            running tasks receive without a restart. If any part of the stack is refused, nothing is changed.
+            then from a .env file beside the first compose file. Secrets and configs whose files changed get new versions, which \
+            reach the running tasks together, in one rollout. If any part of the stack is refused, nothing is changed.
             """,
         examples: [
             Example("conclave stack deploy -c compose.yml shop", "Create services named shop_web, shop_db and so on"),
@@ -39,8 +39,8 @@ enum StackCommands {
         flags: [
             files, ignore, .truth("prune", nil, "Remove services that are no longer in the compose files"),
             .truth("wait", nil, "Wait until the tasks run"), .truth("detach", "d", "Do not wait (the default)"),
-            .truth("quiet", "q", "Show no progress"), RegistryAuth.flag,
-        ], arguments: [Argument("STACK", offering: [.stacks])]
+            .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
+        ] + RolloutFlags.pace, arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in
         let stack = session.parsed.arguments[0]
         guard !session.parsed.has("wait") || !session.parsed.has("detach") else {
@@ -48,9 +48,13 @@ enum StackCommands {
         }
         var files = try StackFiles(stack, ignoresUnsupported: session.parsed.has("ignore-unsupported"), session)
         let definition = try files.definition("stack \(stack.printable) was not deployed", session)
-        try StackDeployment(stack, definition, variables: files.reader.context.variables, session).deployStack()
+        let deployment = try StackDeployment(stack, definition, variables: files.reader.context.variables, session)
+        guard !session.parsed.has("dry-run") else { return try deployment.previewStack() }
+        let rollout = try deployment.deployStack()
         guard session.parsed.has("wait") else { return 0 }
-        return try Convergence.awaitConvergence(for: definition.services.map(\.name), session)
+        let rolledOut = rollout == .none ? 0 : try RolloutWatch.followRollout(rollout, session)
+        let converged = try Convergence.awaitConvergence(for: definition.services.map(\.name), session)
+        return rolledOut == 0 ? converged : rolledOut
     }
 
     private static let config: Verb = Verb(

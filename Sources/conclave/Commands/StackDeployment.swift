@@ -12,48 +12,50 @@ struct StackDeployment {
     private let definition: StackDefinition
     private let variables: [String: String]
     private let session: Session
-    private let id: DeploymentID
-    private var pieces: UInt64 = 0
+    private var upload: PieceUpload
 
-    init(_ stack: String, _ definition: StackDefinition, variables: [String: String], _ session: Session) {
+    init(_ stack: String, _ definition: StackDefinition, variables: [String: String], _ session: Session)
+        throws(Failure)
+    {
         self.stack = stack
         self.definition = definition
         self.variables = variables
         self.session = session
-        var generator = SystemRandomNumberGenerator()
-        id = DeploymentID(random: &generator)
+        guard !stack.isEmpty else { throw Failure(.invalid, "a stack must have a name") }
+        upload = try PieceUpload(stack: stack, session)
     }
 
-    consuming func deployStack() throws(Failure) {
+    /// Returns the rollout of the secrets and configs that have changed, if one is needed.
+    consuming func deployStack() throws(Failure) -> RolloutID {
         try checkSources()
         let before = try listStackObjects()
-        do throws(Failure) { try stagePieces() } catch {
-            discardPieces(after: error)
-            throw error
-        }
-        let deploy = DeployStack {
-            $0.deployment = id
-            $0.stack = stack
-            $0.pieces = pieces
-            $0.prune = session.parsed.has("prune")
-        }
+        try uploadStack()
+        let rollout: RolloutID
         do throws(Failure) {
-            _ = try session.askDaemon(.deployStack(deploy))
+            rollout = try upload.publishPieces().rolloutID
         } catch {
             throw failure(error)
         }
-        guard let after = try? listStackObjects() else {
-            return session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
+        if let after = try? listStackObjects() {
+            reportChanges(before, after)
+        } else {
+            session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
         }
-        reportChanges(before, after)
+        return rollout
     }
 
-    /// Cancels a partly uploaded deployment by overstating its number of pieces, so that the cluster drops it.
-    private func discardPieces(after failure: Failure) {
-        guard pieces > 0, failure.code != .unavailable, failure.code != .timedOut else { return }
-        var end = DeployStack()
-        (end.deployment, end.stack, end.pieces) = (id, stack, .max)
-        _ = try? session.askDaemon(.deployStack(end))
+    /// Shows what deploying would do; returns the exit code.
+    consuming func previewStack() throws(Failure) -> Int32 {
+        try checkSources()
+        try uploadStack()
+        return try upload.previewPieces()
+    }
+
+    private mutating func uploadStack() throws(Failure) {
+        do throws(Failure) { try stagePieces() } catch {
+            upload.discardPieces(after: error)
+            throw error
+        }
     }
 
     /// Sends all pieces, which stay invisible until they are published.
@@ -66,7 +68,7 @@ struct StackDeployment {
             put.spec = spec
             try naming(piece: "secret \(item.name)") { () throws(Failure) in
                 put.value = try value(item)
-                try self.stagePiece(.secret(put))
+                try upload.stagePiece(.secret(put))
             }
         }
         for item in definition.configs where item.source != .external {
@@ -77,13 +79,13 @@ struct StackDeployment {
             put.spec = spec
             try naming(piece: "config \(item.name)") { () throws(Failure) in
                 put.data = try data(item)
-                try self.stagePiece(.config(put))
+                try upload.stagePiece(.config(put))
             }
         }
         for service in try withLogins() {
             let put = PutService { $0.spec = service }
             try naming(piece: "service \(service.name)") { () throws(Failure) in
-                try self.stagePiece(.service(put))
+                try upload.stagePiece(.service(put))
             }
         }
     }
@@ -100,15 +102,6 @@ struct StackDeployment {
                 error.code, "stack \(stack.printable) was not deployed: \(error.message)", why: error.why,
                 try: error.advice)
         }
-    }
-
-    private mutating func stagePiece(_ piece: PieceContent) throws(Failure) {
-        let put = PutPiece {
-            $0.deployment = id
-            $0.piece = piece
-        }
-        _ = try session.askDaemon(.putPiece(put))
-        pieces += 1
     }
 
     // MARK: Logins
@@ -143,7 +136,7 @@ struct StackDeployment {
         spec.labels[StackLabel.namespace] = stack
         put.spec = spec
         put.value = login
-        try naming(piece: "secret \(name)") { () throws(Failure) in try self.stagePiece(.secret(put)) }
+        try naming(piece: "secret \(name)") { () throws(Failure) in try upload.stagePiece(.secret(put)) }
         return RegistryAuth.reference(name)
     }
 

@@ -27,8 +27,13 @@ enum Flags {
     static let full = Flag.truth("no-trunc", nil, "Do not truncate the output")
     static let detach = Flag.truth("detach", "d", "Do not wait until the tasks run")
     static let revision = Flag.number("revision", nil, "Make the change only if the object is still at this revision")
+    static let dryRun = Flag.truth("dry-run", nil, "Only show what would change; exit with code 10 if anything would")
     static let label = Flag.list("label", "l", "list", "Label, as key or key=value")
 
+    static let labelChanges: [Flag] = [
+        .list("label-add", nil, "list", "Add or change a label, as key=value"),
+        .list("label-rm", nil, "list", "Remove a label by its key"),
+    ]
     static let listFormat = Flag.text(
         "format", nil, "string", "\"table\", \"json\", or a template for each line, such as '{{.Name}}'"
     ).offering([.words(["table", "json"])])

@@ -2,30 +2,51 @@ import Model
 import Text
 import Wire
 
-/// Parses `--secret` and `--config`: a name, or `source=,target=,uid=,gid=,mode=`.
+/// Parses `--secret` and `--config`: a name, or `source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout=`.
 struct FileReference {
     /// `secret` or `config`.
     let kind: String
     var source = ""
-    /// The part of a secret's source after `@`; 0: follow the current version.
+    /// The part of the source after `@`; 0: follow the rollouts.
     var version: UInt64 = 0
     var target = FileTarget()
+    private var reaction = Reaction()
 
     /// - Throws: `Failure` in Docker's words.
     init(_ text: String, kind: String) throws(Failure) {
         self.kind = kind
-        let fields = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+        let fields = Self.splitFields(text)
         if fields.count == 1, !text.contains("=") {
             source = text
         } else {
             for field in fields { try applyReferenceField(field) }
         }
         guard !source.isEmpty else { throw Failure(.invalid, "source is required") }
-        if kind == "secret" { try parsePinnedVersion() }
+        let pinned = try VersionReference(source)
+        (source, version) = (pinned.name, pinned.number)
         if target.name.isEmpty { target.name = source }
     }
 
+    /// Splits at commas, except for those within a command that are quoted or not followed by `key=`.
+    private static func splitFields(_ text: String) -> [String] {
+        var fields: [String] = []
+        for piece in text.split(separator: ",", omittingEmptySubsequences: false).map(String.init) {
+            let isField = piece.drop { $0.isLetter || $0 == "-" }.hasPrefix("=") || piece.hasPrefix("verify:")
+            if let last = fields.last, last.hasPrefix("verify") || last.hasPrefix("on-change=exec:"),
+                !isField || words(last) == nil
+            {
+                fields[fields.count - 1] += "," + piece
+            } else {
+                fields.append(piece)
+            }
+        }
+        return fields
+    }
+
+    private static func words(_ line: String) -> [String]? { try? ShellWords.split(line, of: "") }
+
     private mutating func applyReferenceField(_ field: String) throws(Failure) {
+        let field = field.hasPrefix("verify:") ? "verify=" + field : field
         let parts = field.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 2 else {
             throw Failure(.invalid, "invalid field '\(field.printable)' must be a key=value pair")
@@ -36,20 +57,24 @@ struct FileReference {
         case "uid": target.uid = parts[1]
         case "gid": target.gid = parts[1]
         case "mode": target.mode = try Self.mode(parts[1])
+        case "on-change":
+            guard reaction.readOnChange(parts[1], split: Self.words) else {
+                throw Failure(
+                    .invalid, "invalid on-change in \(kind) request: \(parts[1].printable)",
+                    try: "none, restart, signal:HUP, or exec:PATH ARG…")
+            }
+        case "verify":
+            guard reaction.readVerify(parts[1], split: Self.words) else {
+                throw Failure(
+                    .invalid, "invalid verify in \(kind) request: \(parts[1].printable)", try: "verify=PATH ARG…")
+            }
+        case "timeout":
+            guard let nanoseconds = try? Moments.read(duration: parts[1]), nanoseconds >= 1_000_000 else {
+                throw Failure(.invalid, "invalid timeout in \(kind) request: \(parts[1].printable)", try: "timeout=30s")
+            }
+            reaction.timeoutMilliseconds = UInt64(nanoseconds / 1_000_000)
         default: throw Failure(.invalid, "invalid field in \(kind) request: \(parts[0].printable)")
         }
-    }
-
-    /// `db@3` is version 3 of `db`.
-    private mutating func parsePinnedVersion() throws(Failure) {
-        let parts = source.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-        guard parts.count == 2 else { return }
-        guard let number = UInt64(parts[1]), number > 0 else {
-            throw Failure(
-                .invalid, "invalid version in secret request: \(parts[1].printable)", try: "write source=NAME@3")
-        }
-        source = parts[0]
-        version = number
     }
 
     static func mode(_ text: String) throws(Failure) -> UInt32 {
@@ -77,13 +102,14 @@ struct FileReference {
         SecretReference {
             $0.secretName = source
             $0.target = target
-            $0.version = version
+            ($0.version, $0.reaction) = (version, reaction.unlessEmpty)
         }
     }
 
     var config: ConfigReference {
         ConfigReference {
             $0.configName = source
+            ($0.version, $0.reaction) = (version, reaction.unlessEmpty)
             $0.target = target
         }
     }

@@ -22,8 +22,7 @@ struct ProgressDisplay {
 
     private let terminal: () -> Terminal?
     private let write: (String) -> Void
-    /// The lines of the block that is now on the terminal.
-    private var shown: [String] = []
+    private var drawn = RedrawnBlock()
     private var told: Set<String> = []
     /// The last overall progress line of each service, by its prefix.
     private var overall: [String: String] = [:]
@@ -62,18 +61,8 @@ struct ProgressDisplay {
     // MARK: - Terminal
 
     private mutating func drawBlock(_ sections: [Section], on terminal: Terminal) {
-        let lines = Self.block(sections, on: terminal).map { $0.truncated(toColumns: terminal.columns) }
-        guard lines != shown else { return }
-        write(Self.cursorToBlockStart(shown, on: terminal) + lines.map { "\u{1B}[2K\($0)\n" }.joined())
-        if shown.count > lines.count { write("\u{1B}[J") }
-        shown = lines
-    }
-
-    /// Moves the cursor to the block's first line. If the terminal became narrower than the block, it may have
-    /// rewrapped the lines, so a new block begins below.
-    private static func cursorToBlockStart(_ block: [String], on terminal: Terminal) -> String {
-        guard !block.isEmpty, block.allSatisfy({ $0.displayWidth <= terminal.columns }) else { return "" }
-        return "\u{1B}[\(block.count)A"
+        let text = drawn.redraw(Self.block(sections, on: terminal), on: terminal)
+        if !text.isEmpty { write(text) }
     }
 
     /// The block, no taller than the terminal: excess tasks are only counted, and finished services are dropped first.

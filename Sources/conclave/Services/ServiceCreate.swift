@@ -35,9 +35,15 @@ enum ServiceCreate {
                 .offering([.words(["replicated", "global"])]),
             .number("replicas", nil, "Number of tasks (default 1)"),
             .truth("process", nil, "Run a program of the host, in a sandbox"),
-            .list("secret", nil, "secret", "Secret to use: NAME, or source=,target=,uid=,gid=,mode=").offering(
+            .list(
+                "secret", nil, "secret",
+                "Secret to use: NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
+            ).offering(
                 Offer.reference(to: .secrets)),
-            .list("config", nil, "config", "Config to use: NAME, or source=,target=,uid=,gid=,mode=").offering(
+            .list(
+                "config", nil, "config",
+                "Config to use: NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
+            ).offering(
                 Offer.reference(to: .configs)),
             .list(
                 "env", "e", "list", "Environment variable, as NAME=value; NAME alone copies it from your environment"),

@@ -190,6 +190,8 @@ struct ServicePage {
             line(" Target:\t", reference["File"]?["Name"])
             let version = reference["Version"]?.integer ?? 0
             line("  Source:\t" + (reference[name]?.string ?? "") + (version > 0 ? "@\(version)" : ""))
+            option("  On change:\t", reference["OnChange"])
+            words("  Verify:\t", reference["Verify"])
         }
     }
 

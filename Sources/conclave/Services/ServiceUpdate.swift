@@ -26,11 +26,17 @@ enum ServiceUpdate {
         flags: [
             .number("replicas", nil, "Number of tasks"), .text("image", nil, "string", "Image of the tasks"),
             .text("args", nil, "command", "Arguments of the program"),
-            .list("secret-add", nil, "secret", "Add or change a secret: NAME, or source=,target=,uid=,gid=,mode=")
-                .offering(Offer.reference(to: .secrets)),
+            .list(
+                "secret-add", nil, "secret",
+                "Add or change a secret: NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
+            )
+            .offering(Offer.reference(to: .secrets)),
             .list("secret-rm", nil, "list", "Remove a secret by its name or ID").offering([.secrets]),
-            .list("config-add", nil, "config", "Add or change a config: NAME, or source=,target=,uid=,gid=,mode=")
-                .offering(Offer.reference(to: .configs)),
+            .list(
+                "config-add", nil, "config",
+                "Add or change a config: NAME, or source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout="
+            )
+            .offering(Offer.reference(to: .configs)),
             .list("config-rm", nil, "list", "Remove a config by its name or ID").offering([.configs]),
             .list("env-add", nil, "list", "Add or change an environment variable"),
             .list("env-rm", nil, "list", "Remove an environment variable by its name"),
@@ -54,7 +60,7 @@ enum ServiceUpdate {
             .list("host-rm", nil, "list", "Remove a line of /etc/hosts"),
             .truth("force", nil, "Replace the tasks even if nothing changes"),
             .truth("rollback", nil, "Go back to the previous spec"), Flags.revision, Flags.detach,
-            .truth("quiet", "q", "Show no progress"), RegistryAuth.flag,
+            .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
         ] + SpecFlags.all, refused: RefusedFlags.update,
         arguments: [
             Argument("SERVICE", offering: [.services]), Argument("-- PROGRAM", .any, offering: [.absolutePaths]),
@@ -66,12 +72,16 @@ enum ServiceUpdate {
                 .invalid, "'\(parsed.path)' requires 1 argument before a --", try: "\(parsed.path) --help")
         }
         guard !parsed.has("rollback") else {
-            let alone = ["rollback", "revision", "detach", "quiet"]
+            let alone = ["rollback", "revision", "detach", "quiet", "dry-run"]
             let others = parsed.command.flags.filter { parsed.isGiven($0.name) && !alone.contains($0.name) }
             guard others.isEmpty, parsed.arguments.count == 1 else {
                 throw Failure(.invalid, "other flags may not be combined with --rollback")
             }
             return try rollBack(session)
+        }
+        guard !parsed.has("dry-run") || !parsed.has("with-registry-auth") else {
+            throw Failure(
+                .invalid, "--dry-run and --with-registry-auth can't be used together", why: "the login would be stored")
         }
         let service = try ServiceCommands.findService(parsed.arguments[0], session)
         var replace = ReplaceService()
@@ -105,6 +115,7 @@ enum ServiceUpdate {
     private static func replaceService(
         _ replace: ReplaceService, _ name: String, _ session: Session
     ) throws(Failure) -> Int32 {
+        if session.parsed.has("dry-run") { return try session.showPreview(PreviewChange { $0.service = replace }) }
         _ = try session.askDaemon(.replaceService(replace))
         session.print(name)
         guard !session.parsed.has("detach") else { return 0 }

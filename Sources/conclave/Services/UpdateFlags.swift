@@ -24,32 +24,32 @@ enum UpdateFlags {
 
     /// Applies the given options to a service's spec; the rest is unchanged.
     static func applyUpdateFlags(_ spec: inout ServiceSpec, _ session: Session) throws(Failure) {
-        spec.update = try changed(spec.update, "update", session)
-        spec.rollback = try changed(spec.rollback, "rollback", session)
+        spec.update = try changed(spec.update, prefix: "update-", session)
+        spec.rollback = try changed(spec.rollback, prefix: "rollback-", session)
     }
 
-    private static func changed(
-        _ old: UpdateConfig?, _ prefix: String, _ session: Session
+    static func changed(
+        _ old: UpdateConfig?, prefix: String, _ session: Session
     ) throws(Failure) -> UpdateConfig? {
         let parsed = session.parsed
         var config = old ?? UpdateConfig()
-        if let number = parsed.number("\(prefix)-parallelism") { config.parallelism = number }
-        if let delay = try session.milliseconds("\(prefix)-delay") { config.delayMilliseconds = delay }
-        if let monitor = try session.milliseconds("\(prefix)-monitor") { config.monitorMilliseconds = monitor }
-        switch parsed.text("\(prefix)-failure-action") {
+        if let number = parsed.number("\(prefix)parallelism") { config.parallelism = number }
+        if let delay = try session.milliseconds("\(prefix)delay") { config.delayMilliseconds = delay }
+        if let monitor = try session.milliseconds("\(prefix)monitor") { config.monitorMilliseconds = monitor }
+        switch parsed.text("\(prefix)failure-action") {
         case "pause": config.failureAction = .pause
         case "continue": config.failureAction = .continue
         case "rollback": config.failureAction = .rollback
         default: break
         }
-        switch parsed.text("\(prefix)-order") {
+        switch parsed.text("\(prefix)order") {
         case "stop-first": config.order = .stopFirst
         case "start-first": config.order = .startFirst
         default: break
         }
-        if let text = parsed.text("\(prefix)-max-failure-ratio") {
+        if let text = parsed.text("\(prefix)max-failure-ratio") {
             guard let ratio = Double(text), ratio >= 0, ratio <= 1 else {
-                throw session.invalid(text, "\(prefix)-max-failure-ratio", "give a number from 0 to 1, such as 0.25")
+                throw session.invalid(text, "\(prefix)max-failure-ratio", "give a number from 0 to 1, such as 0.25")
             }
             config.maxFailureRatio = ratio
         }

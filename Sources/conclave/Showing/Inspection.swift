@@ -48,6 +48,31 @@ enum Showing {
         pairs.map { "\($0.key)=\($0.value)" }.joined(separator: ",")
     }
 
+    /// An object's JSON with `SelectedVersion`, if the reference names one.
+    ///
+    /// - Throws: `notFound`.
+    static func selecting(_ reference: VersionReference, of object: some Versioned, in json: JSON) throws(Failure)
+        -> JSON
+    {
+        guard reference.number != 0, var members = json.object else { return json }
+        let number = try reference.version(of: object, else: 0).number
+        members["SelectedVersion"] = json["Versions"]?.array?.first { $0["Number"] == JSON(number) }
+        return .object(members)
+    }
+
+    /// The lines for the `SelectedVersion` of an object's JSON.
+    static func selectedVersion(in object: JSON) -> [(String, String)] {
+        guard let version = object["SelectedVersion"] else { return [] }
+        let headings = [
+            ("State", "State"), ("CreatedAt", "Made at"), ("Author", "Made by"), ("Note", "Note"),
+            ("ExpiresAt", "Expires at"),
+            ("Generated", "Generated"), ("PublicKey", "Public key"), ("Credential", "Credential"),
+            ("HookErr", "Hook error"),
+        ]
+        return [("Selected", "v\(version["Number"]?.integer ?? 0)")]
+            + headings.map { ($1, version[$0]?.string ?? "") }.filter { !$1.isEmpty }
+    }
+
     /// Lines of ` - key=value` under `Labels:`; empty without labels.
     static func pretty(labels: JSON?) -> String {
         guard let labels = labels?.object, !labels.isEmpty else { return "" }

@@ -47,11 +47,13 @@ enum TaskListing {
     }
 
     private static func showTaskTable(_ tasks: [ShownTask], _ session: Session) throws(Failure) {
-        var listing = Listing([
-            .id, .name(), .init("Image", "IMAGE"), .init("Node", "NODE"),
-            .init("DesiredState", "DESIRED STATE"), .init("CurrentState", "CURRENT STATE", .cut(16)),
-            .init("Error", "ERROR", .below), .init("Ports", "PORTS"),
-        ])
+        let hasFiles = tasks.contains { !$0.held.isEmpty }
+        var listing = Listing(
+            [
+                .id, .name(), .init("Image", "IMAGE"), .init("Node", "NODE"),
+                .init("DesiredState", "DESIRED STATE"), .init("CurrentState", "CURRENT STATE", .cut(16)),
+                .init("Error", "ERROR", .below), .init("Ports", "PORTS"),
+            ] + (hasFiles ? [.init("Versions", "VERSIONS")] : []))
         let isFull = session.parsed.has("no-trunc")
         let isBare = session.parsed.has("no-resolve")
         var previous = ""
@@ -74,10 +76,9 @@ enum TaskListing {
                     "ContainerID": .string(status.containerID), "ImageDigest": .string(status.imageDigest),
                     "Slot": JSON(task.slot), "ExitCode": status.exitCode.map { JSON($0) } ?? "",
                     "Secrets": .string(
-                        shown.held.map { held in
-                            let secret = task.spec?.program?.secrets.first { $0.secretID == held.secretID }
-                            return "\(secret?.secretName ?? held.secretID.short)@\(held.version)"
-                        }.joined(separator: ",")),
+                        shown.held.filter { $0.configID == .none }.map { version($0, of: task) }.joined(separator: ",")),
+                    "Versions": .string(
+                        shown.held.map { "\(version($0, of: task)) \($0.stageText)" }.joined(separator: ", ")),
                     "State": .string(status.state.dockerWord.lowercased()), "StateTime": since(task).dockerJSON,
                     "Reason": .string(reason),
                     "NextTryTime": (status.state == .pending ? task.startAfter : .zero).dockerJSON,
@@ -103,11 +104,16 @@ enum TaskListing {
         return ordered
     }
 
+    /// `db@3`.
+    private static func version(_ line: HeldVersion, of task: StoredTask) -> String {
+        "\(task.spec.references.first { $0.source == line.source }?.name ?? line.secretID.short)@\(line.version)"
+    }
+
     /// Why a running task lacks a new version of one of its secrets.
     private static func undelivered(_ shown: ShownTask) -> String? {
         guard shown.task?.status?.state == .running, let failed = shown.held.first(where: { $0.stage == .failed })
         else { return nil }
-        return "a new value has not arrived: \(failed.error)"
+        return failed.shown == failed.version ? failed.error : "a new value has not arrived: \(failed.error)"
     }
 
     /// The reason why a task waits or failed; for a retry, when it will start.

@@ -29,7 +29,7 @@ extension MessageKind {
         .of(ClusterSpec.self), .of(JoinToken.self), .of(IssuingKey.self), .of(KeyEpoch.self), .of(Cluster.self),
         .of(ConfigSpec.self), .of(Config.self), .of(Meta.self), .of(NodeSpec.self), .of(NodeDescription.self),
         .of(NodeStatus.self), .of(Node.self), .of(ManagerAddress.self), .of(Driver.self), .of(SecretSpec.self),
-        .of(SecretVersion.self), .of(Secret.self), .of(FileTarget.self), .of(SecretReference.self),
+        .of(StoredVersion.self), .of(Secret.self), .of(FileTarget.self), .of(SecretReference.self),
         .of(ConfigReference.self), .of(Mount.self), .of(HealthCheck.self), .of(Ulimit.self), .of(ProgramSpec.self),
         .of(ReplicatedMode.self), .of(GlobalMode.self), .of(UpdateConfig.self), .of(ServiceSpec.self),
         .of(UpdateStatus.self), .of(Service.self), .of(TaskStatus.self), .of(StoredTask.self), .of(ContainerSpec.self),

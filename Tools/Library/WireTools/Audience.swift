@@ -10,7 +10,7 @@ struct Audience {
     /// Messages in `bytes` of others.
     private static let inside = [
         "Proposal": ["Entry", "LogEntry"], "Outcome": ["RequestRecord"], "Configuration": ["Entry"],
-        "SealedDelivery": ["AssignedValue"], "ValueEnvelope": ["SecretVersion", "JoinToken", "Entry"],
+        "SealedDelivery": ["AssignedValue"], "ValueEnvelope": ["StoredVersion", "JoinToken", "Entry"],
         "Certificate": ["ResponderPayload", "InitiatorPayload", "EnrolAnswer", "NodeIdentity", "IssuingKey"],
         "CertificateBody": ["Certificate"], "ClusterKeyring": ["ClusterKeys"], "Keyring": ["SealedKeyring"],
     ]

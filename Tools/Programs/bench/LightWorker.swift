@@ -92,7 +92,7 @@ final class LightWorker {
                 self?.stepAgent(.wake)
             }
             alarm = (moment, timer)
-        case .report, .open, .prepare, .start, .publish, .check, .stop, .cleanUp, .forget:
+        case .report, .open, .prepare, .start, .publish, .verify, .discard, .notify, .check, .stop, .cleanUp, .forget:
             preconditionFailure("a light worker was given a task")
         }
     }

@@ -13,12 +13,13 @@ import Simulator
 ///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
 ///     simulate --refusals [--seed N] [--seeds N] [--managers N] a node dies or arrives while all disks are full
 ///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys turn, roles change
+///     simulate --rollouts [--seed N] [--seeds N] [--seconds N] secrets are rotated in stages, for N seconds of faults
 ///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
 ///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of duty, 1 to 6
 @main
 struct Main {
     static let usage = """
-        usage: simulate [--members | --cluster | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
+        usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
                simulate (--greed [--requests N] | --fault KIND | --slow-disks) [--seed N] [--seeds N] [--trace]
                simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
                simulate --years [--episodes N] [--seed N] [--seeds N] [--trace]
@@ -40,7 +41,7 @@ struct Main {
             }
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
-                "--refusals", "--years",
+                "--refusals", "--years", "--rollouts",
             ]
             .contains(name) {
                 kind = name
@@ -67,6 +68,12 @@ struct Main {
             runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.run(seconds: seconds)
+            }
+        case "--rollouts":
+            let seconds = options["--seconds"]!
+            runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.rotateSecrets(seconds: seconds)
             }
         case "--lost-node":
             runCluster(seeds, kind, "", isTraced: isTraced) { simulation throws(ClusterSimulation.Failure) in
@@ -160,6 +167,7 @@ struct Main {
     ) {
         var pace = Pace()
         var totals = (requests: 0, crashes: 0, damages: 0, replaced: 0, deliveries: 0, tasks: 0, days: 0)
+        var rollouts: [String: Int] = [:]
         for seed in seeds {
             LastWords.set("repeat: Tools/simulate \(kind) --seed \(seed) \(length)")
             let simulation = ClusterSimulation(seed: seed, managers: managers)
@@ -177,7 +185,9 @@ struct Main {
             totals.deliveries += simulation.delivered
             totals.tasks += simulation.started
             totals.days += simulation.passedDays
+            rollouts.merge(simulation.rolloutEnds, uniquingKeysWith: +)
         }
+        for (state, count) in rollouts.sorted(by: <) { print("\(count) rollouts \(state)") }
         print(totals)
         pace.finish()
     }

@@ -1,0 +1,197 @@
+import Bytes
+import Wire
+
+/// A new version of a config, or new settings. `ReplaceConfig` in `proto/control.proto`.
+@frozen
+public struct ReplaceConfig: Message {
+    public var reference = ""
+    /// The spec revision that was read; 0: any revision.
+    public var expected = Index.zero
+    /// Empty: no new version.
+    public var data = Bytes()
+    public var change: VersionChange?
+    /// Absent: unchanged.
+    public var keep: UInt32?
+    public var labelsAdded = StringMap()
+    public var labelsRemoved: [String] = []
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "reference", &reference)
+        try coder.uint64(2, "expected", &expected)
+        try coder.bytes(3, "data", &data)
+        try coder.message(4, "change", &change)
+        try coder.uint32(5, "keep", &keep)
+        try coder.map(6, "labels_added", &labelsAdded)
+        try coder.strings(7, "labels_removed", &labelsRemoved)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Pauses, resumes or aborts a rollout. `ChangeRollout` in `proto/control.proto`.
+@frozen
+public struct ChangeRollout: Message {
+    /// A rollout, or a secret or config that stands for its latest one.
+    public var reference = ""
+    public var action = RolloutAction.unspecified
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "reference", &reference)
+        try coder.enumeration(2, "action", &action)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Asks what one change would do, without making it. Exactly one field is set. `PreviewChange` in
+/// `proto/control.proto`.
+@frozen
+public struct PreviewChange: Message {
+    public var secret: ReplaceSecret?
+    public var config: ReplaceConfig?
+    public var service: ReplaceService?
+    /// Its pieces stay staged.
+    public var stack: DeployStack?
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.message(1, "secret", &secret)
+        try coder.message(2, "config", &config)
+        try coder.message(3, "service", &service)
+        try coder.message(4, "stack", &stack)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// A rollout with the leader's count of its tasks, which are 0 once it has ended. `ShownRollout` in
+/// `proto/control.proto`.
+@frozen
+public struct ShownRollout: Message {
+    /// Without `batches` and `reached`.
+    public var rollout: Rollout?
+    /// The batches begun so far.
+    public var batches: UInt64 = 0
+    /// The tasks that follow its secrets and configs.
+    public var tasks: UInt64 = 0
+    public var reached: UInt64 = 0
+    public var confirmed: UInt64 = 0
+    public var failed: UInt64 = 0
+    /// The first 4 tasks that the rollout waits for.
+    public var waiting: [TaskTrouble] = []
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.message(1, "rollout", &rollout)
+        try coder.uint64(2, "batches", &batches)
+        try coder.uint64(3, "tasks", &tasks)
+        try coder.uint64(4, "reached", &reached)
+        try coder.uint64(5, "confirmed", &confirmed)
+        try coder.uint64(6, "failed", &failed)
+        try coder.messages(7, "waiting", &waiting)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Rollouts, newest first. `RolloutList` in `proto/control.proto`.
+@frozen
+public struct RolloutList: Message {
+    public var rollouts: [ShownRollout] = []
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.messages(1, "rollouts", &rollouts)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// What a change would do to one object. `PlannedObject` in `proto/control.proto`.
+@frozen
+public struct PlannedObject: Message {
+    /// `secret`, `config` or `service`.
+    public var kind = ""
+    public var name = ""
+    /// In words, such as `v3 → v4`.
+    public var action = ""
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "kind", &kind)
+        try coder.string(2, "name", &name)
+        try coder.string(3, "action", &action)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// What a change would do to one task. `PlannedTask` in `proto/control.proto`.
+@frozen
+public struct PlannedTask: Message {
+    public var service = ""
+    public var task = ""
+    /// Empty: the scheduler has yet to choose.
+    public var node = ""
+    /// In words.
+    public var action = ""
+    /// From 1, within its rollout or update; 0: at once.
+    public var batch: UInt64 = 0
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "service", &service)
+        try coder.string(2, "task", &task)
+        try coder.string(3, "node", &node)
+        try coder.string(4, "action", &action)
+        try coder.uint64(5, "batch", &batch)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// What a change would do; empty: nothing. `ChangePreview` in `proto/control.proto`.
+@frozen
+public struct ChangePreview: Message {
+    /// At most 2,048.
+    public var objects: [PlannedObject] = []
+    /// At most 2,048.
+    public var tasks: [PlannedTask] = []
+    /// Including those that are not listed.
+    public var taskCount: UInt64 = 0
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.messages(1, "objects", &objects)
+        try coder.messages(2, "tasks", &tasks)
+        try coder.uint64(3, "task_count", &taskCount)
+        try coder.unknown(&unknown)
+    }
+}

@@ -1,0 +1,83 @@
+extension RolloutState {
+    public var hasEnded: Bool { self == .completed || self == .rolledBack || self == .superseded }
+
+    /// Whether the rollout still heads for its new versions, even if it waits.
+    package var isForward: Bool { self != .unspecified && self != .rollingBack && !hasEnded }
+
+    /// The state for people; empty: there is no rollout.
+    public var word: String {
+        switch self {
+        case .staged: "staged"
+        case .preparing: "preparing"
+        case .running: "running"
+        case .monitoring: "monitoring"
+        case .paused: "paused"
+        case .rollingBack: "rolling back"
+        case .completed: "completed"
+        case .rolledBack: "rolled back"
+        case .superseded: "superseded"
+        default: ""
+        }
+    }
+}
+
+extension Rollout {
+    /// The message of a rollout that is rolled back because a user asked for the old version.
+    package static let askedBack = "the completed version was asked for again"
+
+    /// The names of the first secrets and configs, for people.
+    public var name: String {
+        steps.prefix(3).map(\.name).joined(separator: ",") + (steps.count > 3 ? ",…" : "")
+    }
+
+    package var pace: UpdateConfig { spec?.pace ?? UpdateConfig() }
+
+    /// The batch that has reached a position; `nil`: none has.
+    package func batch(of position: RolloutPosition) -> RolloutBatch? {
+        let place = place(of: position)
+        guard place < reached.count, !(position < reached[place]) else { return reachesAll ? batches.last : nil }
+        return Int(reached[place].batch) < batches.count ? batches[Int(reached[place].batch)] : nil
+    }
+
+    /// The place in `reached` that has or would have the position.
+    package func place(of position: RolloutPosition) -> Int {
+        var (low, high) = (0, reached.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if reached[middle] < position { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
+}
+
+extension RolloutPosition {
+    package init(_ task: StoredTask) {
+        self.init()
+        (serviceID, slot, nodeID) = (task.serviceID, task.slot, task.boundNode)
+    }
+
+    /// Orders positions, whatever their batches.
+    package static func < (left: Self, right: Self) -> Bool {
+        (left.serviceID, left.slot, left.nodeID) < (right.serviceID, right.slot, right.nodeID)
+    }
+}
+
+extension DeliveryStage {
+    public var word: String {
+        switch self {
+        case .delivered: "delivered"
+        case .verified: "verified"
+        case .swapped: "swapped"
+        case .notified: "notified"
+        case .failed: "failed"
+        default: ""
+        }
+    }
+}
+
+extension HeldVersion {
+    /// Whether `version` has come as far as `level`. A program that started with it needs no notice.
+    public func hasReached(_ level: DeliveryStage) -> Bool {
+        stage != .failed && (stage.rawValue >= level.rawValue || atStart)
+    }
+}

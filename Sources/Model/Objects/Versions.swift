@@ -1,0 +1,183 @@
+import Bytes
+import Wire
+
+/// What a secret's hooks have done for one version. Unspecified: nothing.
+@frozen
+public struct CredentialState: WireEnum {
+    public var rawValue: Int32
+    @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
+    @inlinable public static var unspecified: CredentialState { CredentialState(rawValue: 0) }
+    /// `prepare` is due.
+    public static let preparing = CredentialState(rawValue: 1)
+    /// The credential exists.
+    public static let prepared = CredentialState(rawValue: 2)
+    /// `prepare` failed, and may have made a part of the credential.
+    public static let doubtful = CredentialState(rawValue: 3)
+    /// No task needs the credential, and `retire` is due.
+    public static let retiring = CredentialState(rawValue: 4)
+    /// The credential was removed.
+    public static let retired = CredentialState(rawValue: 5)
+    public static let names: [(Int32, String)] = [
+        (0, "CREDENTIAL_STATE_UNSPECIFIED"),
+        (1, "CREDENTIAL_STATE_PREPARING"),
+        (2, "CREDENTIAL_STATE_PREPARED"),
+        (3, "CREDENTIAL_STATE_DOUBTFUL"),
+        (4, "CREDENTIAL_STATE_RETIRING"),
+        (5, "CREDENTIAL_STATE_RETIRED"),
+    ]
+}
+
+/// The state of the credential that a version stands for, at a database or elsewhere. `HookStatus` in
+/// `proto/model.proto`.
+@frozen
+public struct HookStatus: Message {
+    public var state = CredentialState.unspecified
+    /// The entry that made a hook due; part of the hook's idempotency key.
+    public var since = Index.zero
+    /// The end of the overlap, before which `retire` is not called.
+    public var retireAfter = Timestamp.zero
+    /// Why `retire` last failed; at most 256 bytes.
+    public var error = ""
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.enumeration(1, "state", &state)
+        try coder.uint64(2, "since", &since)
+        try coder.uint64(3, "retire_after", &retireAfter)
+        try coder.string(4, "error", &error)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Which versions of a secret or config are in use. `Standing` in `proto/model.proto`.
+@frozen
+public struct Standing: Message {
+    /// The version of every task that no rollout has reached; 0: the newest.
+    public var completed: UInt64 = 0
+    /// The version that was completed before; 0: none.
+    public var previous: UInt64 = 0
+    /// Tasks see `previous` too, at least until this time; 0: they do not.
+    public var overlapEnd = Timestamp.zero
+    /// The latest rollout, which may have ended; none: no task followed the last change.
+    public var rolloutID = RolloutID.none
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.uint64(1, "completed", &completed)
+        try coder.uint64(2, "previous", &previous)
+        try coder.uint64(3, "overlap_end", &overlapEnd)
+        try coder.bytes(4, "rollout_id", &rolloutID)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// What is done inside a task when one of its files changes. At most one of `signal`, `command` and `restart` is set.
+/// `Reaction` in `proto/model.proto`.
+@frozen
+public struct Reaction: Message {
+    /// A program with its arguments, which must accept the new files before the task sees them.
+    public var verify: [String] = []
+    /// Sent to the task's program after the change, such as `HUP`.
+    public var signal = ""
+    /// A program with its arguments, run after the change.
+    public var command: [String] = []
+    /// The task keeps its version and is replaced, as its service's update policy says.
+    public var restart = false
+    /// How long `verify` and `command` may each take; 0: 30 s.
+    public var timeoutMilliseconds: UInt64 = 0
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.strings(1, "verify", &verify)
+        try coder.string(2, "signal", &signal)
+        try coder.strings(3, "command", &command)
+        try coder.bool(4, "restart", &restart)
+        try coder.uint64(5, "timeout_ms", &timeoutMilliseconds)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// The version of one secret or config that a task should have. `SourceVersion` in `proto/model.proto`.
+@frozen
+public struct SourceVersion: Message {
+    /// One of the two IDs is set.
+    public var secretID = SecretID.none
+    public var configID = ConfigID.none
+    public var version: UInt64 = 0
+    /// Shown as `NAME.previous`; 0: none.
+    public var previous: UInt64 = 0
+    /// `Rollout.attempt` of the rollout that asks for the version; 0: none does. The files of one attempt change
+    /// together or not at all, and a higher attempt repeats what has failed.
+    public var attempt = Index.zero
+    /// A rollback asks for the version, which is not verified.
+    public var returning = false
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "secret_id", &secretID)
+        try coder.bytes(2, "config_id", &configID)
+        try coder.uint64(3, "version", &version)
+        try coder.uint64(4, "previous", &previous)
+        try coder.uint64(5, "attempt", &attempt)
+        try coder.bool(6, "returning", &returning)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Consecutive versions. `VersionRange` in `proto/model.proto`.
+@frozen
+public struct VersionRange: Message {
+    public var first: UInt64 = 0
+    public var last: UInt64 = 0
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.uint64(1, "first", &first)
+        try coder.uint64(2, "last", &last)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// The versions of one secret that a node was ever entitled to. `Exposure` in `proto/model.proto`.
+@frozen
+public struct Exposure: Message {
+    public var secretID = SecretID.none
+    public var nodeID = NodeID.none
+    /// Outlives the node's row.
+    public var nodeName = ""
+    /// Ascending; beyond 16 ranges the oldest two are joined.
+    public var versions: [VersionRange] = []
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "secret_id", &secretID)
+        try coder.bytes(2, "node_id", &nodeID)
+        try coder.string(3, "node_name", &nodeName)
+        try coder.messages(4, "versions", &versions)
+        try coder.unknown(&unknown)
+    }
+}

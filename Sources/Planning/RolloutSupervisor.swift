@@ -1,0 +1,205 @@
+import Model
+import Store
+import Wire
+
+/// Drives one rollout: which positions it reaches next, when too many have failed, when it is over.
+///
+/// All state is read from the rollout, the tasks and the ledger, so that a new leader carries on where the old one
+/// stopped. `Manual.docc/Rollouts.md` has the states and the rules.
+struct RolloutSupervisor {
+    /// The tasks of one position that follow the rollout's secrets and configs, including ended ones.
+    struct Place {
+        let position: RolloutPosition
+        var tasks: [StoredTask] = []
+    }
+
+    private let rollout: Rollout
+    private let view: PlanView
+    private let sources: Set<Source>
+    /// Ordered by position.
+    let places: [Place]
+    private var batches: Batches
+    private var progress: RolloutProgress
+
+    /// The next deadline that will change the decision.
+    var wakeAt: Timestamp? { batches.wakeAt }
+
+    /// - Parameter created: the tasks that the same plan creates.
+    init(_ rollout: Rollout, _ view: PlanView, created: [StoredTask] = []) {
+        (self.rollout, self.view) = (rollout, view)
+        let sources = Set(rollout.steps.map(\.source))
+        self.sources = sources
+        batches = Batches(rollout.pace, at: view.time)
+        progress = RolloutProgress {
+            ($0.id, $0.revision, $0.state) = (rollout.id, rollout.meta?.revision ?? .zero, rollout.state)
+        }
+        var places: [Place] = []
+        for service in view.store.followingServices(of: rollout) {
+            var byPosition: [Position: Place] = [:]
+            var follows: [Revision: Bool] = [:]
+            for task in view.store.tasks(of: service) + created.filter({ $0.serviceID == service }) {
+                if follows[task.serviceRevision] == nil {
+                    follows[task.serviceRevision] = !task.spec.references(following: sources).isEmpty
+                }
+                guard follows[task.serviceRevision] == true else { continue }
+                byPosition[Position(task), default: Place(position: RolloutPosition(task))].tasks.append(task)
+            }
+            places += byPosition.keys.sorted().compactMap { byPosition[$0] }
+        }
+        self.places = places
+    }
+
+    /// The progress to commit; `nil`: there is none now.
+    mutating func decideRollout() -> RolloutProgress? {
+        progress.unreachable = unreachableTasks
+        if rollout.state == .rollingBack { superviseRollback() } else { superviseBatches() }
+        let isNews =
+            progress.state != rollout.state || progress.settles || progress.reachesAll || !progress.batch.isEmpty
+        return isNews ? progress : nil
+    }
+
+    /// The positions that the rollout has yet to reach, in the order in which it will: those where a bad version shows
+    /// soonest and costs least come first.
+    var dirtyPlaces: [Place] {
+        var (verifying, swapping, restarting, starting) = ([Place](), [Place](), [Place](), [Place]())
+        for place in places where rollout.batch(of: place.position) == nil {
+            guard let task = place.tasks.first(where: { $0.isPlaced && view.runs($0) }) else {
+                if place.tasks.contains(where: \.isPlaced) { starting.append(place) }
+                continue
+            }
+            let reactions = task.spec.references(following: sources).compactMap(\.reaction)
+            if reactions.contains(where: \.restart) {
+                restarting.append(place)
+            } else if reactions.contains(where: { !$0.verify.isEmpty }) {
+                verifying.append(place)
+            } else {
+                swapping.append(place)
+            }
+        }
+        return verifying + swapping + restarting + starting
+    }
+
+    // MARK: - Forward
+
+    private mutating func superviseBatches() {
+        let reached = places.compactMap { place in rollout.batch(of: place.position).map { (place: place, batch: $0) } }
+        let verdicts = reached.map { judgePlace($0.place, in: $0.batch) }
+        let isSettled = !verdicts.contains { $0.isBehind }
+        progress.settles = isSettled && rollout.batches.last?.settled == .zero
+        let dirty = dirtyPlaces
+        let stages =
+            zip(reached, verdicts).map { one, verdict -> Batches.Stage in
+                if verdict.isBehind || one.batch.settled == .zero && !isSettled { return .underWay }
+                return .settled(settleTime(of: one.batch), runs: one.place.tasks.contains(where: \.isPlaced))
+            } + dirty.map { _ in .dirty }
+        let failures = verdicts.compactMap(\.failure)
+        if batches.isTooMany(failures: failures.count, stages), let first = failures.first {
+            progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
+            progress.message = "task \(first.task) on \(first.node): \(first.reason)"
+        } else if dirty.isEmpty {
+            if isSettled { progress.state = batches.isMonitored(stages) ? .completed : .monitoring }
+        } else if batches.countBusy(stages) == 0, !isCanary || batches.isMonitored(stages) {
+            reachNextBatch(of: dirty, stages)
+        }
+        if progress.state != .running, progress.state != .monitoring {
+            progress.troubles = Array(failures.prefix(StoreLimits.troubles))
+        }
+    }
+
+    private var isCanary: Bool { rollout.spec?.canary ?? 0 > 0 && rollout.batches.count == 1 }
+
+    private mutating func reachNextBatch(of dirty: [Place], _ stages: [Batches.Stage]) {
+        let canary = rollout.batches.isEmpty ? Int(rollout.spec?.canary ?? 0) : 0
+        progress.state = .running
+        progress.reachesAll = canary == 0 && rollout.pace.effectiveParallelism == 0
+        guard !progress.reachesAll else { return }
+        let size = canary > 0 ? canary : batches.countRoom(stages)
+        progress.batch = dirty.prefix(min(size, PlanLimits.batchPositions)).map(\.position)
+    }
+
+    private func settleTime(of batch: RolloutBatch) -> Timestamp {
+        if batch.settled == .zero { return view.time }
+        return view.isAhead(batch.settled) ? view.begun : batch.settled
+    }
+
+    private mutating func judgePlace(_ place: Place, in batch: RolloutBatch) -> (isBehind: Bool, failure: TaskTrouble?)
+    {
+        var verdict = judgeLiveTasks(of: place)
+        if verdict.failure == nil, let task = place.tasks.first(where: { isCasualty($0, of: batch) }) {
+            let error = task.status?.error ?? ""
+            verdict.failure = view.store.trouble(of: task, "it ended: " + (error.isEmpty ? "exit code 0" : error))
+        }
+        return verdict
+    }
+
+    private mutating func judgeLiveTasks(of place: Place) -> (isBehind: Bool, failure: TaskTrouble?) {
+        var verdict: (isBehind: Bool, failure: TaskTrouble?) = (false, nil)
+        for task in place.tasks where task.isAlive && view.loss(task) != .gone {
+            guard task.isPlaced else {
+                if isAwaited(task) { verdict.isBehind = true }
+                continue
+            }
+            switch view.store.uptake(of: sources, by: task, view.status(task), ledger: view.ledger[task.id] ?? []) {
+            case .behind: verdict.isBehind = true
+            case .confirmed: break
+            case .failed(let reason): verdict.failure = view.store.trouble(of: task, reason)
+            }
+        }
+        return verdict
+    }
+
+    /// Whether a task that is stopping, or has no node, is part of a restart that the rollout waits for.
+    private mutating func isAwaited(_ task: StoredTask) -> Bool {
+        guard task.spec.references(following: sources).contains(where: { $0.reaction?.restart == true }) else {
+            return false
+        }
+        guard task.isActive else { return task.desired != .remove }
+        let created = task.meta?.created ?? view.time
+        return task.failures == 0
+            && batches.isBefore(
+                (view.isAhead(created) ? view.begun : created).adding(milliseconds: PlanLimits.pendingMilliseconds))
+    }
+
+    /// Whether a task ended by itself while its batch was monitored. One that was failing before says nothing.
+    private func isCasualty(_ task: StoredTask, of batch: RolloutBatch) -> Bool {
+        guard RestartSupervisor.endedByItself(task), let status = task.status,
+            task.meta?.revision ?? .zero > max(batch.index, rollout.attempt), !view.store.isOutdated(task)
+        else { return false }
+        let end =
+            batch.settled == .zero ? nil : batch.settled.adding(milliseconds: rollout.pace.effectiveMonitorMilliseconds)
+        guard status.since <= end ?? status.since else { return false }
+        return task.failures == 0 || RestartSupervisor.wasHealthy(task, RestartPolicy())
+    }
+
+    // MARK: - Back
+
+    private mutating func superviseRollback() {
+        var failures: [TaskTrouble] = []
+        for place in places {
+            let verdict = judgeLiveTasks(of: place)
+            // A task that is stopping is sent nothing, and may have the new version until it ends.
+            let isStopping = place.tasks.contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
+            if verdict.isBehind || isStopping && !rollout.batches.isEmpty { return }
+            failures += verdict.failure.map { [$0] } ?? []
+        }
+        progress.state = .rolledBack
+        progress.troubles = failures.prefix(StoreLimits.troubles).map { trouble in
+            var trouble = trouble
+            trouble.reason = "while rolling back: \(trouble.reason)".abridged
+            return trouble
+        }
+    }
+
+    private var unreachableTasks: [TaskTrouble] {
+        let begun = rollout.meta?.specRevision ?? .zero
+        let lost = places.lazy.flatMap(\.tasks).filter { [view] task in
+            task.hasEnded ? task.state == .orphaned && task.meta?.revision ?? .zero > begun : view.loss(task) == .gone
+        }
+        return lost.prefix(StoreLimits.troubles).map { view.store.trouble(of: $0, "its node is down") }
+    }
+}
+
+extension StoredTask {
+    /// Whether the task is meant to run, and has a node.
+    var isPlaced: Bool { isActive && nodeID != .none }
+}

@@ -1,0 +1,193 @@
+import Bytes
+import Model
+import Store
+import Wire
+import Worker
+
+/// The programs and the database of the scenario of rollouts, and the invariants that they can see (O1 to O5).
+///
+/// A content is `NAME SERIAL QUALITY`. The members of a set share a serial. Verification refuses `bad`; a program that
+/// reads `fatal` fails.
+final class RotationChecks: ProgramBehaviour {
+    private struct Seen {
+        var shown: Set<[UInt8]> = []
+        var verified: Set<[UInt8]> = []
+        var read: Set<[UInt8]> = []
+    }
+
+    static let setMembers = ["cert", "key", "conf"]
+
+    private unowned let cluster: ClusterSimulation
+    /// The newest state that any manager has applied.
+    private(set) var store = ReplicatedStore()
+    /// The credentials that the hooks have made.
+    private(set) var database: Set<[UInt8]> = []
+    var hooksFail = false
+    private var contents: [String: [UInt64: [UInt8]]] = [:]
+    private var seen: [TaskID: Seen] = [:]
+    /// The positions that have shown each content, and how many each rollout allows of a version.
+    private var holders: [[UInt8]: Set<String>] = [:]
+    private var allowances: [String: [RolloutID: Int]] = [:]
+    private var states: [RolloutID: Rollout] = [:]
+    private var nextLedgerCheck: UInt64 = 0
+    /// How many rollouts have ended in each state.
+    private(set) var ends: [String: Int] = [:]
+
+    init(_ cluster: ClusterSimulation) { self.cluster = cluster }
+
+    func learnValue(_ held: HeldValue) {
+        guard let name = store.secret(held.secretID)?.name, contents[name]?[held.version] == nil else { return }
+        contents[name, default: [:]][held.version] = unsafe held.value.borrow { unsafe [UInt8]($0) }
+    }
+
+    func content(of source: Source, _ version: UInt64) -> [UInt8]? {
+        guard let object = store.versioned(source) else { return nil }
+        if let data = object[version: version]?.data, !data.isEmpty {
+            contents[object.name, default: [:]][version] = data.array
+        }
+        return contents[object.name]?[version]
+    }
+
+    private static func words(_ content: [UInt8]?) -> [Substring] {
+        String(decoding: content ?? [], as: UTF8.self).split(separator: " ")
+    }
+
+    /// The files of the running tasks that the cluster counts on, with those tasks.
+    var liveFiles: [(task: StoredTask, files: [String: [UInt8]])] {
+        cluster.nodes.flatMap { node in
+            node.host.programs.keys.sorted().compactMap { id in
+                guard node.host.programs[id]?.isAlive == true, let task = store.task(id), isCountedOn(task) else {
+                    return nil
+                }
+                return (task, node.host.shown[id] ?? [:])
+            }
+        }
+    }
+
+    private func isCountedOn(_ task: StoredTask) -> Bool {
+        task.isAlive && store.node(task.nodeID)?.status?.state != .down
+    }
+
+    // MARK: - Programs
+
+    func filesShown(_ files: [String: [UInt8]], to id: TaskID, on host: SimulatedHost) {
+        let serials = Set(Self.setMembers.compactMap { Self.words(files[$0]).dropFirst().first })
+        if serials.count > 1 {
+            cluster.recordViolation("O3: task \(id) reads a set of the serials \(serials.sorted())")
+        }
+        guard let task = store.task(id) else { return }
+        for (name, content) in files where !name.hasSuffix(".previous") && seen[id]?.shown.contains(content) != true {
+            holders[content, default: []].insert(task.name)
+            let isGuarded = task.spec.files.contains { $0.name == name && $0.reaction?.verify.isEmpty == false }
+            let wasCompleted = allowances.contains { $0.value[.none] != nil && key(of: content, name) == $0.key }
+            if isGuarded, host.programs[id] != nil, !wasCompleted, Self.words(content).last == "bad" {
+                cluster.recordViolation("O4: \(task.name) is shown a value of \(name) that its verification refuses")
+            }
+            if name == "db", isCountedOn(task), !database.contains(content) {
+                cluster.recordViolation("O5: \(task.name) is shown a value of db that has no credential")
+            }
+        }
+        seen[id, default: Seen()].shown.formUnion(files.values)
+    }
+
+    private func key(of content: [UInt8], _ name: String) -> String? {
+        contents[name]?.first { $0.value == content }.map { "\(name)@\($0.key)" }
+    }
+
+    func runCommand(_ words: [String], in task: TaskID, staged: [String: [UInt8]]?, on host: SimulatedHost) -> Int32 {
+        guard words.first == "verify" else {
+            if words.first == "reload" { readFiles(task, on: host) }
+            return 0
+        }
+        guard let staged, words.last?.hasSuffix("..staged") == true else { return 2 }
+        guard Self.words(staged[words[1]]).last != "bad" else { return 1 }
+        seen[task, default: Seen()].verified.formUnion(staged.values)
+        return 0
+    }
+
+    func readFiles(_ task: TaskID, on host: SimulatedHost) {
+        let files = (host.shown[task] ?? [:]).filter { !$0.key.hasSuffix(".previous") }.values
+        seen[task, default: Seen()].read.formUnion(files)
+        if files.contains(where: { Self.words($0).last == "fatal" }) { host.programs[task]?.fail() }
+    }
+
+    func runHook(_ program: String, value: [UInt8]) -> String? {
+        if hooksFail, cluster.world.below(8) == 0 { return "the database is down" }
+        guard program == "retire" else {
+            database.insert(value)
+            return nil
+        }
+        database.remove(value)
+        for (task, files) in liveFiles where files["db"] == value {
+            cluster.recordViolation("O5: \(Self.words(value)) is retired while \(task.name) has it")
+        }
+        return nil
+    }
+
+    // MARK: - The store and the ledger
+
+    func checkStore(_ new: ReplicatedStore) {
+        guard new.index > store.index else { return }
+        store = new
+        for object in (new.allSecrets as [any Versioned]) + new.allConfigs {
+            allowances["\(object.name)@\(object.completed)", default: [:]][.none] = Int(Int32.max)
+            _ = content(of: object.source, object.newest?.number ?? 0)
+        }
+        for (id, rollout) in new.rollouts where states[id]?.meta != rollout.meta {
+            checkBatches(of: rollout, before: states[id])
+            if rollout.state.hasEnded { ends[rollout.state.word, default: 0] += 1 }
+            if rollout.state == .rolledBack { checkRolledBack(rollout) }
+            states[id] = rollout
+        }
+        for (name, versions) in contents {
+            for (version, content) in versions {
+                let (count, allowed) = (
+                    holders[content]?.count ?? 0, allowances["\(name)@\(version)"]?.values.reduce(0, +) ?? 0
+                )
+                if count > allowed {
+                    cluster.recordViolation("O1: \(count) positions have had \(name)@\(version), not \(allowed)")
+                }
+            }
+        }
+    }
+
+    private func checkBatches(of rollout: Rollout, before: Rollout?) {
+        let (canary, parallelism) = (Int(rollout.spec?.canary ?? 0), Int(rollout.pace.parallelism ?? 1))
+        // An ended rollout has forgotten its batches, and one may have begun in the same turn.
+        let batches = rollout.state.hasEnded ? before.map { $0.batches.count } ?? 0 : rollout.batches.count
+        let allowed = (0..<batches).reduce(0) {
+            $0 + ($1 == 0 && canary > 0 ? canary : parallelism == 0 ? 1000 : parallelism)
+        }
+        for step in rollout.steps { allowances["\(step.name)@\(step.to)", default: [:]][rollout.id] = allowed }
+        if rollout.batches.dropLast().contains(where: { $0.settled == .zero }) {
+            cluster.recordViolation("O1: a batch of \(rollout.name) began before the last one had settled")
+        }
+    }
+
+    private func checkRolledBack(_ rollout: Rollout) {
+        let excused = rollout.troubles.filter { $0.reason.hasPrefix("while rolling back") }.map(\.task)
+        for step in rollout.steps where store.versioned(step.source)?.standing?.rolloutID == rollout.id {
+            for (task, files) in liveFiles where !excused.contains(task.name) {
+                guard let shown = files[step.name], shown != content(of: step.source, step.from) else { continue }
+                cluster.recordViolation("O2: \(rollout.name) is rolled back, and \(task.name) has \(Self.words(shown))")
+            }
+        }
+    }
+
+    func checkLedger(_ ledger: [TaskID: [HeldVersion]]) {
+        guard cluster.world.now >= nextLedgerCheck else { return }
+        nextLedgerCheck = cluster.world.now + 5000
+        for line in ledger.values.joined() {
+            guard let content = content(of: line.source, line.version) else { continue }
+            let seen = seen[line.taskID] ?? Seen()
+            let claims = [
+                ("verified", line.verified != .zero, seen.verified), ("swapped", line.swapped != .zero, seen.shown),
+                ("notified", line.stage == .notified, seen.read),
+            ]
+            for (claim, isMade, truth) in claims where isMade && !truth.contains(content) {
+                cluster.recordViolation(
+                    "O4: the ledger says that \(Self.words(content)) was \(claim) in \(line.taskID)")
+            }
+        }
+    }
+}

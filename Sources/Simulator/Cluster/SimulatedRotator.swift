@@ -1,0 +1,202 @@
+import Bytes
+import Model
+import Store
+import Wire
+
+/// A user who rotates a password with hooks and a set of three files, steers their rollouts, and changes the services
+/// that follow them; one request at a time, each until its outcome is known.
+final class SimulatedRotator {
+    private unowned let cluster: ClusterSimulation
+    private var serial = 0
+    private var queue: [Operation] = []
+    private(set) var isIdle = true
+    /// Whether the rotator chooses further requests by itself.
+    var isRestless = false
+
+    private static let services = ["web-a", "first-b", "web-c"]
+
+    init(_ cluster: ClusterSimulation) { self.cluster = cluster }
+
+    private var world: SimulatedWorld { cluster.world }
+
+    func createSources() {
+        serial += 1
+        let db = PutSecret {
+            ($0.spec, $0.value) = (SecretSpec { ($0.name, $0.hook) = ("db", "database") }, value("db", "good"))
+        }
+        let members: [Operation] = setPieces("good").map { piece in
+            switch piece {
+            case .secret(let put): .putSecret(put)
+            case .config(let put): .putConfig(put)
+            case .service(let put): .putService(put)
+            }
+        }
+        enqueue([.putSecret(db)] + members)
+    }
+
+    func createServices() {
+        enqueue(Self.services.map { name in .putService(PutService { $0.spec = serviceSpec(name) }) })
+    }
+
+    /// Gives every service the same reaction to every file.
+    func setReactions(_ reaction: @escaping (String) -> Reaction?) {
+        enqueue(
+            Self.services.map { name in
+                .replaceService(ReplaceService { ($0.reference, $0.spec) = (name, serviceSpec(name, reaction)) })
+            })
+    }
+
+    func updatePassword(_ quality: String, _ spec: RolloutSpec) {
+        serial += 1
+        let change = VersionChange { $0.rollout = spec }
+        enqueue([
+            .replaceSecret(ReplaceSecret { ($0.reference, $0.value, $0.change) = ("db", value("db", quality), change) })
+        ])
+    }
+
+    func updateSet(_ quality: String, _ spec: RolloutSpec) {
+        serial += 1
+        let id = DeploymentID(random: &world.random)
+        let pieces = setPieces(quality).map { piece in
+            Operation.putPiece(PutPiece { ($0.deployment, $0.piece, $0.set) = (id, piece, true) })
+        }
+        enqueue(
+            pieces + [
+                .deployStack(DeployStack { ($0.deployment, $0.pieces, $0.set, $0.rollout) = (id, 3, true, spec) })
+            ])
+    }
+
+    func steer(_ action: RolloutAction, _ name: String) {
+        enqueue([.changeRollout(ChangeRollout { ($0.reference, $0.action) = (name, action) })])
+    }
+
+    // MARK: - Chance
+
+    private func chooseRequests() {
+        let quality = world.pick(["good", "good", "good", "bad", "fatal"])
+        let name = world.pick(Self.services)
+        switch world.below(16) {
+        case 0...3: updatePassword(quality, randomSpec())
+        case 4...6: updateSet(quality, randomSpec())
+        case 7...10: steer(world.pick([.pause, .resume, .resume, .abort]), world.pick(["db", "cert"]))
+        case 11:
+            let change = VersionChange { ($0.rollback, $0.rollout) = (true, randomSpec()) }
+            enqueue([.replaceSecret(ReplaceSecret { ($0.reference, $0.change) = ("db", change) })])
+        case 12: enqueue([.replaceService(ReplaceService { ($0.reference, $0.spec) = (name, serviceSpec(name)) })])
+        case 13, 14:
+            enqueue([.replaceService(ReplaceService { ($0.reference, $0.replicas) = (name, 1 + world.below(4)) })])
+        default:
+            let node = world.pick(cluster.workers).host.name
+            enqueue([
+                .changeNode(ChangeNode { ($0.reference, $0.availability) = (node, world.pick([.drain, .active])) })
+            ])
+        }
+    }
+
+    private func randomSpec() -> RolloutSpec {
+        var pace = UpdateConfig()
+        (pace.parallelism, pace.monitorMilliseconds) = (world.pick([nil, 0, 1, 2, 3]), world.pick([0, 500, 2000]))
+        (pace.delayMilliseconds, pace.maxFailureRatio) = (world.pick([0, 0, 300]), world.pick([0, 0, 0.3]))
+        pace.failureAction = world.pick([.unspecified, .unspecified, .rollback, .pause])
+        return RolloutSpec {
+            ($0.pace, $0.canary, $0.stage) = (pace, world.pick([0, 0, 1]), world.below(8) == 0)
+            $0.overlapMilliseconds = world.pick([0, 1000])
+        }
+    }
+
+    private func randomReaction(to name: String) -> Reaction? {
+        var reaction = Reaction()
+        switch world.below(7) {
+        case 0: return Reaction { $0.restart = true }
+        case 1, 2: reaction.signal = "HUP"
+        case 3, 4: reaction.command = ["reload"]
+        default: break
+        }
+        if world.below(2) == 0 { reaction.verify = ["verify", name, "$CONCLAVE_SECRETS"] }
+        return reaction.unlessEmpty
+    }
+
+    // MARK: - Objects
+
+    private func value(_ name: String, _ quality: String) -> SecretBox {
+        SecretBox(SecretBytes(copying: Bytes(utf8: "\(name) \(serial) \(quality)")))
+    }
+
+    private func setPieces(_ quality: String) -> [PieceContent] {
+        ["cert", "key"].map { name in
+            .secret(PutSecret { ($0.spec, $0.value) = (SecretSpec { $0.name = name }, value(name, quality)) })
+        }
+            + [
+                .config(
+                    PutConfig {
+                        ($0.spec, $0.data) = (ConfigSpec { $0.name = "conf" }, Bytes(utf8: "conf \(serial) \(quality)"))
+                    })
+            ]
+    }
+
+    private func serviceSpec(_ name: String, _ reaction: ((String) -> Reaction?)? = nil) -> ServiceSpec {
+        let reaction = reaction ?? randomReaction
+        var program = ProgramSpec { ($0.command, $0.stopGraceMilliseconds) = (["/bin/service"], 1000) }
+        program.secrets = ["db", "cert", "key"].map { name in
+            SecretReference {
+                ($0.secretName, $0.target, $0.reaction) = (name, FileTarget { $0.name = name }, reaction(name))
+            }
+        }
+        program.configs = [
+            ConfigReference {
+                ($0.configName, $0.target, $0.reaction) = ("conf", FileTarget { $0.name = "conf" }, reaction("conf"))
+            }
+        ]
+        if name == Self.services[2] {
+            program.health = HealthCheck { ($0.test, $0.intervalMilliseconds) = (["CMD", "health"], 1000) }
+        }
+        var spec = ServiceSpec {
+            ($0.name, $0.replicated) = (name, ReplicatedMode { $0.replicas = 2 + world.below(2) })
+        }
+        spec.task = TaskSpec { ($0.program, $0.restart) = (program, RestartPolicy { $0.delayMilliseconds = 100 }) }
+        spec.update = UpdateConfig { ($0.failureAction, $0.monitorMilliseconds) = (.continue, 500) }
+        if name.hasPrefix(SimulatedUser.startFirst) { spec.update?.order = .startFirst }
+        return spec
+    }
+
+    // MARK: - Asking
+
+    private func enqueue(_ operations: [Operation]) {
+        queue += operations
+        if isIdle { sendNext() }
+    }
+
+    func planRequests() {
+        world.plan(after: 50_000 + world.below(4_000_000)) { [self] in
+            guard isRestless else { return }
+            if isIdle { chooseRequests() }
+            planRequests()
+        }
+    }
+
+    private func sendNext() {
+        isIdle = queue.isEmpty
+        guard !isIdle else { return }
+        let operation = queue.removeFirst()
+        cluster.noteInStory("the rotator asks: \(String("\(operation)".prefix { $0 != "(" })), serial \(serial)")
+        sendRequest(
+            Request {
+                ($0.id, $0.timeoutMilliseconds, $0.operation) = (RequestID(random: &world.random), 5000, operation)
+            })
+    }
+
+    private func sendRequest(_ request: Request) {
+        let retry = { [self] in world.plan(after: 20_000 + world.below(200_000)) { [self] in sendRequest(request) } }
+        guard let process = world.pick(cluster.managers).clientProcess() else { return retry() }
+        _ = SimulatedClient(process, socket: SimulatedNode.socket, request) { [self] answer in
+            if case .failure(let failure) = answer {
+                if SimulatedUser.isOutcomeUnknown(failure.code) { return retry() }
+                cluster.noteInStory("the rotator is refused: \(failure.message)")
+                if failure.code == .invalid {
+                    cluster.recordViolation("the rotator is refused: \(failure.message) \(failure.why)")
+                }
+            }
+            sendNext()
+        }
+    }
+}

@@ -1,0 +1,92 @@
+import Model
+import Wire
+
+// A node is noted in the entry that entitles it to a value, so the record is never behind a delivery. It may name a
+// version that the node did not get in the end.
+
+extension ReplicatedStore {
+    /// The nodes that were ever entitled to a version of the secret, by ID.
+    package func exposures(of secret: SecretID) -> [Exposure] {
+        var found: [Exposure] = []
+        exposures.scan(from: Joint(secret, .none)) { key, exposure in
+            if key.first == secret { found.append(exposure) }
+            return key.first == secret
+        }
+        return found
+    }
+
+    /// A test of whether one of `ids` may ever have held a value of a secret. A manager has had the keys to all of them.
+    package func exposedSecrets(to ids: Set<NodeID>) -> (SecretID) -> Bool {
+        if ids.compactMap({ nodes[$0] }).contains(where: { $0.role == .manager || $0.roleSince != .zero }) {
+            return { _ in true }
+        }
+        // A task from before exposures were recorded has none.
+        let named = Set(ids.flatMap(tasks(on:)).flatMap(\.spec.secretIDs))
+        return { [exposures] secret in named.contains(secret) || ids.contains { exposures[Joint(secret, $0)] != nil } }
+    }
+
+    /// The nodes that a reference means, including removed ones that held a secret.
+    ///
+    /// - Throws: as `findNode`, if no removed node has that name or ID either.
+    package func findExposedNodes(_ reference: String) throws(Failure) -> Set<NodeID> {
+        let name = reference.folded
+        var found = Set(nodes(named: reference).map(\.id))
+        let id = NodeID(reference)
+        for (key, exposure) in exposures where key.second == id || exposure.nodeName.folded == name {
+            found.insert(key.second)
+        }
+        return found.isEmpty ? [try findNode(reference).id] : found
+    }
+
+    mutating func recordExposures(to source: Source) {
+        guard case .secret = source else { return }
+        for task in taskIDs(using: source).lazy.compactMap({ [tasks] in tasks[$0] }) {
+            recordExposures(of: task, to: source)
+        }
+    }
+
+    /// - Parameter source: `nil`: every secret of the task.
+    mutating func recordExposures(of task: StoredTask, to source: Source? = nil) {
+        guard task.needsValues, task.nodeID != .none else { return }
+        for reference in task.spec?.secrets ?? [] where source == nil || source == .secret(reference.secretID) {
+            guard let given = version(of: SourceReference(reference), for: task) else { continue }
+            let key = Joint(reference.secretID, task.nodeID)
+            var exposure =
+                exposures[key]
+                ?? Exposure {
+                    ($0.secretID, $0.nodeID, $0.nodeName) = (key.first, key.second, nodes[key.second]?.name ?? "")
+                }
+            let isNew = [given.version, given.previous].map { exposure.addVersion($0) }
+            if isNew.contains(true) { exposures[key] = exposure }
+        }
+    }
+
+    /// Bounds the record: nodes come and go for years.
+    mutating func forgetExposuresIfMany(of node: NodeID) {
+        guard exposures.count > StoreLimits.exposures else { return }
+        for (id, _) in secrets { exposures[Joint(id, node)] = nil }
+    }
+}
+
+extension Exposure {
+    /// Returns whether the version is new; 0 is no version.
+    fileprivate mutating func addVersion(_ number: UInt64) -> Bool {
+        guard number != 0, !versions.contains(where: { $0.first <= number && number <= $0.last }) else { return false }
+        var joined: [VersionRange] = []
+        for range in (versions + [VersionRange { ($0.first, $0.last) = (number, number) }]).sorted(by: {
+            $0.first < $1.first
+        }) {
+            if joined.last?.last == range.first &- 1 {
+                joined[joined.count - 1].last = range.last
+            } else {
+                joined.append(range)
+            }
+        }
+        if joined.count > StoreLimits.exposedRanges {
+            let oldest = joined.removeFirst()
+            joined[0].first = oldest.first
+        }
+        versions = joined
+        return true
+    }
+}

@@ -1,0 +1,60 @@
+import Model
+
+/// One change of a task's files.
+///
+///     verifying ──all passed──▶ publishing ──published──▶ notifying ──all told──▶ over
+///         └──one failed, or other versions are wanted──▶ discarded
+struct FileChange: Sendable {
+    enum Step: Sendable {
+        /// The first command is running.
+        case verifying([Job], [PublishedFile])
+        case publishing
+        case notifying([Job])
+    }
+
+    /// A command or signal, which runs once however many files ask for it.
+    struct Job: Sendable {
+        var action: TaskAction
+        var sources: [Source]
+    }
+
+    /// The versions of all files after the change.
+    var versions: [SourceVersion]
+    /// Those that differ from what the files showed.
+    var new: [SourceVersion]
+    var step = Step.publishing
+    /// Whether the program has yet to start, and so needs neither verification nor notice.
+    var isBeforeStart = false
+
+    var isPublishing: Bool { if case .publishing = step { true } else { false } }
+
+    /// The distinct actions that `action` finds in the reactions of `references`, in their order.
+    static func jobs(for references: [SourceReference], _ action: (Reaction) -> TaskAction?) -> [Job] {
+        var jobs: [Job] = []
+        for reference in references {
+            guard let action = reference.reaction.flatMap(action) else { continue }
+            if let place = jobs.firstIndex(where: { $0.action == action }) {
+                jobs[place].sources.append(reference.source)
+            } else {
+                jobs.append(Job(action: action, sources: [reference.source]))
+            }
+        }
+        return jobs
+    }
+}
+
+/// Something that is done inside a task because its files change.
+package enum TaskAction: Equatable, Sendable {
+    case signal(Int32)
+    case run([String], limit: Duration)
+}
+
+/// How a `TaskAction` ended.
+package struct CommandResult: Equatable, Sendable {
+    /// `nil`: it succeeded.
+    package var failure: String?
+    /// The end of its output, without values.
+    package var output: String
+
+    package init(failure: String? = nil, output: String = "") { (self.failure, self.output) = (failure, output) }
+}

@@ -1,0 +1,83 @@
+import CommandLine
+import Model
+import Text
+import Wire
+
+/// `conclave node compromised`.
+enum CompromisedCommand {
+    static let command: Verb = Verb(
+        "compromised", "Stage new values for every secret that a node ever held",
+        discussion: """
+            Stage new values for every secret that a node ever held, even if the node has been removed.
+            The node is drained first, so that it is sent no new value. A secret gets a generated value if its current \
+            one was generated, if it has hooks, or if --generate is given. No task gets the value before "conclave secret \
+            rollout resume". The other secrets are listed for you to replace, and the exit code is then 10. A node that \
+            was a manager could open every secret, and must be demoted first.
+            """,
+        examples: [Example("conclave node compromised w3", "Stage the rollouts")],
+        flags: [RolloutFlags.generate, Flags.dryRun] + RolloutFlags.pace,
+        arguments: [Argument("NODE", offering: [.nodes])]
+    ) { session throws(Failure) in
+        let (reference, isDry) = (session.parsed.arguments[0], session.parsed.has("dry-run"))
+        var change = try RolloutFlags.versionChange(session)
+        change.rollout?.stage = true
+        change.note = "node \(reference) was compromised".prefix(bytes: StoreLimits.noteBytes)
+        let node = try drainNode(reference, isDry: isDry, session)
+        let list = ListObjects { $0.filters = [Filter { ($0.key, $0.values) = ("node", [reference]) }] }
+        guard case .secrets(let exposed)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
+        var table = Table(["SECRET", "ACTION"])
+        var (staged, left) = ([String](), 0)
+        let code = session.tryEach(exposed.secrets) { (shown) throws(Failure) in
+            let secret = shown.secret ?? Secret()
+            var change = change
+            change.recipe =
+                [secret[version: shown.current]?.recipe ?? "", change.recipe, secret.hook.isEmpty ? "" : "password"]
+                .first { !$0.isEmpty } ?? ""
+            guard !change.recipe.isEmpty else {
+                left += 1
+                return table.append([secret.name, "replace it yourself: conclave secret update \(secret.name) FILE"])
+            }
+            guard !isDry else { return table.append([secret.name, "would stage a new \(change.recipe)"]) }
+            let reply = try session.askDaemon(
+                .replaceSecret(ReplaceSecret { ($0.reference, $0.change) = (secret.id.description, change) }))
+            table.append([secret.name, "staged v\(reply.version), a new \(change.recipe)"])
+            staged.append(secret.name)
+        }
+        if exposed.secrets.isEmpty {
+            session.printNote("Node \(reference) never held a secret")
+        } else {
+            session.printText(table.text)
+        }
+        adviseNextSteps(for: node, staged: staged, session)
+        return code != 0 ? code : left > 0 || isDry && !exposed.secrets.isEmpty ? Session.changesPending : 0
+    }
+
+    /// Returns the node's row; `nil`: it has been removed.
+    private static func drainNode(_ reference: String, isDry: Bool, _ session: Session) throws(Failure) -> Node? {
+        do throws(Failure) {
+            let node = try NodeCommands.findNode(reference, session).node ?? Node()
+            guard node.role != .manager || isDry else {
+                throw Failure(
+                    .conflict, "node \(node.name) is a manager", why: "it could read the new values too",
+                    try: "conclave node demote \(node.name), then conclave swarm rotate-keys, then this command again")
+            }
+            if !isDry {
+                _ = try session.askDaemon(
+                    .changeNode(ChangeNode { ($0.reference, $0.availability) = (node.id.description, .drain) }))
+            }
+            return node
+        } catch  where error.code == .notFound {
+            return nil
+        }
+    }
+
+    private static func adviseNextSteps(for node: Node?, staged: [String], _ session: Session) {
+        var steps = node.map { ["conclave node rm --force \($0.id.short)"] } ?? []
+        if !staged.isEmpty {
+            steps.append(
+                "conclave secret rollout resume --wait " + staged.prefix(20).joined(separator: " ")
+                    + (staged.count > 20 ? " …" : ""))
+        }
+        for step in steps { session.printNote("next: \(step)") }
+    }
+}

@@ -1,0 +1,228 @@
+import CommandLine
+import DockerJSON
+import Model
+import Text
+import Wire
+
+/// The commands that secrets and configs share because both have versions.
+struct VersionCommands: Sendable {
+    /// A secret or config as the leader shows it.
+    struct Found {
+        var object: any Versioned
+        var current: UInt64
+        var rollout: RolloutState
+        var exposures: [Exposure] = []
+    }
+
+    /// `secret` or `config`.
+    let kind: String
+
+    var all: [Verb] { [history, rollback, RolloutCommands.group, usage, wait] }
+
+    private var argument: Argument { Argument(kind.uppercased(), offering: [kind == "secret" ? .secrets : .configs]) }
+
+    private func find(_ name: String, _ session: Session) throws(Failure) -> Found {
+        try found(in: try session.askDaemon(listRequest(name, session)))
+    }
+
+    private func listRequest(_ name: String, _ session: Session) -> Operation {
+        kind == "secret" ? .listSecrets(session.objectRequest(name)) : .listConfigs(session.objectRequest(name))
+    }
+
+    private func found(in reply: Reply) throws(Failure) -> Found {
+        if case .secrets(let list)? = reply.result, let shown = list.secrets.first, let secret = shown.secret {
+            return Found(object: secret, current: shown.current, rollout: shown.rollout, exposures: shown.exposures)
+        }
+        guard case .configs(let list)? = reply.result, let shown = list.configs.first, let config = shown.config else {
+            throw .unexpected
+        }
+        return Found(object: config, current: shown.current, rollout: shown.rollout)
+    }
+
+    private func usersRequest(_ name: String) -> ListTasks {
+        ListTasks { if kind == "secret" { $0.secret = name } else { $0.config = name } }
+    }
+
+    // MARK: - Versions
+
+    private var history: Verb {
+        Verb(
+            "history", "List the versions of a \(kind), newest first", flags: [Flags.listFormat, Flags.full],
+            arguments: [argument]
+        ) { session throws(Failure) in
+            let found = try find(session.parsed.arguments[0], session)
+            var listing = Listing(
+                [
+                    .init("Version", "VERSION"), .init("State", "STATE"), .init("Created", "CREATED"),
+                    .init("Author", "BY"), .init("Expires", "EXPIRES"),
+                ]
+                    + (found.object.hook.isEmpty ? [] : [.init("Credential", "CREDENTIAL")]) + [.init("Note", "NOTE")])
+            for version in found.object.versions.reversed() {
+                var row = found.object.dockerMembers(of: version, current: found.current, found.rollout)
+                row["Version"] = .string("v\(version.number)")
+                row["Created"] = .string(session.ago(version.created))
+                row["Expires"] = .string(session.expiry(of: version))
+                listing.append(id: "\(version.number)", row, cells: ["Note": version.note.printable])
+            }
+            try listing.showListing(session)
+            return 0
+        }
+    }
+
+    private var rollback: Verb {
+        Verb(
+            "rollback", "Go back to an earlier version of a \(kind)",
+            discussion: """
+                Go back to an earlier version of a \(kind): to the one before the current one or, with NAME@3, to version 3. \
+                The way back is a rollout like any other, and makes no new version. While a rollout is under way, the \
+                command without a version takes that rollout back.
+                """,
+            examples: [Example("conclave \(kind) rollback --wait app@3", "Go back to version 3")],
+            flags: RolloutFlags.all + [Flags.revision], arguments: [argument]
+        ) { session throws(Failure) in
+            let reference = try VersionReference(session.parsed.arguments[0])
+            var change = try RolloutFlags.versionChange(session)
+            (change.rollback, change.version) = (true, reference.number)
+            let fields = (reference.name, Index(session.parsed.number("revision") ?? 0), Optional(change))
+            var request = PreviewChange()
+            if kind == "secret" {
+                request.secret = ReplaceSecret { ($0.reference, $0.expected, $0.change) = fields }
+            } else {
+                request.config = ReplaceConfig { ($0.reference, $0.expected, $0.change) = fields }
+            }
+            return try session.changeVersion(of: reference.name, by: request)
+        }
+    }
+
+    // MARK: - The ledger
+
+    private var usage: Verb {
+        Verb(
+            "usage", "Show which task has which version of a \(kind)",
+            discussion: """
+                Show which task has which version of a \(kind).
+                STAGE is how far the task has come with VERSION: delivered to its node, verified, swapped into its file, or \
+                notified by on-change; "started" means that its program started with the version. SHOWN is the version in \
+                its file.
+                """,
+            flags: [Flags.listFormat, Flags.full]
+                + (kind == "secret" ? [.truth("nodes", nil, "List the nodes that ever held a version instead")] : []),
+            arguments: [argument]
+        ) { session throws(Failure) in
+            let found = try find(session.parsed.arguments[0], session)
+            guard !session.parsed.has("nodes") else {
+                var listing = Listing([.name("Node", "NODE"), .init("NodeID", "ID"), .init("Versions", "VERSIONS")])
+                for exposure in found.exposures.sorted(by: { $0.nodeName.precedesNaturally($1.nodeName) }) {
+                    listing.append(id: exposure.nodeID.description, exposure.dockerJSON.object ?? [:])
+                }
+                try listing.showListing(session)
+                return 0
+            }
+            var listing = Listing([
+                .name("Service", "SERVICE"), .name("Task", "TASK"), .init("Node", "NODE"), .init("Version", "VERSION"),
+                .init("Stage", "STAGE"), .init("Shown", "SHOWN"), .init("Since", "SINCE"),
+                .init("OnChange", "ON CHANGE"),
+                .init("Report", "REPORT", .below),
+            ])
+            for shown in try TaskCommands.listTasks(usersRequest(found.object.name), session) {
+                addUsage(of: found.object.source, by: shown, to: &listing, session)
+            }
+            try listing.showListing(session)
+            return 0
+        }
+    }
+
+    private func addUsage(of source: Source, by shown: ShownTask, to listing: inout Listing, _ session: Session) {
+        let task = shown.task ?? StoredTask()
+        let line = shown.held[source] ?? HeldVersion { $0.version = shown.due[source]?.version ?? 0 }
+        let reference = task.spec.files.first { $0.source == source }
+        var row = line.dockerMembers
+        row["Service"] = .string(task.serviceName)
+        row["Task"] = .string(task.name)
+        row["Node"] = .string(shown.nodeName)
+        row["Pinned"] = .bool(reference?.pin ?? 0 != 0)
+        row["OnChange"] = .string(
+            reference == nil ? "" : reference?.pin != 0 ? "pinned" : reference?.reaction?.onChangeText ?? "none")
+        row["Since"] = .string(session.ago(max(line.delivered, line.verified, line.swapped, line.notified)))
+        row["Report"] = .string([line.error, line.output].filter { !$0.isEmpty }.joined(separator: ": ").printable)
+        listing.append(
+            id: task.id.description, row,
+            cells: [
+                "Version": "v\(line.version)", "Shown": line.shown == 0 ? "" : "v\(line.shown)",
+                "Stage": line.stageText,
+            ])
+    }
+
+    private var wait: Verb {
+        Verb(
+            "wait", "Wait until every task has a version of a \(kind)",
+            discussion: """
+                Wait until every task that follows a \(kind) has its current version or, with NAME@3, version 3; for at most \
+                --timeout.
+                Without --level, a task counts once it has done all that its reference asks for. A task without on-change is \
+                never notified; one whose program started with the version has every level. The exit code is 8 when the \
+                time is over, and 11 when the version was rolled back.
+                """,
+            examples: [Example("conclave \(kind) wait app --level notified --timeout 30s", "Wait for the signals")],
+            flags: [.choice("level", nil, Self.levels.map(\.word), "How far each task must have come")],
+            arguments: [argument]
+        ) { session throws(Failure) in
+            let reference = try VersionReference(session.parsed.arguments[0])
+            let level = Self.levels.first { $0.word == session.parsed.text("level") }
+            var found = try find(reference.name, session)
+            var number = try reference.version(of: found.object, else: found.current).number
+            let isTakenBack = { [.rollingBack, .rolledBack].contains(found.rollout) }
+            // The rollout that a script means to wait for may have failed already.
+            if reference.number == 0, isTakenBack() { number = found.object.newest?.number ?? number }
+            let missing = try session.poll(firstPause: .milliseconds(5)) { (ask) throws(Failure) in
+                guard case .tasks(let list)? = try ask(.listTasks(usersRequest(reference.name))).result else {
+                    throw .unexpected
+                }
+                found = try self.found(in: try ask(listRequest(reference.name, session)))
+                if found.current != number, isTakenBack() { return nil }
+                if found.rollout == .preparing { return "the prepare hook has not ended" }
+                return list.tasks.lazy.compactMap { Self.shortfall(of: $0, found.object.source, number, level) }.first
+            }
+            let (name, advice) = ("\(kind) \(found.object.name)", "conclave \(kind) usage \(found.object.name)")
+            if let missing {
+                throw Failure(.timedOut, "not every task has version \(number) of \(name)", why: missing, try: advice)
+            }
+            guard found.current != number, isTakenBack() else { return 0 }
+            let inspect = "conclave \(kind) rollout inspect --pretty \(found.object.name)"
+            session.reportFailure(Failure(.unspecified, "version \(number) of \(name) was rolled back", try: inspect))
+            return Convergence.rolledBack
+        }
+    }
+
+    private static let levels: [DeliveryStage] = [.delivered, .verified, .swapped, .notified]
+
+    /// What a task lacks; `nil`: nothing, or it does not follow the source.
+    static func shortfall(of shown: ShownTask, _ source: Source, _ number: UInt64, _ level: DeliveryStage?) -> String? {
+        let references = (shown.task?.spec).files.filter { $0.source == source && $0.pin == 0 }
+        guard let task = shown.task, !references.isEmpty, task.nodeID != .none || task.failures == 0 else { return nil }
+        guard let line = shown.held[source], line.version == number else {
+            return "task \(task.name) does not have it yet"
+        }
+        guard task.state == .running || !line.atStart else { return "task \(task.name) is not running yet" }
+        if level.map(line.hasReached) ?? line.confirmed { return nil }
+        if line.stage == .failed { return "task \(task.name): \(line.error)" }
+        let isSilent = level == .notified && !references.contains { $0.reaction?.notifies == true }
+        return "task \(task.name) has it \(line.stage.word)"
+            + (isSilent ? ", and has no on-change that would notify it" : "")
+    }
+}
+
+extension HeldVersion {
+    /// The stage for people; `waiting` before the task's node has reported one.
+    var stageText: String { stage == .unspecified ? "waiting" : atStart && stage == .swapped ? "started" : stage.word }
+}
+
+extension Session {
+    /// The day on which a version expires, with a mark once that is near or past; empty: it never does.
+    func expiry(of version: StoredVersion?) -> String {
+        guard let version, let warning = version.warnsFrom else { return "" }
+        let time = Timestamp(rawValue: UInt64(clamping: now))
+        let day = Moments.timestamp(Int64(clamping: version.expires.rawValue)).prefix(10)
+        return day + (version.expires <= time ? " (expired)" : warning <= time ? " (soon)" : "")
+    }
+}
