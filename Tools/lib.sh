@@ -44,6 +44,7 @@ need_swift() {
 # g++ is needed for its library: a program with Swift's runtime built in links against it.
 BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libseccomp-dev pkg-config g++ libc6-dev"
 RUN_PACKAGES="bubblewrap"
+ROTATION_PACKAGES="postgresql nginx openssl inotify-tools"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
 TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client"
 # The shells whose completion is tested, and the programs that the manual's examples run.

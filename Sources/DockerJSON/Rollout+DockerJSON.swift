@@ -75,7 +75,7 @@ extension Exposure {
 }
 
 extension ShownRollout {
-    /// The rollout in detail; the counts of tasks are 0 once it has ended.
+    /// The rollout in detail; the counts of tasks are null once it has ended.
     package var dockerJSON: JSON {
         let rollout = rollout ?? Rollout()
         var object = JSONObject(id: rollout.id.description, meta: rollout.meta)
@@ -98,6 +98,7 @@ extension ShownRollout {
     /// The members that change as the rollout goes on.
     package var progressMembers: JSONObject {
         let rollout = rollout ?? Rollout()
+        func count(_ number: UInt64) -> JSON { rollout.state.hasEnded ? .null : JSON(number) }
         return [
             "ID": .string(rollout.id.description), "State": .string(rollout.state.word),
             "Message": .string(rollout.message),
@@ -108,8 +109,9 @@ extension ShownRollout {
                         "To": JSON($0.to),
                     ]
                 }),
-            "Batches": JSON(batches), "Tasks": JSON(tasks), "Reached": JSON(reached), "Confirmed": JSON(confirmed),
-            "Failed": JSON(failed), "Failures": .array(rollout.troubles.map(\.dockerJSON)),
+            "Batches": count(batches), "Tasks": count(tasks), "Reached": count(reached),
+            "Confirmed": count(confirmed),
+            "Failed": count(failed), "Failures": .array(rollout.troubles.map(\.dockerJSON)),
             "Unreachable": .array(rollout.unreachable.map(\.dockerJSON)),
         ]
     }

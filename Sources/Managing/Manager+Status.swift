@@ -1,6 +1,5 @@
 import Bytes
 import Channels
-import ClientAPI
 import Custody
 import Dispatching
 import Identity
@@ -49,7 +48,8 @@ extension Manager {
         status.expiring = UInt64(store.expiringSources(at: wallClock).count)
         status.warnings =
             clusterWarnings
-            + store.versionWarnings(at: wallClock, observed: observations.tasks, ledger: observations.held)
+            + store.versionWarnings(
+                at: wallClock, observed: leading?.dispatcher.observed ?? [:], ledger: leading?.dispatcher.held ?? [:])
         return status
     }
 

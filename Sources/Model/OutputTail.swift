@@ -41,17 +41,23 @@ package struct OutputTail {
         while count > 0, unsafe value[count - 1] <= 0x20 { count -= 1 }
         let width = min(Self.window, count)
         guard width > 0, width <= bytes.count else { return }
-        // Where each pair of first and last byte occurs, so that a large value costs one look per byte.
-        var starts = [[Int]](repeating: [], count: 256)
-        for start in 0...bytes.count - width {
-            starts[Int(bytes[start] ^ bytes[start + width - 1] &* 31)].append(start)
+        let mask = UInt64.max >> UInt64(64 - 8 * width)
+        func slot(_ run: UInt64) -> Int { Int((run &* 0x9e37_79b9_7f4a_7c15) >> 50) }
+        // The table spares a large value nearly all looks into the dictionary.
+        var (ends, isPossible) = ([UInt64: [Int]](), [Bool](repeating: false, count: 1 << 14))
+        var run: UInt64 = 0
+        for (end, byte) in bytes.enumerated() {
+            run = (run << 8 | UInt64(byte)) & mask
+            guard end + 1 >= width else { continue }
+            ends[run, default: []].append(end)
+            isPossible[slot(run)] = true
         }
-        for offset in 0...count - width {
-            for start in unsafe starts[Int(value[offset] ^ value[offset + width - 1] &* 31)]
-            where !isHidden[start] || !isHidden[start + width - 1] {
-                guard (0..<width).allSatisfy({ unsafe value[offset + $0] == bytes[start + $0] }) else { continue }
-                for place in start..<start + width { isHidden[place] = true }
+        for offset in 0..<count {
+            run = unsafe (run << 8 | UInt64(value[offset])) & mask
+            guard offset + 1 >= width, isPossible[slot(run)], let found = ends.removeValue(forKey: run) else {
+                continue
             }
+            for end in found { for place in end + 1 - width...end { isHidden[place] = true } }
         }
     }
 }

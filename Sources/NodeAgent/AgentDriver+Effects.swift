@@ -37,7 +37,9 @@ extension AgentDriver {
         case .publish(let id, let generation, let files):
             unshown[id] = (generation, files)
             staged[id] = nil
-            // The next agent must know that a notice is owed, whenever this one dies.
+            // The next agent must know that a notice is owed, whenever this one dies. No other record is waited for: a
+            // `start` may follow.
+            guard hasUnrecordedNotice(id) else { return publishFiles(id, generation) }
             recordChange(of: id) { [self] in publishFiles(id, generation) }
         case .verify(let id, let generation, let files, let action):
             unshown[id] = nil
@@ -242,7 +244,7 @@ extension AgentDriver {
         let (shown, unnotified) = (held.files.shown, held.files.unnotified)
         let isKnown =
             note.isOver == (held.phase == .cleaning) && note.shown.isEmpty == shown.isEmpty
-            && unnotified.allSatisfy { note.unnotified[$0] != nil }
+            && !hasUnrecordedNotice(id)
             && note.task?.status?.containerID ?? "" == held.status.containerID
             // Only the record keeps the time at which a task began to run.
             && (held.status.state != .running || note.task?.status?.state == .running)
@@ -252,6 +254,10 @@ extension AgentDriver {
             && note.task?.status?.state == held.status.state
         if !isCurrent { writeLater(noteOf: id) }
         done()
+    }
+
+    private func hasUnrecordedNotice(_ id: TaskID) -> Bool {
+        agent.task(id)?.files.unnotified.contains { noted[id]?.unnotified[$0] == nil } ?? false
     }
 
     /// A record can wait if only its versions, its health or a state before running are out of date: an agent that does

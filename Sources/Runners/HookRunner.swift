@@ -23,8 +23,10 @@ package final class HookRunner: Hooks {
 
     package func runHook(_ launch: HookLaunch, done: @escaping (String?) -> Void) -> () -> Void {
         let run = HookRun(launch.value, done: done)
-        do throws(SystemError) {
-            let program = try trustedProgram(of: launch)
+        let program = "\(options.folder)/\(launch.hook)/\(launch.program)"
+        do {
+            // Whoever can change a hook learns every value that it is given.
+            try HostPath.checkProgram(program)
             var request = SpawnRequest(
                 program: try Helper.path(on: host),
                 arguments: [
@@ -37,19 +39,6 @@ package final class HookRunner: Hooks {
             host.time.atEndOfTurn { done("\(error)") }
         }
         return run.killHook
-    }
-
-    /// Whoever can change a hook learns every value that it is given.
-    private func trustedProgram(of launch: HookLaunch) throws(SystemError) -> String {
-        let program = "\(options.folder)/\(launch.hook)/\(launch.program)"
-        for path in [options.folder, "\(options.folder)/\(launch.hook)", program] {
-            var facts = stat()
-            guard unsafe stat(path, &facts) == 0 else { throw SystemError("find", path, detail: "it does not exist") }
-            guard facts.st_uid == 0, facts.st_mode & 0o022 == 0 else {
-                throw SystemError("trust", path, detail: "it must belong to root, and nobody else may write to it")
-            }
-        }
-        return program
     }
 }
 

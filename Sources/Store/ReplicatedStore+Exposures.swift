@@ -17,7 +17,7 @@ extension ReplicatedStore {
 
     /// A test of whether one of `ids` may ever have held a value of a secret. A manager has had the keys to all of them.
     package func exposedSecrets(to ids: Set<NodeID>) -> (SecretID) -> Bool {
-        if ids.compactMap({ nodes[$0] }).contains(where: { $0.role == .manager || $0.roleSince != .zero }) {
+        if ids.contains(where: { nodes[$0]?.wasManager ?? (exposures[Joint(.none, $0)] != nil) }) {
             return { _ in true }
         }
         // A task from before exposures were recorded has none.
@@ -61,11 +61,19 @@ extension ReplicatedStore {
         }
     }
 
-    /// Bounds the record: nodes come and go for years.
-    mutating func forgetExposuresIfMany(of node: NodeID) {
+    /// Remembers a manager that is removed, as exposed to no secret in particular. Nodes come and go for years, so a
+    /// worker is forgotten if the record is large.
+    mutating func recordRemoval(of node: Node) {
+        if node.wasManager {
+            exposures[Joint(.none, node.id)] = Exposure { ($0.nodeID, $0.nodeName) = (node.id, node.name) }
+        }
         guard exposures.count > StoreLimits.exposures else { return }
-        for (id, _) in secrets { exposures[Joint(id, node)] = nil }
+        for (id, _) in secrets { exposures[Joint(id, node.id)] = nil }
     }
+}
+
+extension Node {
+    fileprivate var wasManager: Bool { role == .manager || roleSince != .zero }
 }
 
 extension Exposure {

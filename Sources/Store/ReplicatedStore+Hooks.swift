@@ -94,7 +94,7 @@ extension ReplicatedStore {
         put(secret, at, spec: false)
         guard var rollout = activeRollout(of: secret), rollout.state == .preparing else { return outcome }
         if status.state == .doubtful, rollout.steps[secret.source]?.to == result.version {
-            reverseRollout(&rollout, "the prepare hook of \(secret.name) failed: \(result.error)", at)
+            reverseRollout(&rollout, "the prepare hook of \(secret.name) failed \(result.error)", at)
         } else {
             startRollout(&rollout, at)
         }

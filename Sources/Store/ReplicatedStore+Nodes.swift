@@ -130,7 +130,7 @@ extension ReplicatedStore {
         }
         if node.role == .manager { noteManagersChanged(hasOneLeft: true, at) }
         removeObject(.node(node.id), at)
-        forgetExposuresIfMany(of: node.id)
+        recordRemoval(of: node)
         return Self.successOutcome(node.id, at)
     }
 

@@ -238,6 +238,7 @@ extension Assignment {
             case .removedValue: "removedValue"
             case .config: "config"
             case .removedConfig: "removedConfig"
+            case .versions: "versions"
             case nil: "nothing"
             }
         }

@@ -35,7 +35,7 @@ import Wire
         let (_, effects) = bench.register(bench.one, 1)
         #expect(effects.sealRequests.isEmpty)
         #expect(effects.assignments.map(\.kinds) == [["task"]])
-        _ = bench.step(.secretChanged(bench.secret))
+        _ = bench.step(.sourcesChanged([.secret(bench.secret)]))
         #expect(bench.dispatcher.trace.deliveries.isEmpty)
     }
 
@@ -45,7 +45,7 @@ import Wire
         let (_, effects) = bench.register(bench.one, 1)
         _ = bench.seal(effects)
         bench.updateSecret()
-        let sent = bench.seal(bench.step(.secretChanged(bench.secret))).assignments
+        let sent = bench.seal(bench.step(.sourcesChanged([.secret(bench.secret)]))).assignments
         #expect(sent.map(\.kind) == [.incremental])
         #expect(sent.map(\.kinds) == [["value"]])
         #expect(sent[0].appliesTo == 1 && sent[0].number == 2)
@@ -58,7 +58,7 @@ import Wire
         let (_, effects) = bench.register(bench.one, 1)
         _ = bench.seal(effects)
         bench.updateSecret()
-        #expect(bench.step(.secretChanged(bench.secret)).sealRequests.isEmpty)
+        #expect(bench.step(.sourcesChanged([.secret(bench.secret)])).sealRequests.isEmpty)
     }
 
     @Test func `a value is not sent when its task went away while it was sealed`() {

@@ -306,9 +306,9 @@ import Testing
         #expect(bench.seal(effects).assignments.map(\.kinds) == [["value", "task"]])
         bench.end(first)
         #expect(bench.step(.changed([bench.one])).assignments.map(\.kinds) == [["removedTask"]])
-        #expect(bench.step(.secretChanged(bench.secret)).sealRequests.isEmpty)
+        #expect(bench.step(.sourcesChanged([.secret(bench.secret)])).sealRequests.isEmpty)
         bench.updateSecret()
-        #expect(bench.step(.secretChanged(bench.secret)).sealRequests.map(\.task) == [second])
+        #expect(bench.step(.sourcesChanged([.secret(bench.secret)])).sealRequests.map(\.task) == [second])
     }
 
     @Test func `the changes of one turn make one assignment for each affected node`() {

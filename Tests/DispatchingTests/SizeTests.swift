@@ -40,7 +40,7 @@ struct SizeTests {
         #expect(turns[0].contains { if case .wakeAt(bench.now + .milliseconds(1)) = $0 { true } else { false } })
 
         bench.updateSecret()
-        let update = bench.step(.secretChanged(bench.secret))
+        let update = bench.step(.sourcesChanged([.secret(bench.secret)]))
         #expect(update.sealRequests.map(\.task) == [bystander])
         #expect(bench.seal(update).assignments.flatMap(\.kinds) == ["value"])
 

@@ -74,6 +74,30 @@ private func secretFlags(_ targets: [String]) -> [String] { targets.map { "--sec
 
 extension ContainersTests {
     @Test(arguments: RealEngine.kinds)
+    func `a container verifies a staged value, is signalled, and runs its on-change`(_ kind: String) throws {
+        let host = try TargetHost(kind)
+        defer { host.tearDown() }
+        try host.setUp()
+        let cluster = host.cluster
+        let flags = [
+            "--secret=source=k,target=/etc/k,on-change=signal:HUP,verify=grep -qv bad $CONCLAVE_SECRETS/.root/etc/k",
+            "--secret=source=k,target=/etc/l,on-change=exec:cp /etc/l /copied",
+        ]
+        let program = "trap 'cp /etc/k /signalled' HUP; touch /ready; while :; do usleep 20000; done"
+        try cluster.must(
+            "m1",
+            arguments: ["service", "create", "-d", "--name=web", "--network=none", "--stop-grace-period=0s"] + flags + [
+                "centos", "sh", "-c", program,
+            ])
+        try #require(
+            try eventually(within: 60) { try cluster.conclave("m1", "exec", "web.1", "cat", "/ready").code == 0 })
+        let good = try cluster.conclave("m1", "secret", "update", "--wait", "--monitor=0s", "k", input: "two")
+        #expect(good.code == 0, "\(good.all)")
+        #expect(try cluster.conclave("m1", "secret", "update", "--wait", "k", input: "bad").code == 11)
+        #expect(try host.shows("two", at: ["/etc/k", "/signalled", "/copied"], in: "web"))
+    }
+
+    @Test(arguments: RealEngine.kinds)
     func `no order of mounts and targets changes a byte of the host's folders and volumes`(_ kind: String) throws {
         let host = try TargetHost(kind)
         defer { host.tearDown() }

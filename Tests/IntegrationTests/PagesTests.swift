@@ -15,7 +15,7 @@ struct PagesTests {
         try page.follow(on: hosts)
     }
 
-    @Test(arguments: ["Applications", "HostPrograms", "Scripts"])
+    @Test(arguments: ["Applications", "HostPrograms", "Rotation", "Scripts"])
     func `a page works from top to bottom`(name: String) throws {
         let hosts = try WholeHosts(1)
         defer { hosts.tearDown() }

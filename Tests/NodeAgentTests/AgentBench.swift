@@ -55,6 +55,10 @@ final class FakeRunner: Runner {
         log.append("stop \(grace.milliseconds)")
         time.after(.zero) { self.events[task]?(.ended(code: 143, reason: "")) }
     }
+    func signalTask(_ task: TaskID, _ number: Int32) -> Bool {
+        log.append("signal \(number)")
+        return true
+    }
     func killTask(_ task: TaskID) { log.append("kill") }
     func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution {
         let made = FakeExecution(launch, events)
@@ -146,6 +150,8 @@ final class FakeTaskFiles: TaskFiles {
         }
         owners[task] = files.map(\.uid)
     }
+    func stageFiles(_ task: TaskID, _ files: [TaskFile]) -> [FileTree: String] { [.secrets: "..g2"] }
+    func discardStagedFiles(_ task: TaskID) {}
     func protection(of task: TaskID) -> Protection { mounted.contains(task) ? .weak : .unspecified }
     func wipeFiles(_ task: TaskID) {
         mounted.remove(task)
@@ -334,6 +340,10 @@ final class AgentBench {
             assignment.add(.value(assigned))
         }
         if let task { assignment.add(.task(task)) }
+        if let value, let id = task?.id ?? id {
+            let version = SourceVersion(.secret(SecretID(high: 2, low: 2)), value.version)
+            assignment.add(.versions(AssignedVersions { ($0.taskID, $0.versions) = (id, [version]) }))
+        }
         if let removed {
             var gone = RemovedTask()
             gone.taskID = removed

@@ -24,7 +24,7 @@ extension World {
     mutating func checkRest() {
         var fresh = Planner(generator: SplitMix(seed: 5))
         fresh.begun = planner.begun
-        let plan = fresh.plan(store, observed: reported, at: now)
+        let plan = fresh.plan(store, observed: reported, ledger: ledger, at: now)
         // A clock that was set back revives expired deadlines, and starts tasks whose start time is now far ahead.
         if !plan.isEmpty, now > latest { fault("P3: the planner overlooks \(plan.changes) \(plan.updates)") }
         if let wake = plan.wakeAt, now > latest, wakeAt.map({ $0 > wake }) ?? true {

@@ -28,6 +28,7 @@ struct World {
     var store = ReplicatedStore()
     var planner: Planner
     var observed: [TaskID: TaskStatus] = [:]
+    var ledger: [TaskID: [HeldVersion]] = [:]
     var news: Set<TaskID> = []
     var now = Timestamp(seconds: 1000)
     var generator: SplitMix
@@ -258,20 +259,15 @@ extension World {
     /// Runs the planner until it has no more changes.
     mutating func plan() {
         for _ in 0..<100 {
-            let plan = planner.plan(store, observed: reported, news: news, at: now)
+            let plan = planner.plan(store, observed: reported, ledger: ledger, news: news, at: now)
             news = []
             (wakeAt, seen) = (plan.wakeAt, store.index)
             if let wakeAt, wakeAt <= now { fault("P3: the planner asks to be woken at once") }
             guard !plan.isEmpty else { if plan.isPartial { continue } else { return } }
             let earlier = self
             defer { check(since: earlier) }
-            let command = ChangeTasks {
-                $0.changes = plan.changes
-                $0.updates = plan.updates
-                $0.pins = plan.pins
-            }
             let before = store.index
-            run(.changeTasks(command))
+            run(.changeTasks(plan.command))
             precondition(store.changes(after: before)?.isEmpty == false, "a plan that changes nothing: \(plan.changes)")
         }
         fatalError("the planner does not come to rest")
@@ -390,6 +386,6 @@ extension World {
         if now <= latest { return true }
         var fresh = Planner(generator: SplitMix(seed: 5))
         fresh.begun = planner.begun
-        return fresh.plan(store, observed: reported, at: now).isEmpty
+        return fresh.plan(store, observed: reported, ledger: ledger, at: now).isEmpty
     }
 }

@@ -79,3 +79,12 @@ func `a cluster outlives absences, wrong clocks, moves and turns of its keys, wi
     try simulation.liveForYears(episodes: 4)
     #expect(simulation.started > 0)
 }
+
+/// More by `Tools/simulate --rollouts`.
+@Test(arguments: 1...4)
+func `rollouts keep to their batches, come back whole and outlive their leaders`(seed: Int) throws {
+    let simulation = ClusterSimulation(seed: UInt64(seed))
+    try simulation.rotateSecrets(seconds: 20)
+    #expect(
+        simulation.rolloutEnds["rolled back", default: 0] >= 2 && simulation.rolloutEnds["completed", default: 0] >= 3)
+}

@@ -74,7 +74,7 @@ private struct Deliveries {
             var command = UpdateSecret()
             command.id = pick(Self.secrets)
             apply(.updateSecret(command), sealed: [1, 2, 3])
-            step(.secretChanged(command.id))
+            step(.sourcesChanged([.secret(command.id)]))
         case 3:
             apply(.removeSecret(RemoveSecret { $0.id = pick(Self.secrets) }))
         case 4, 5: createService()

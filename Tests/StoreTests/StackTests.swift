@@ -17,7 +17,7 @@ import Wire
         hand.number += 1
         var secret = StagedSecret()
         secret.id = held?.id ?? SecretID(high: 9, low: hand.number)
-        secret.current = held?.current?.number ?? 0
+        secret.current = held?.newest?.number ?? 0
         var spec = SecretSpec()
         spec.name = name
         spec.labels[StackLabel.namespace] = "shop"
@@ -141,7 +141,7 @@ import Wire
         update.id = try hand.store.findSecret("shop_key").id
         hand.run(.updateSecret(update), sealed: [3])
         #expect(Self.publish(&hand, pieces: 1).failure?.code == .conflict)
-        #expect(try hand.store.findSecret("shop_key").current?.sealed == [3])
+        #expect(try hand.store.findSecret("shop_key").newest?.sealed == [3])
     }
 
     @Test func `a secret that does not belong to the stack is not touched`() {

@@ -63,7 +63,7 @@ import Wire
             #expect(loaded.stateHash == hand.store.stateHash)
             #expect(loaded.weight == hand.store.weight)
             let secret = try loaded.findSecret("s1").id
-            #expect(loaded.users(of: secret) == ["web"])
+            #expect(loaded.users(of: .secret(secret)) == ["web"])
             _ = try loaded.apply(Entry(term: Term(1), index: loaded.index.next, kind: .opening))
         }
     }

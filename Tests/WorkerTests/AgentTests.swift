@@ -52,6 +52,10 @@ private struct Bench {
         return AssignmentChange { $0.thing = .value(value) }
     }
 
+    static func versions(_ task: TaskID, _ versions: [SourceVersion]) -> AssignmentChange {
+        AssignmentChange { $0.thing = .versions(AssignedVersions { ($0.taskID, $0.versions) = (task, versions) }) }
+    }
+
     func change(_ task: StoredTask) -> AssignmentChange {
         AssignmentChange { $0.thing = .task(task) }
     }
@@ -59,6 +63,13 @@ private struct Bench {
     func assignment(
         _ number: UInt64, _ kind: AssignmentKind, _ changes: [AssignmentChange], more: Bool = false
     ) -> Agent.Event {
+        // Unless the test says otherwise, a task is to show the values that come for it.
+        var wanted: [TaskID: [SourceVersion]] = [:]
+        for case .value(let value)? in changes.map(\.thing) {
+            wanted[value.taskID, default: []].append(SourceVersion(.secret(value.secretID), value.version))
+        }
+        for case .versions(let given)? in changes.map(\.thing) { wanted[given.taskID] = nil }
+        let changes = changes + wanted.keys.sorted().map { Self.versions($0, wanted[$0] ?? []) }
         let assignment = Assignment {
             $0.session = session
             $0.kind = kind
@@ -183,7 +194,7 @@ extension [Agent.Effect] {
         let effects = bench.step(.opened(task.id, bench.secret, version: 2, Bench.secretBox()))
         #expect(effects.names == ["publish", "acknowledge"])
         _ = bench.step(.runner(task.id, .published(generation: 2)))
-        #expect(bench.agent.task(task.id)?.shown.map(\.version) == [2])
+        #expect(bench.agent.task(task.id)?.files.shown.map(\.version) == [2])
     }
 
     @Test func `values of one assignment are shown together`() {
@@ -474,16 +485,19 @@ extension [Agent.Effect] {
         task.spec?.program?.configs = [reference]
         let assigned = AssignedConfig {
             $0.configID = config
-            $0.data = [1]
+            ($0.data, $0.revision) = ([1], Index(1))
+        }
+        func assigning(_ task: StoredTask) -> [AssignmentChange] {
+            [bench.change(task), Bench.versions(task.id, [SourceVersion(.config(config), 1)])]
         }
         var change = AssignmentChange()
         change.thing = .config(assigned)
         // The config arrives before the task that needs it, and stays for later tasks.
-        #expect(bench.step(bench.assignment(1, .complete, [change, bench.change(task)])).names.contains("prepare"))
+        #expect(bench.step(bench.assignment(1, .complete, [change] + assigning(task))).names.contains("prepare"))
         task.id = TaskID(high: 5, low: 2)
-        #expect(bench.step(bench.assignment(2, .incremental, [bench.change(task)])).names.contains("prepare"))
+        #expect(bench.step(bench.assignment(2, .incremental, assigning(task))).names.contains("prepare"))
         task.id = TaskID(high: 5, low: 3)
-        #expect(!bench.step(bench.assignment(1, .complete, [bench.change(task)])).names.contains("prepare"))
+        #expect(!bench.step(bench.assignment(1, .complete, assigning(task))).names.contains("prepare"))
         #expect(bench.step(bench.assignment(2, .incremental, [change])).names.contains("prepare"))
     }
 
@@ -719,7 +733,7 @@ extension [Agent.Effect] {
         #expect(effects.names.contains("prepare"))
         _ = bench.step(.runner(task.id, .prepared(PreparedTask())))
         #expect(bench.agent.task(task.id)?.values.isEmpty == true)
-        #expect(bench.agent.task(task.id)?.shown.isEmpty == true)
+        #expect(bench.agent.task(task.id)?.files.shown.isEmpty == true)
         // A later version is of no use to a task that has its image.
         _ = bench.step(.runner(task.id, .program(.started(pid: 77))))
         _ = bench.step(bench.assignment(2, .incremental, [bench.value(task, version: 2)]))

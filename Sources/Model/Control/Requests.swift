@@ -56,6 +56,7 @@ public indirect enum Operation: OneOf {
     case listConfigs(ListObjects)
     case putConfig(PutConfig)
     case deleteConfig(DeleteObject)
+    case replaceConfig(ReplaceConfig)
     case listServices(ListObjects)
     case putService(PutService)
     case replaceService(ReplaceService)
@@ -70,7 +71,6 @@ public indirect enum Operation: OneOf {
     case changeCluster(ChangeCluster)
     case getUnlockKey(GetUnlockKey)
     case unlockNode(UnlockNode)
-    case replaceConfig(ReplaceConfig)
     case listRollouts(ListObjects)
     case changeRollout(ChangeRollout)
     case previewChange(PreviewChange)
@@ -122,6 +122,9 @@ public indirect enum Operation: OneOf {
         try coder.message(42, "delete_config", &value, Self.deleteConfig) {
             if case .deleteConfig(let message) = $0 { message } else { nil }
         }
+        try coder.message(43, "replace_config", &value, Self.replaceConfig) {
+            if case .replaceConfig(let message) = $0 { message } else { nil }
+        }
         try coder.message(48, "list_services", &value, Self.listServices) {
             if case .listServices(let message) = $0 { message } else { nil }
         }
@@ -163,9 +166,6 @@ public indirect enum Operation: OneOf {
         }
         try coder.message(69, "unlock_node", &value, Self.unlockNode) {
             if case .unlockNode(let message) = $0 { message } else { nil }
-        }
-        try coder.message(43, "replace_config", &value, Self.replaceConfig) {
-            if case .replaceConfig(let message) = $0 { message } else { nil }
         }
         try coder.message(72, "list_rollouts", &value, Self.listRollouts) {
             if case .listRollouts(let message) = $0 { message } else { nil }

@@ -43,6 +43,16 @@ enum HostPath {
         return walked.last ?? "/"
     }
 
+    /// Refuses a program that a user other than root could change or replace.
+    static func checkProgram(_ path: String) throws(RunnerError) {
+        let parts = try resolve(path).pathParts
+        let places = parts.indices.map { "/" + parts[...$0].joined(separator: "/") }
+        guard let facts = places.last.flatMap(facts) else { throw .refused("\(path) does not exist") }
+        guard facts.st_uid == 0, facts.st_mode & 0o022 == 0, onlyRootWrites(["/"] + places.dropLast()) else {
+            throw .refused("\(path) and the folders above it must belong to root, and nobody else may write to them")
+        }
+    }
+
     /// `nil`: nothing is at `path`.
     static func facts(of path: String) -> stat? {
         var facts = stat()

@@ -203,8 +203,13 @@ enum SecretCommands {
         var removed = Index.zero
         defer { session.awaitPurge(through: removed) }
         return session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
+            let hook = (try? findSecret(reference, session))?.secret?.hook ?? ""
             removed = max(removed, try session.removeWhenUnused(.deleteSecret(.named(reference)), until: limit))
             session.print(reference)
+            if !hook.isEmpty {
+                session.printWarning(
+                    "the credential of \(reference) is still valid: its hook \(hook) did not retire it")
+            }
         }
     }
 

@@ -59,7 +59,7 @@ enum CompromisedCommand {
             guard node.role != .manager || isDry else {
                 throw Failure(
                     .conflict, "node \(node.name) is a manager", why: "it could read the new values too",
-                    try: "conclave node demote \(node.name), then conclave swarm rotate-keys, then this command again")
+                    try: demotionAdvice(for: node))
             }
             if !isDry {
                 _ = try session.askDaemon(
@@ -71,8 +71,13 @@ enum CompromisedCommand {
         }
     }
 
+    private static func demotionAdvice(for node: Node) -> String {
+        "conclave node demote \(node.name), then conclave swarm rotate-keys, then this command again"
+    }
+
     private static func adviseNextSteps(for node: Node?, staged: [String], _ session: Session) {
         var steps = node.map { ["conclave node rm --force \($0.id.short)"] } ?? []
+        if let node, node.role == .manager { steps = [demotionAdvice(for: node)] }
         if !staged.isEmpty {
             steps.append(
                 "conclave secret rollout resume --wait " + staged.prefix(20).joined(separator: " ")

@@ -37,7 +37,8 @@ enum RolloutFlags {
     /// For commands that begin a rollout.
     static let all: [Flag] =
         pace + [
-            .truth("stage", nil, "Only store the version; \"rollout resume\" begins its rollout"), wait, Flags.dryRun,
+            .truth("stage", nil, "Only store the version; \"conclave secret rollout resume\" begins its rollout"), wait,
+            Flags.dryRun,
         ]
 
     /// For `secret update` and `config update`.

@@ -46,6 +46,11 @@ struct RolloutWatch {
         switch last.state {
         case .completed: return 0
         case .rolledBack where isAsked: return 0
+        case .rolledBack where !last.reachesAll && last.steps.allSatisfy({ $0.from == $0.to }):
+            let advice = "repair the hook, then: conclave secret update \(last.name)"
+            session.reportFailure(
+                Failure(.unspecified, "\(last.name) is stored, but has no credential", why: last.message, try: advice))
+            return Convergence.rolledBack
         case .rolledBack:
             session.reportFailure(
                 Failure(.unspecified, "\(last.name) was rolled back", why: last.message, try: inspect))

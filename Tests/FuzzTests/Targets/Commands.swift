@@ -79,9 +79,12 @@ private struct StoreLife {
     // MARK: - Commands
 
     private mutating func drawCommand() -> Command {
-        switch below(32) {
+        switch below(44) {
+        case 32...43: drawRotation()
         case 0: .createSecret(make { ($0.id, $0.spec) = (drawID(), drawSecret()) })
-        case 1: .updateSecret(make { ($0.id, $0.spec) = (drawID(), flip() ? drawSecret() : nil) })
+        case 1:
+            .updateSecret(
+                make { ($0.id, $0.spec, $0.change) = (drawID(), flip() ? drawSecret() : nil, drawVersionChange()) })
         case 2: .removeSecret(make { $0.id = drawID() })
         case 3: .createConfig(make { ($0.id, $0.spec, $0.data) = (drawID(), drawConfig(), [1]) })
         case 4: .removeConfig(make { $0.id = drawID() })
@@ -100,7 +103,60 @@ private struct StoreLife {
         case 27, 28: .changeCluster(drawSettings())
         case 29, 30: .rotateToken(make { $0.token = drawToken() })
         default:
-            .publishStack(make { ($0.deployment, $0.stack, $0.pieces, $0.prune) = (drawID(), "s", below(4), flip()) })
+            .publishStack(
+                make {
+                    ($0.deployment, $0.stack, $0.pieces, $0.prune) = (drawID(), "s", below(4), flip())
+                    ($0.set, $0.rollout) = (flip(), drawVersionChange().rollout)
+                })
+        }
+    }
+
+    private mutating func drawRotation() -> Command {
+        let rollout =
+            store.rollouts.isEmpty
+            ? Rollout() : pick(store.activeRollouts.compactMap { store.rollouts[$0] } + [store.rollouts.values[0]])
+        let secret = store.secrets[drawID()] ?? Secret()
+        switch below(8) {
+        case 0, 1:
+            var spec = secret.spec
+            spec?.hook = pick(["", "hook"])
+            return .updateSecret(
+                make { ($0.id, $0.spec, $0.change) = (secret.id, flip() ? spec : nil, drawVersionChange()) })
+        case 2:
+            return .updateConfig(
+                make { ($0.id, $0.data, $0.change) = (drawID(), [UInt8(below(3))], drawVersionChange()) })
+        case 3: return .steerRollout(make { ($0.id, $0.action) = (rollout.id, pick([.pause, .resume, .abort])) })
+        case 4:
+            let release: Release = make {
+                ($0.source, $0.revision, $0.rolloutID) = (
+                    secret.source, secret.meta?.revision ?? .zero, secret.standing?.rolloutID ?? .none
+                )
+            }
+            return .changeTasks(make { $0.releases = [release] })
+        case 5:
+            guard let call = store.dueHooks.first else { fallthrough }
+            return .hookResult(
+                make {
+                    ($0.secretID, $0.version, $0.since, $0.error) = (
+                        call.secret, call.version, call.since, pick(["", "no"])
+                    )
+                })
+        default:
+            var progress: RolloutProgress = make {
+                ($0.id, $0.revision, $0.settles) = (rollout.id, rollout.meta?.revision ?? .zero, flip())
+            }
+            progress.state = pick([.running, .monitoring, .paused, .completed, .rollingBack, .rolledBack])
+            progress.batch = [make { ($0.serviceID, $0.slot) = (drawID(), 1) }]
+            return .changeTasks(make { $0.rollouts = [progress] })
+        }
+    }
+
+    private mutating func drawVersionChange() -> VersionChange {
+        make {
+            ($0.rollback, $0.version) = (below(6) == 0, below(3))
+            $0.rollout = make {
+                ($0.stage, $0.canary, $0.overlapMilliseconds) = (below(6) == 0, UInt32(below(2)), pick([0, 1, .max]))
+            }
         }
     }
 

@@ -60,5 +60,12 @@ extension MessageKind {
         .of(KeySlot.self), .of(KeyState.self), .of(KeyStatus.self), .of(LockPolicy.self), .of(Renew.self),
         .of(RenewNode.self), .of(RenewalDue.self), .of(Renewed.self), .of(Rewrap.self), .of(RootTransition.self),
         .of(TurnKeys.self), .of(UnlockAnswer.self), .of(UnlockNode.self),
+        .of(AssignedVersions.self), .of(ChangePreview.self), .of(ChangeRollout.self), .of(Exposure.self),
+        .of(HookResult.self), .of(HookStatus.self), .of(PlannedObject.self), .of(PlannedTask.self),
+        .of(PreviewChange.self), .of(Reaction.self), .of(Release.self), .of(ReplaceConfig.self), .of(Rollout.self),
+        .of(RolloutBatch.self), .of(RolloutList.self), .of(RolloutPosition.self), .of(RolloutProgress.self),
+        .of(RolloutSpec.self), .of(RolloutStep.self), .of(ShownRollout.self), .of(SourceVersion.self),
+        .of(Standing.self), .of(SteerRollout.self), .of(TaskTrouble.self), .of(UpdateConfigData.self),
+        .of(VersionChange.self), .of(VersionRange.self),
     ]
 }

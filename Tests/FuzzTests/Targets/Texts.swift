@@ -67,3 +67,25 @@ extension FuzzTarget {
             _ = text.precedesNaturally("a10")
         })
 }
+
+extension FuzzTarget {
+    /// A secret's value, as its certificate's end is looked for, and as it is taken out of a program's output.
+    static let values = FuzzTarget(
+        name: "values",
+        seeds: {
+            let fields: [UInt8] = [
+                0x30, 0x82, 1, 0, 0x30, 0x7f, 0xa0, 0, 2, 1, 1, 0x30, 0, 0x30, 0, 0x30, 0x20, 23, 0, 23, 13,
+            ]
+            let der = Bytes(fields + Array("300131120000Z".utf8))
+            return [der, Bytes(utf8: "-----BEGIN CERTIFICATE-----\n\(Base64.text(der))\n-----END CERTIFICATE-----\n")]
+        },
+        run: { (input) throws(Broken) in
+            let bytes = unsafe Bytes(input)
+            _ = CertificateEnd.find(in: bytes)
+            guard bytes.contains(where: { $0 > 0x20 }), bytes.count <= 512 else { return }
+            var tail = OutputTail()
+            tail.appendOutput(bytes)
+            let text = tail.takeText(hiding: [SecretBox(SecretBytes(copying: bytes))])
+            try Broken.unless(text == "***", "a quoted value is shown")
+        })
+}

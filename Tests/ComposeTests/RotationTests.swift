@@ -1,0 +1,37 @@
+import Model
+import Testing
+
+@testable import Compose
+
+private func file(_ text: String) -> StackReader.File { StackReader.File(name: "f", text: Array(text.utf8)) }
+
+private func reference(_ keys: String) throws -> SecretReference? {
+    var reader = StackReader(StackContext(stack: "s", variables: [:], folder: "/") { _ in .success([]) })
+    let text = "secrets: {db: {external: true}}\nservices: {web: {image: a, secrets: [{\(keys)}]}}"
+    return try reader.readStack([file(text)]).services.first?.task?.program?.secrets.first
+}
+
+@Test func `a reference has its reaction and its pin beside its source`() throws {
+    let read = try reference(
+        #"source: db, x-on-change: "exec:kill -HUP 1", x-verify: [test, -s, $$CONCLAVE_SECRETS/db], x-timeout: 2s"#)
+    #expect(read?.reaction?.command == ["kill", "-HUP", "1"] && read?.reaction?.timeoutMilliseconds == 2000)
+    #expect(read?.reaction?.verify == ["test", "-s", "$CONCLAVE_SECRETS/db"])
+    #expect(try reference("source: db, x-on-change: none")?.reaction == nil)
+    #expect(try reference("source: db@3").map { "\($0.version) \($0.target?.name ?? "")" } == "3 db")
+    #expect(throws: StackProblems.self) { try reference("source: db, x-on-change: reload") }
+}
+
+@Test func `a set names files from its own folder, and recipes`() throws {
+    let set = try SetFile(
+        file("secrets: {key: k.pem, pw: {generate: password}}\nconfigs: {cert: {file: /c.pem}}"), folder: "d")
+    #expect(
+        set.secrets.map { $0.path + $0.recipe } == ["d/k.pem", "password"] && set.configs.map(\.path) == ["/c.pem"])
+}
+
+@Test(arguments: [
+    "", "secrets: {}", "secrets: [a]", "secrets: {a: }", "secrets: {a: {value: x}}",
+    "configs: {a: {generate: password}}", "secret: {a: b}",
+])
+func `a malformed set is refused`(text: String) {
+    #expect(throws: ComposeError.self) { try SetFile(file(text), folder: ".") }
+}

@@ -1,0 +1,217 @@
+import Bytes
+import Model
+import Store
+import Testing
+import Wire
+
+@testable import Planning
+
+private let configID = ConfigID(high: 8, low: 1)
+
+extension World {
+    /// A running service whose tasks follow one config.
+    fileprivate init(replicas: UInt64, _ reaction: Reaction? = Reaction { $0.signal = "HUP" }) {
+        self.init(nodes: 2)
+        run(.createConfig(CreateConfig { ($0.id, $0.spec, $0.data) = (configID, ConfigSpec { $0.name = "c" }, [1]) }))
+        var spec = Self.spec(replicas: replicas, update: Self.config(monitor: 0))
+        let reference = ConfigReference { ($0.configID, $0.configName, $0.reaction) = (configID, "c", reaction) }
+        spec.task?.program?.configs = [reference]
+        spec.task?.program?.configs[0].target = FileTarget { $0.name = "c" }
+        create(spec)
+        settle()
+        report()
+    }
+
+    fileprivate mutating func roll(
+        _ data: UInt8 = 2, canary: UInt32 = 0, _ edit: (inout UpdateConfig) -> Void = { _ in }
+    ) {
+        let change = VersionChange { $0.rollout = RolloutSpec { ($0.pace, $0.canary) = (UpdateConfig(edit), canary) } }
+        run(.updateConfig(UpdateConfigData { ($0.id, $0.data, $0.change) = (configID, [data], change) }))
+        plan()
+    }
+
+    fileprivate mutating func steer(_ action: RolloutAction) {
+        run(.steerRollout(SteerRollout { ($0.id, $0.action) = (rollout.id, action) }))
+        plan()
+    }
+
+    /// Every running task reports that it has taken its version; those of the slots `failing` fail with version 2.
+    fileprivate mutating func report(failing: Set<UInt64> = []) {
+        for task in running {
+            ledger[task.id] = store.versions(for: task).map { given in
+                let isFailed = given.version == 2 && failing.contains(task.slot)
+                var line = HeldVersion {
+                    ($0.source, $0.version, $0.attempt) = (given.source, given.version, given.attempt)
+                }
+                (line.stage, line.confirmed, line.error) = isFailed ? (.failed, false, "no") : (.notified, true, "")
+                return line
+            }
+        }
+        plan()
+    }
+
+    fileprivate mutating func fail(slot: UInt64) {
+        let status = TaskStatus {
+            ($0.state, $0.since, $0.started, $0.error) = (.failed, now, Timestamp(seconds: 1), "exit code 1")
+        }
+        let changes = running.filter { $0.slot == slot }.map { task in
+            TaskChange { ($0.id, $0.status) = (task.id, status) }
+        }
+        run(.changeTasks(ChangeTasks { $0.changes = changes }))
+        plan()
+    }
+
+    fileprivate mutating func scale(_ replicas: UInt64) {
+        var spec = spec
+        spec.replicated?.replicas = replicas
+        update(spec)
+    }
+
+    fileprivate var rollout: Rollout { (try? store.findRollout("c")) ?? Rollout() }
+    /// The version of each running task, by slot.
+    fileprivate var versions: [UInt64] {
+        running.sorted { $0.slot < $1.slot }.flatMap { store.versions(for: $0).map(\.version) }
+    }
+}
+
+@Suite struct RolloutTests {
+    @Test func `tasks without a reaction get a version with the entry that makes it`() {
+        var world = World(replicas: 3, nil)
+        world.roll()
+        #expect(world.versions == [2, 2, 2] && world.rollout.batches.first?.index == world.rollout.attempt)
+    }
+
+    @Test func `a batch begins when the last one is confirmed, and the rollout ends when that is monitored`() {
+        var world = World(replicas: 5)
+        world.roll { $0.parallelism = 2 }
+        world.settle()
+        #expect(world.versions == [2, 2, 1, 1, 1])
+        world.report()
+        #expect(world.versions == [2, 2, 2, 2, 1])
+        world.report()
+        world.report()
+        world.settle(49)
+        #expect(world.rollout.state == .monitoring && world.store.config(configID)?.completed == 1)
+        world.settle(2)
+        #expect(world.rollout.state == .completed && world.store.config(configID)?.data == [2])
+    }
+
+    @Test func `a canary is monitored to its end, and other batches only wait for the delay`() {
+        var world = World(replicas: 4)
+        world.roll(canary: 1) { ($0.parallelism, $0.delayMilliseconds) = (2, 1000) }
+        world.report()
+        world.settle(49)
+        #expect(world.versions == [2, 1, 1, 1])
+        world.settle(2)
+        world.report()
+        world.settle(9)
+        #expect(world.versions == [2, 2, 2, 1])
+        world.settle(2)
+        #expect(world.versions == [2, 2, 2, 2])
+    }
+
+    @Test func `a failure rolls back, and that ends only when every task has answered the rollback`() {
+        var world = World(replicas: 3)
+        world.roll()
+        world.report()
+        world.report(failing: [2])
+        world.settle()
+        #expect(world.rollout.state == .rollingBack && world.versions == [1, 1, 1])
+        world.report()
+        #expect(world.rollout.state == .rolledBack && world.rollout.troubles.map(\.task) == ["web.2"])
+    }
+
+    @Test func `failures within the ratio are named, and do not stop the rollout`() {
+        var world = World(replicas: 4)
+        world.roll { ($0.maxFailureRatio, $0.monitorMilliseconds) = (0.25, 0) }
+        for _ in 0..<4 { world.report(failing: [1]) }
+        #expect(world.rollout.state == .completed && world.rollout.troubles.count == 1)
+    }
+
+    @Test func `a paused rollout reaches no further task, and tries its failures again when it is resumed`() {
+        var world = World(replicas: 3)
+        world.roll { $0.failureAction = .pause }
+        world.report(failing: [1])
+        world.settle()
+        #expect(world.rollout.state == .paused && world.versions == [2, 1, 1])
+        world.steer(.resume)
+        #expect(world.rollout.state == .running && world.versions == [2, 1, 1])
+        world.report()
+        #expect(world.versions == [2, 2, 1])
+    }
+
+    @Test(arguments: [(10, RolloutState.rollingBack), (51, .running)])
+    func `a task that ends fails the rollout only while its batch is monitored`(steps: Int, state: RolloutState) {
+        var world = World(replicas: 3)
+        world.roll()
+        world.report()
+        world.settle(steps)
+        world.fail(slot: 1)
+        #expect(world.rollout.state == state)
+    }
+
+    @Test func `a task that moves gets the version of its batch, and an added one the completed version`() {
+        var world = World(replicas: 3)
+        world.roll()
+        world.set(1, Availability.drain)
+        world.set(2, Availability.drain)
+        world.steer(.pause)
+        world.settle()
+        world.set(1, Availability.active)
+        world.scale(4)
+        world.settle()
+        #expect(world.versions == [2, 1, 1, 1] && world.rollout.troubles.isEmpty)
+    }
+
+    @Test func `a new leader waits for the ledger before it goes on`() {
+        var world = World(replicas: 2)
+        world.roll { $0.parallelism = 0 }
+        world.report()
+        world.ledger = [:]
+        world.elect(9)
+        world.settle(100)
+        #expect(world.rollout.state == .monitoring)
+        world.report()
+        #expect(world.rollout.state == .completed)
+    }
+
+    @Test func `tasks that restart are replaced batch by batch, and again by a rollback`() {
+        var world = World(replicas: 3, Reaction { $0.restart = true })
+        let first = world.running.map(\.id)
+        world.roll()
+        world.settle()
+        #expect(world.versions == [2, 1, 1] && world.running.count { first.contains($0.id) } == 2)
+        world.steer(.abort)
+        world.settle()
+        world.report()
+        #expect(world.versions == [1, 1, 1] && world.running.count { first.contains($0.id) } == 2)
+        #expect(world.rollout.state == .rolledBack && world.status == nil)
+    }
+
+    @Test func `a task on a lost node is listed apart, and fails nothing`() throws {
+        var world = World(replicas: 2, nil)
+        world.roll()
+        world.set(2, NodeState.down)
+        world.settle()
+        world.report()
+        world.settle()
+        #expect(world.rollout.state == .completed && world.rollout.unreachable.map(\.node) == ["n2"])
+    }
+
+    @Test func `a preview names the batches that the rollout then has, and changes nothing`() throws {
+        let world = World(replicas: 4)
+        let change = VersionChange {
+            $0.rollout = RolloutSpec { ($0.pace, $0.canary) = (UpdateConfig { $0.parallelism = 2 }, 1) }
+        }
+        func preview(_ data: Bytes) throws -> ChangePreview {
+            let command = Command.updateConfig(
+                UpdateConfigData { ($0.id, $0.data, $0.change) = (configID, data, change) })
+            return try Preview.previewCommand(
+                Proposal(command, at: world.now), sealed: [], in: world.store, observed: world.observed)
+        }
+        #expect(
+            try preview([2]).tasks.map { "\($0.batch) \($0.task)" } == ["1 web.1", "2 web.2", "2 web.3", "3 web.4"])
+        #expect(try preview([2]).objects.map(\.action) == ["v1 → v2"])
+        #expect(try preview([1]) == ChangePreview())
+    }
+}

@@ -1,0 +1,208 @@
+import Bytes
+import Model
+import Testing
+import Wire
+
+@testable import Store
+
+extension Hand {
+    /// A store with the secret `db`, which a task on the first node follows if `isUsed`.
+    fileprivate init(hook: String = "", keep: UInt32 = 0, isUsed: Bool) throws {
+        self.init()
+        let spec = SecretSpec { ($0.name, $0.hook, $0.keep) = ("db", hook, keep) }
+        run(
+            .createSecret(CreateSecret { ($0.id, $0.spec) = (SecretID(high: 9, low: 99), spec) }),
+            sealed: Self.envelope(1))
+        if !hook.isEmpty {
+            endHooks()
+            advance(to: .completed)
+        }
+        guard isUsed else { return }
+        _ = service(self.spec("web", [reference("db")]))
+        _ = try task(of: "web")
+    }
+
+    private static func envelope(_ value: UInt8) -> Bytes { ValueEnvelope { $0.digest = [value] }.encoded() }
+
+    fileprivate var db: Secret { store.secret(named: "db") ?? Secret() }
+    fileprivate var rollout: Rollout { (try? store.findRollout("db")) ?? Rollout() }
+    fileprivate var due: SourceVersion? { store.allTasks.first.flatMap { store.versions(for: $0).first } }
+    fileprivate var hooks: [String] { store.dueHooks.map { "\($0.program) \($0.version)" } }
+
+    @discardableResult
+    fileprivate mutating func put(_ value: UInt8?, _ edit: (inout VersionChange) -> Void = { _ in }) -> Outcome {
+        run(
+            .updateSecret(UpdateSecret { ($0.id, $0.change) = (db.id, VersionChange(edit)) }),
+            sealed: value.map(Self.envelope) ?? [])
+    }
+
+    fileprivate mutating func advance(to state: RolloutState) {
+        let progress = RolloutProgress {
+            ($0.id, $0.revision, $0.state) = (rollout.id, rollout.meta?.revision ?? .zero, state)
+        }
+        run(.changeTasks(ChangeTasks { $0.rollouts = [progress] }))
+    }
+
+    fileprivate mutating func endHooks(error: String = "") {
+        for call in store.dueHooks {
+            run(
+                .hookResult(
+                    HookResult {
+                        ($0.secretID, $0.version, $0.since, $0.error) = (call.secret, call.version, call.since, error)
+                    }))
+        }
+    }
+
+    fileprivate mutating func release() {
+        let release = Release {
+            ($0.source, $0.revision, $0.rolloutID) = (db.source, db.meta?.revision ?? .zero, rollout.id)
+        }
+        run(.changeTasks(ChangeTasks { $0.releases = [release] }))
+    }
+}
+
+@Suite struct VersionTests {
+    @Test func `the same value again makes no version and no revision`() throws {
+        var hand = try Hand(isUsed: false)
+        hand.put(2)
+        let revision = hand.db.meta?.revision
+        for _ in 0..<12 { #expect(hand.put(2).unchanged) }
+        #expect(hand.db.versions.map(\.number) == [1, 2] && hand.db.meta?.revision == revision)
+        #expect(hand.put(1).version == 3)
+    }
+
+    @Test func `a value that was rolled back is rolled out again under its number`() throws {
+        var hand = try Hand(isUsed: true)
+        hand.put(2)
+        hand.advance(to: .rollingBack)
+        hand.advance(to: .rolledBack)
+        #expect(hand.due?.version == 1 && hand.due?.returning == true)
+        #expect(hand.put(2).version == 2 && hand.due?.version == 2 && hand.db.versions.count == 2)
+    }
+
+    @Test func `a rollback goes to the last completed version, not to one that failed`() throws {
+        var hand = try Hand(isUsed: true)
+        hand.put(2)
+        hand.advance(to: .rollingBack)
+        hand.put(3)
+        hand.advance(to: .completed)
+        #expect(hand.put(nil) { $0.rollback = true }.version == 1)
+        #expect(hand.put(nil) { ($0.rollback, $0.version) = (true, 7) }.failure?.code == .notFound)
+    }
+
+    @Test func `failed versions never push the completed one out`() throws {
+        var hand = try Hand(keep: 1, isUsed: true)
+        for value in UInt8(2)...5 {
+            hand.put(value)
+            hand.advance(to: .rollingBack)
+            hand.advance(to: .rolledBack)
+        }
+        #expect(hand.db.versions.map(\.number) == [1, 5])
+    }
+
+    @Test(arguments: [(RolloutState.running, UInt64(1)), (.monitoring, 2)])
+    func `a superseded rollout completes only if every task had taken it`(state: RolloutState, from: UInt64) throws {
+        var hand = try Hand(isUsed: true)
+        hand.put(2)
+        hand.advance(to: state)
+        hand.put(3)
+        #expect(hand.rollout.steps.map(\.from) == [from] && hand.store.activeRollouts.count == 1)
+    }
+
+    @Test func `a staged version reaches no task and no node's record until it is resumed`() throws {
+        var hand = try Hand(isUsed: true)
+        hand.put(2) { $0.rollout = RolloutSpec { $0.stage = true } }
+        #expect(hand.due?.version == 1 && hand.store.exposures(of: hand.db.id).flatMap(\.versions).map(\.last) == [1])
+        hand.run(.steerRollout(SteerRollout { ($0.id, $0.action) = (hand.rollout.id, .resume) }))
+        #expect(hand.due?.version == 2 && hand.store.exposures(of: hand.db.id).flatMap(\.versions).map(\.last) == [2])
+    }
+
+    @Test func `a credential is prepared before its rollout, and the old one retired after the overlap`() throws {
+        var hand = try Hand(hook: "pg", isUsed: true)
+        hand.put(2) { $0.rollout = RolloutSpec { $0.overlapMilliseconds = 2500 } }
+        #expect(hand.hooks == ["prepare 2"] && hand.due?.version == 1)
+        hand.endHooks()
+        #expect(hand.due?.version == 2 && hand.due?.previous == 1)
+        hand.advance(to: .completed)
+        // Each entry takes a second here.
+        for _ in 0..<2 { hand.release() }
+        #expect(hand.hooks == [] && hand.due?.previous == 1)
+        hand.release()
+        #expect(hand.hooks == ["retire 1"] && hand.due?.previous == 0)
+        let call = hand.store.dueHooks
+        hand.endHooks(error: "down")
+        #expect(hand.store.dueHooks == call)
+    }
+
+    @Test func `a credential that is being retired is prepared again only afterwards`() throws {
+        var hand = try Hand(hook: "pg", isUsed: true)
+        hand.put(2)
+        hand.endHooks()
+        hand.advance(to: .completed)
+        hand.release()
+        #expect(hand.put(1).version == 1 && hand.hooks == ["retire 1"])
+        hand.endHooks()
+        #expect(hand.hooks == ["prepare 1"] && hand.due?.version == 2)
+    }
+
+    @Test func `a failed prepare rolls back, and what it may have made is retired`() throws {
+        var hand = try Hand(hook: "pg", isUsed: true)
+        hand.put(2)
+        hand.endHooks(error: "down")
+        hand.release()
+        #expect(hand.rollout.state == .rollingBack && hand.hooks == [])
+        hand.advance(to: .rolledBack)
+        hand.release()
+        #expect(hand.hooks == ["retire 2"])
+    }
+
+    @Test func `a pinned version's credential is not retired`() throws {
+        var hand = try Hand(hook: "pg", isUsed: true)
+        _ = hand.service(hand.spec("old", [hand.reference("db", version: 1)]))
+        hand.put(2)
+        hand.endHooks()
+        hand.advance(to: .completed)
+        hand.release()
+        #expect(hand.hooks == [])
+    }
+
+    @Test func `rollouts, exposures and the versions of configs come again at every start`() throws {
+        var hand = try Hand(isUsed: true)
+        _ = hand.config("big")
+        let id = try hand.store.findConfig("big").id
+        for value in UInt8(1)...6 {
+            let data = Bytes([UInt8](repeating: value, count: StoreLimits.configBytes - 1))
+            hand.run(.updateConfig(UpdateConfigData { ($0.id, $0.data, $0.change) = (id, data, VersionChange()) }))
+        }
+        hand.put(2)
+        var loader = StoreLoader()
+        for piece in pieces(hand.store) { try loader.loadPortion(piece.bytes) }
+        let loaded = try loader.finishLoading()
+        #expect(loaded.config(id) == hand.store.config(id) && loaded.config(id)?.versions.count == 7)
+        #expect(loaded.rollouts.values == [hand.rollout] && loaded.activeRollouts.count == 1)
+        #expect(loaded.exposures(of: hand.db.id).count == 1 && loaded.weight == hand.store.weight)
+    }
+
+    @Test func `a removed manager counts as exposed to every secret`() throws {
+        var hand = try Hand(isUsed: false)
+        let manager = hand.store.allNodes[0]
+        #expect(hand.run(.removeNode(RemoveNode { ($0.id, $0.force) = (manager.id, true) })).failure == nil)
+        #expect(hand.store.exposedSecrets(to: try hand.store.findExposedNodes(manager.id.description))(hand.db.id))
+    }
+
+    @Test func `only the last ended rollouts are remembered`() throws {
+        var hand = try Hand(isUsed: true)
+        for round in 0..<StoreLimits.endedRollouts + 5 { hand.put(UInt8(2 + round % 200)) }
+        #expect(hand.store.rollouts.count == StoreLimits.endedRollouts + 1)
+    }
+
+    @Test func `an end is warned of 30 days before it, or for the last third of a short life`() throws {
+        var hand = try Hand(isUsed: false)
+        let day: UInt64 = 86_400
+        for (life, warning) in [(365 * day, 335 * day), (3 * day, 2 * day)] {
+            hand.put(nil) { $0.expires = Timestamp(seconds: 1001 + life) }
+            #expect(hand.store.expiringSources(at: Timestamp(seconds: 1000 + warning)).isEmpty)
+            #expect(hand.store.expiringSources(at: Timestamp(seconds: 1002 + warning)) == [hand.db.source])
+        }
+    }
+}

@@ -1,0 +1,192 @@
+import Bytes
+import Model
+import Testing
+import Wire
+
+@testable import Worker
+
+/// An agent with one running task, whose secrets `a` and `b` are at version 1.
+private struct RunningTask {
+    var agent = Agent(
+        description: NodeDescription(), sealKey: Bytes([UInt8](repeating: 3, count: 32)), generator: SplitMix(seed: 1))
+    var task = StoredTask { ($0.id, $0.desired) = (TaskID(high: 5, low: 1), .running) }
+    private var number: UInt64 = 0
+    private let session = SessionID(high: 1, low: 1)
+
+    static let (a, b) = (Source.secret(SecretID(high: 2, low: 1)), Source.secret(SecretID(high: 2, low: 2)))
+    static let guarded = Reaction { ($0.verify, $0.signal) = (["check"], "HUP") }
+
+    init(_ reactions: [Reaction?], health: HealthCheck? = nil, adopting old: RunningTask? = nil) {
+        let references = zip(["a", "b"], reactions).enumerated().map { place, pair in
+            SecretReference {
+                ($0.secretID, $0.secretName, $0.reaction) = (SecretID(high: 2, low: UInt64(place + 1)), pair.0, pair.1)
+            }
+        }
+        task.spec = TaskSpec { $0.program = ProgramSpec { ($0.secrets, $0.health) = (references, health) } }
+        var adopted = AdoptedTask(task: task, found: .program(.started(pid: 7)), shown: old?.held.files.shown ?? [])
+        adopted.unnotified = old?.held.files.unnotified ?? []
+        step(.started(adopted: old == nil ? [] : [adopted], managers: [ManagerAddress { $0.address = "127.0.0.1:1" }]))
+        step(.connected)
+        step(.registered(Registered { ($0.session, $0.leaseMilliseconds) = (session, 60_000) }))
+        guard old == nil else { return }
+        want(1, 1)
+        step(.runner(task.id, .prepared(PreparedTask())))
+        step(.runner(task.id, .program(.started(pid: 7))))
+    }
+
+    var held: HeldTask { agent.task(task.id) ?? HeldTask(task) }
+    /// `2 failed 1`: the version, its stage, and the version in the file.
+    var ledger: [String] {
+        held.files.lines.map { "\($0.version) \($0.stage.word) \($0.shown)" + ($0.confirmed ? " confirmed" : "") }
+    }
+
+    /// The effects on the task, with the contents of the files that they name.
+    @discardableResult
+    mutating func step(_ event: Agent.Event) -> [String] {
+        func contents(_ files: [PublishedFile]) -> String {
+            files.map { file in
+                guard case .secret(let box) = file.content else { return "" }
+                return " \(file.target.name)=\(unsafe box.borrow { unsafe $0[0] })"
+            }.joined()
+        }
+        return agent.step(event, at: Moment(milliseconds: 1000), time: Timestamp(seconds: 9)).compactMap { effect in
+            switch effect {
+            case .verify(_, _, let files, _): "verify" + contents(files)
+            case .publish(_, _, let files): "publish" + contents(files)
+            case .notify: "notify"
+            case .discard: "discard"
+            case .check: "check"
+            default: nil
+            }
+        }
+    }
+
+    /// Assigns versions of `a` and `b`, each with its value.
+    @discardableResult
+    mutating func want(_ first: UInt64, _ second: UInt64, _ edit: (inout [SourceVersion]) -> Void = { _ in })
+        -> [String]
+    {
+        var versions = [SourceVersion(Self.a, first), SourceVersion(Self.b, second)]
+        edit(&versions)
+        let values = versions.flatMap { given -> [AssignedValue] in
+            [given.version, given.previous].filter { $0 != 0 }.map { number in
+                AssignedValue { ($0.taskID, $0.secretID, $0.version) = (task.id, given.secretID, number) }
+            }
+        }
+        number += 1
+        var assignment = Assignment { ($0.session, $0.number, $0.appliesTo) = (session, number, number - 1) }
+        assignment.kind = number == 1 ? .complete : .incremental
+        let things =
+            values.map(AssignedThing.value) + [
+                .task(task), .versions(AssignedVersions { ($0.taskID, $0.versions) = (task.id, versions) }),
+            ]
+        assignment.changes = things.map { thing in AssignmentChange { $0.thing = thing } }
+        return step(.assigned(assignment))
+            + values.flatMap { value in
+                step(
+                    .opened(
+                        task.id, value.secretID, version: value.version,
+                        SecretBox(SecretBytes(copying: [UInt8(value.version)]))))
+            }
+    }
+
+    @discardableResult
+    mutating func end(_ failure: String? = nil) -> [String] {
+        step(.runner(task.id, .actionEnded(generation: held.generation, CommandResult(failure: failure))))
+    }
+
+    @discardableResult
+    mutating func published() -> [String] { step(.runner(task.id, .published(generation: held.generation))) }
+}
+
+@Suite struct FileChangeTests {
+    @Test func `a version is verified, swapped, notified and confirmed, and equal actions run once`() {
+        var task = RunningTask([RunningTask.guarded, RunningTask.guarded])
+        #expect(task.want(2, 2) == ["verify a=2 b=2"])
+        #expect(task.ledger == ["2 delivered 1", "2 delivered 1"])
+        #expect(task.end() == ["publish a=2 b=2"])
+        #expect(task.ledger == ["2 verified 1", "2 verified 1"])
+        #expect(task.published() == ["notify"])
+        #expect(task.ledger == ["2 swapped 2", "2 swapped 2"])
+        #expect(task.end() == [])
+        #expect(task.ledger == ["2 notified 2 confirmed", "2 notified 2 confirmed"])
+        #expect(task.held.values.map(\.version) == [2, 2])
+    }
+
+    @Test func `a refused set is never published, and going back costs nothing`() {
+        var task = RunningTask([RunningTask.guarded, nil])
+        task.want(2, 2)
+        #expect(task.end("exit code 1") == ["discard"])
+        #expect(task.ledger == ["2 failed 1", "2 failed 1"])
+        #expect(task.want(2, 2) == [])
+        #expect(task.want(1, 1) { $0[0].attempt = Index(9) } == [])
+        #expect(task.ledger == ["1 swapped 1 confirmed", "1 swapped 1 confirmed"])
+        #expect(task.held.files.lines[0].attempt == Index(9))
+    }
+
+    @Test func `a refused version does not hold back another rollout`() {
+        var task = RunningTask([RunningTask.guarded, nil])
+        task.want(2, 2) { ($0[0].attempt, $0[1].attempt) = (Index(5), Index(6)) }
+        #expect(task.end("exit code 1") == ["discard", "publish a=1 b=2"])
+        task.published()
+        #expect(task.ledger == ["2 failed 1", "2 swapped 2 confirmed"])
+    }
+
+    @Test func `a higher attempt repeats a verification and a notice that failed`() {
+        var task = RunningTask([RunningTask.guarded, nil])
+        task.want(2, 1)
+        task.end("exit code 1")
+        #expect(task.want(2, 1) { $0[0].attempt = Index(7) } == ["verify a=2 b=1"])
+        task.end()
+        task.published()
+        task.end("no such program")
+        #expect(task.ledger[0] == "2 failed 2")
+        #expect(task.want(2, 1) { $0[0].attempt = Index(8) } == ["notify"])
+    }
+
+    @Test func `a version that is taken back during its verification is not published`() {
+        var task = RunningTask([RunningTask.guarded, nil])
+        task.want(2, 1)
+        #expect(task.want(1, 1) == [])
+        #expect(task.end() == ["discard"])
+    }
+
+    @Test func `the way back is notified but not verified`() {
+        var task = RunningTask([RunningTask.guarded, nil])
+        task.want(2, 1)
+        task.end()
+        task.published()
+        task.end()
+        #expect(task.want(1, 1) { $0[0].returning = true } == ["publish a=1 b=1"])
+        #expect(task.published() == ["notify"])
+    }
+
+    @Test func `the previous version lies beside the new one until the overlap ends`() {
+        var task = RunningTask([nil, nil])
+        #expect(task.want(2, 1) { $0[0].previous = 1 } == ["publish a=2 b=1 a.previous=1"])
+        task.published()
+        #expect(task.want(2, 1) == ["publish a=2 b=1"])
+        task.published()
+        #expect(task.held.values.count == 2)
+    }
+
+    @Test func `an agent that died between swap and notice leaves the notice to its successor`() {
+        var old = RunningTask([Reaction { $0.signal = "HUP" }, nil])
+        old.want(2, 1)
+        var task = RunningTask([Reaction { $0.signal = "HUP" }, nil], adopting: old)
+        #expect(task.ledger == ["1 swapped 1", "1 swapped 1"])
+        // The record says 1, and so does the rollback; the program may have read 2 all the same.
+        #expect(task.want(1, 1) == ["publish a=1 b=1"])
+        #expect(task.published() == ["notify"])
+    }
+
+    @Test func `a task with a health check confirms a version only by a check after the change`() {
+        var task = RunningTask([nil, nil], health: HealthCheck { $0.test = ["CMD", "true"] })
+        task.want(2, 1)
+        task.published()
+        #expect(task.step(.wake) == ["check"])
+        #expect(task.ledger[0] == "2 swapped 2")
+        task.step(.checked(task.task.id, number: 1, .passed))
+        #expect(task.ledger[0] == "2 swapped 2 confirmed")
+    }
+}
