@@ -4,13 +4,17 @@ import Linux
 import Model
 import Seams
 
-/// A reader of the lines that programs in containers write to a pipe: tracks the newest value's number and the longest
-/// silence.
+/// A reader of the lines that programs in containers write to a pipe: tracks the newest value's number, who has read
+/// it, and the longest silence.
+///
+/// A line is `NUMBER NAME`, where the name is the writer's own.
 final class Beats: ConnectionEvents {
     /// The folder with the pipe, to be mounted.
     let folder: String
     /// The highest number read.
     private(set) var heard = -1
+    /// The names of the programs that have written `heard`.
+    private(set) var readers: Set<Substring> = []
     /// The longest gap between two reads since `begin`, in nanoseconds.
     private(set) var longestSilence: UInt64 = 0
     private var last = Clock.nanoseconds
@@ -54,8 +58,11 @@ final class Beats: ConnectionEvents {
                 line.unicodeScalars.append(Unicode.Scalar(byte))
                 continue
             }
-            heard = max(heard, Int(line) ?? -1)
+            let words = line.split(separator: " ")
             line = ""
+            guard words.count == 2, let number = Int(words[0]), number >= heard else { continue }
+            if number > heard { (heard, readers) = (number, []) }
+            readers.insert(words[1])
         }
     }
 

@@ -17,15 +17,13 @@ enum Clock {
         return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
     }
 
-    /// Nanoseconds of processor time, user and system, that another process has used: fields 14 and 15 of its
-    /// `stat`, in steps of 10 ms. 0 when it is gone.
+    /// Nanoseconds of processor time that all threads of another process have used. 0 when it is gone.
     static func processor(of pid: Int32) -> UInt64 {
-        let line = smallFile("/proc/\(pid)/stat")
-        // The name before the last bracket may hold anything.
-        guard let close = line.lastIndex(of: ")") else { return 0 }
-        let fields = line[line.index(after: close)...].split(separator: " ")
-        guard fields.count > 12, let user = UInt64(fields[11]), let system = UInt64(fields[12]) else { return 0 }
-        return (user + system) * (1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK)))))
+        var (clock, time) = (clockid_t(), timespec())
+        guard pid > 0, unsafe clock_getcpuclockid(pid, &clock) == 0, unsafe clock_gettime(clock, &time) == 0 else {
+            return 0
+        }
+        return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
     }
 
     /// Nanoseconds of processor time that a daemon's loop, its first thread, has used; at most one tick of the kernel

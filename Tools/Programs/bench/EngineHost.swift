@@ -112,6 +112,8 @@ extension EngineHost {
         /// A host folder and its path in the container.
         var mount: (source: String, target: String)?
         var startsFirst = false
+        /// The tasks that an update replaces at a time; 0: all. Swarm's default is 1.
+        var parallelism = 1
 
         var body: JSON {
             var container: JSONObject = [
@@ -133,7 +135,9 @@ extension EngineHost {
             return [
                 "Name": "swarm", "TaskTemplate": ["ContainerSpec": .object(container)],
                 "Mode": ["Replicated": ["Replicas": JSON(replicas)]],
-                "UpdateConfig": ["Parallelism": 1, "Order": startsFirst ? "start-first" : "stop-first"],
+                "UpdateConfig": [
+                    "Parallelism": JSON(parallelism), "Order": startsFirst ? "start-first" : "stop-first",
+                ],
             ]
         }
     }

@@ -10,10 +10,11 @@ import Seams
 import Wire
 import Worker
 
-/// A worker without a disk or tasks, of which thousands fit into one process.
+/// A worker without a disk or programs, of which thousands fit into one process.
 ///
-/// Its `Agent` and `Links` are the daemon's, so it shakes hands, registers, sends heartbeats, follows redirects and backs
-/// off as a real worker does. This class stands in for `LocalNode` and `AgentDriver`.
+/// Its `Agent` and `Links` are the daemon's, so it shakes hands, registers, sends heartbeats, follows redirects and
+/// backs off as a real worker does. It opens the values of its tasks, but the tasks run and get their files only in
+/// name. This class stands in for `LocalNode` and `AgentDriver`.
 final class LightWorker {
     /// Counts over all workers.
     final class Tally {
@@ -21,12 +22,15 @@ final class LightWorker {
         fileprivate(set) var sessions: [NodeID: Int] = [:]
         /// The handshakes that a worker finished, by manager.
         fileprivate(set) var handshakes: [NodeID: Int] = [:]
+        /// The workers that have started a task with a version of a secret, or have published it, by version.
+        fileprivate(set) var shown: [UInt64: Set<NodeID>] = [:]
     }
 
     private let host: LightHost
     private let holder: KeyHolder
     private let links: Links
     private let tally: Tally
+    private let sealKey: AgreementKey
     private var agent: Agent
     /// The link of the agent's session.
     private var peer: Peer?
@@ -46,8 +50,9 @@ final class LightWorker {
         (self.host, self.holder, self.tally) = (host, holder, tally)
         var generator = host.makeGenerator()
         links = Links(environment: host, logger: Logger(level: .error), holder: holder)
+        sealKey = AgreementKey(random: &generator)
         agent = Agent(
-            description: .light(holder.identity.name), sealKey: AgreementKey(random: &generator).publicKey.bytes,
+            description: .light(holder.identity.name), sealKey: sealKey.publicKey.bytes,
             generator: SplitMix(seed: host.time.random()))
         links.events = self
         stepAgent(.started(adopted: [], managers: holder.identity.managers))
@@ -66,7 +71,7 @@ final class LightWorker {
 
     private func stepAgent(_ event: Agent.Event) {
         guard !isStopped else { return }
-        for effect in agent.step(event, at: host.time.now) { carryOut(effect) }
+        for effect in agent.step(event, at: host.time.now, time: host.time.wallClock) { carryOut(effect) }
         let manager = agent.isActive ? peer?.node : nil
         guard manager != counted else { return }
         if let counted { tally.sessions[counted, default: 0] -= 1 }
@@ -92,8 +97,42 @@ final class LightWorker {
                 self?.stepAgent(.wake)
             }
             alarm = (moment, timer)
-        case .report, .open, .prepare, .start, .publish, .verify, .discard, .notify, .check, .stop, .cleanUp, .forget:
-            preconditionFailure("a light worker was given a task")
+        case .report(let report): peer?.sendFrame(.reportTasks, report.encoded())
+        case .open(let value): openDelivery(value)
+        case .prepare(let task, _, _): answerAsRunner(task.id, .prepared(PreparedTask()))
+        case .start(let id): answerAsRunner(id, .program(.started(pid: 1)), showsFiles: true)
+        case .publish(let id, let generation, _):
+            answerAsRunner(id, .published(generation: generation), showsFiles: true)
+        case .stop(let id, _): answerAsRunner(id, .program(.ended(code: 0, reason: "")))
+        case .cleanUp(let id): answerAsRunner(id, .cleaned)
+        case .forget: break
+        case .verify, .discard, .notify, .check:
+            preconditionFailure("a light worker was given a task with a reaction or a health check")
+        }
+    }
+
+    /// As `LocalNode.openDelivery`.
+    private func openDelivery(_ value: AssignedValue) {
+        let destination = Destination(
+            clusterID: holder.identity.clusterID, secretID: value.secretID, version: value.version,
+            taskID: value.taskID,
+            nodeID: holder.identity.nodeID)
+        let sender = peer?.remoteKey
+        host.time.atEndOfTurn { [self] in
+            let opened = try? SealedDelivery.decode(value.sealed).open(by: sealKey, destination: destination)
+            let box = opened?.sender == sender ? opened?.value : nil
+            stepAgent(.opened(value.taskID, value.secretID, version: value.version, box))
+        }
+    }
+
+    /// The answer waits until the agent's other effects have been carried out.
+    private func answerAsRunner(_ id: TaskID, _ event: Agent.RunnerEvent, showsFiles: Bool = false) {
+        host.time.atEndOfTurn { [self] in
+            stepAgent(.runner(id, event))
+            guard showsFiles else { return }
+            for held in agent.task(id)?.files.shown ?? [] {
+                tally.shown[held.version, default: []].insert(holder.identity.nodeID)
+            }
         }
     }
 
@@ -141,6 +180,7 @@ extension LightWorker: LinksEvents {
         case .heartbeatAnswer: deliver(Agent.Event.heartbeatAnswered)
         case .unregistered: deliver(Agent.Event.unregistered)
         case .assignment: deliver(Agent.Event.assigned)
+        case .reportTasksAnswer: deliver(Agent.Event.reported)
         default: break
         }
     }

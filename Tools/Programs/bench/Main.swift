@@ -12,7 +12,8 @@ struct Bench {
         Measures a cluster of real daemons on this machine; needs root. All in one run without WHAT.
 
           secrets     secrets created a second, by 1, 16 and 64 clients, at leader and follower
-          rotate      from secret update to the new value read inside a task
+          rotate      from secret update to its reading by the last task: in processes, in containers beside Docker
+                      Swarm and its rotators, and on thousands of light workers
           services    from service create to running, and from a changed secret to its reading, beside Docker Swarm
           raft        what consensus alone costs an entry
           log         what a batch of the log and a snapshot cost on this disk
@@ -24,14 +25,16 @@ struct Bench {
 
           --seconds N     of each row of secrets (default 3)
           --clients N     in each row of secrets (default 1, 16 and 64 in turn)
-          --rotations N   updates of rotate (default 100)
-          --tasks N       tasks of rotate (default 1)
+          --rotations N   updates of rotate's processes, and at most 20 of its light workers (default 100)
+          --tasks N       process tasks of rotate (default 100; 0 skips them)
+          --daemons N     workers that run those tasks (default 10)
+          --containers N  of each way in rotate (default 10; 0 skips them)
           --starts N      of a single task in services (default 20)
-          --swaps N       of each kind in services (default 10)
+          --swaps N       changes of each way with containers, in rotate and services (default 10)
           --entries N     of raft (default 500000)
           --losses N      of each kind in failover (default 20)
           --megabytes N   of state in size (default 1000)
-          --workers N     of reconnect (default 10000, at most 16384)
+          --workers N     light workers of rotate and reconnect (default 10000, at most 16384; 0 skips them)
           --dir PATH      where the daemons' directories are made (default /tmp)
           --help          this text
 
@@ -43,7 +46,9 @@ struct Bench {
     private(set) var seconds = 3
     private(set) var clients = [1, 16, 64]
     private(set) var rotations = 100
-    private(set) var tasks = 1
+    private(set) var tasks = 100
+    private(set) var daemons = 10
+    private(set) var containers = 10
     private(set) var losses = 20
     private(set) var starts = 20
     private(set) var swaps = 10
@@ -64,7 +69,8 @@ struct Bench {
 
     static func main() {
         let words = Array(CommandLine.arguments.dropFirst())
-        if words.count == 2, words[0] == "watch" { return Rotate.watch(words[1]) }
+        if words.count == 2, words[0] == "watch" { return Rotate.watchFolder(of: words[1]) }
+        if words.count == 2, words[0] == "watch-signal" { return Rotate.watchSignal(for: words[1]) }
         guard let bench = Bench(words) else {
             Show.note(help)
             exit(words.contains("--help") || words.contains("-h") ? 0 : 2)
@@ -91,14 +97,17 @@ struct Bench {
             switch word {
             case let name where Self.all.contains(name): wanted.append(word)
             case "--seconds", "--clients", "--rotations", "--tasks", "--losses", "--entries", "--starts", "--swaps",
-                "--megabytes", "--workers":
-                guard let number = rest.popFirst().flatMap({ Int($0) }), (1...100_000_000).contains(number) else {
+                "--megabytes", "--workers", "--daemons", "--containers":
+                let least = ["--tasks", "--containers", "--workers"].contains(word) ? 0 : 1
+                guard let number = rest.popFirst().flatMap({ Int($0) }), (least...100_000_000).contains(number) else {
                     return nil
                 }
                 if word == "--seconds" { seconds = number }
                 if word == "--clients" { clients = [number] }
                 if word == "--rotations" { rotations = number }
                 if word == "--tasks" { tasks = number }
+                if word == "--daemons" { daemons = number }
+                if word == "--containers" { containers = number }
                 if word == "--losses" { losses = number }
                 if word == "--starts" { starts = number }
                 if word == "--swaps" { swaps = number }
@@ -137,7 +146,7 @@ struct Bench {
             case "size": try Size(bench: self).run()
             case "log": try LogRate.run(in: parent)
             case "raft": CoreRate.run(entries: entries)
-            case "reconnect": try Reconnect(bench: self).run()
+            case "reconnect": if workers > 0 { try Reconnect(bench: self).run() }
             default: try Failover(bench: self).run()
             }
         }
@@ -155,6 +164,21 @@ struct Bench {
             current.cluster = nil
         }
         try body(cluster)
+    }
+
+    /// Gives `body` a cluster of three managers and one worker, and that worker's container engine.
+    func withEngine(_ body: (Cluster, EngineHost) throws(Failure) -> Void) throws(Failure) {
+        try withCluster { (cluster) throws(Failure) in
+            let engine = try EngineHost(loop, folder: "\(cluster.base)/engine")
+            cluster.engine = engine
+            try cluster.form(managers: 3, workers: 1)
+            try cluster.eventually("the worker has no container runner") {
+                guard case .nodes(let list)? = try cluster.ask(cluster.nodes[0], .listNodes(ListObjects())).result
+                else { return false }
+                return list.nodes.contains { $0.node?.description?.runners.contains("container") == true }
+            }
+            try body(cluster, engine)
+        }
     }
 
     /// The speed of the disk under test: the median of 50 small synced appends.

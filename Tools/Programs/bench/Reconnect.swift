@@ -1,6 +1,3 @@
-import Bytes
-import Glibc
-import Identity
 import Linux
 import Model
 import Seams
@@ -22,65 +19,21 @@ final class Reconnect {
     }
 
     private let bench: Bench
-    private let tally = LightWorker.Tally()
-    private var workers: [LightWorker] = []
+    private let fleet: LightFleet
+    private var tally: LightWorker.Tally { fleet.tally }
+    private var workers: [LightWorker] { fleet.workers }
 
-    /// How many joins, or handshakes that are measured alone, are under way at a time.
-    private static let together = 16
-    private static let patience = Duration.seconds(120)
-
-    init(bench: Bench) { self.bench = bench }
+    init(bench: Bench) { (self.bench, fleet) = (bench, LightFleet(bench: bench)) }
 
     func run() throws(Failure) {
         Show.print("")
         Show.print(
             "reconnect: \(bench.workers) workers in this process have sessions, and the leader of three is killed")
         Show.print("")
-        try allowDescriptors(bench.workers + 2000)
-        try bench.withCluster { (cluster) throws(Failure) in
-            defer { for worker in workers { worker.stopWorker() } }
-            try cluster.form(managers: 3)
-            try joinWorkers(cluster)
+        try fleet.withWorkers { (cluster, joining) throws(Failure) in
+            show("all have joined and are ready after", joining)
             try killLeader(cluster)
         }
-    }
-
-    /// The daemons inherit the limit.
-    private func allowDescriptors(_ count: Int) throws(Failure) {
-        var limit = rlimit()
-        unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
-        limit.rlim_max = max(limit.rlim_max, rlim_t(count))
-        limit.rlim_cur = limit.rlim_max
-        guard unsafe setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else {
-            throw Failure(.unspecified, "this process may not open \(count) files", why: "each worker needs one")
-        }
-    }
-
-    private func joinWorkers(_ cluster: Cluster) throws(Failure) {
-        let leader = try cluster.leader()
-        let reply = try cluster.ask(leader, .getJoinToken(GetJoinToken { $0.role = .worker }))
-        guard case .token(let shown)? = reply.result, let token = shown.token?.lend({ try? JoinSecret(parsing: $0) }),
-            let address = SocketAddress(leader.address)
-        else { throw Failure(.integrity, "no token") }
-        let (system, dials, begin) = (LinuxEnvironment(bench.loop), LightHost.Dials(bench.loop), Clock.nanoseconds)
-        var refusal: Failure?
-        try repeatTogether(bench.workers, "the workers did not join") { [self] number, done in
-            guard refusal == nil else { return bench.loop.atEndOfTurn(done) }
-            let host = LightHost(number, system, dials)
-            LightJoiner(name: "light\(number)", token: token, on: host).joinCluster(at: address) { [self] result in
-                switch result {
-                case .success(let holder): workers.append(LightWorker(holder, on: host, tally))
-                case .failure(let failure): refusal = failure
-                }
-                done()
-            }
-        }
-        if let refusal { throw refusal }
-        try cluster.eventually(within: Self.patience, "the workers got no sessions") {
-            tally.sessions.values.contains(workers.count)
-        }
-        try cluster.settle(managers: 3, nodes: 3 + workers.count)
-        show("all have joined and are ready after", Clock.nanoseconds - begin)
     }
 
     private func killLeader(_ cluster: Cluster) throws(Failure) {
@@ -106,7 +59,7 @@ final class Reconnect {
             let seconds = (Clock.nanoseconds - begin) / 1_000_000_000
             let shaken = tally.handshakes.values.reduce(0, +) - shakenBefore.values.reduce(0, +)
             Show.note("\(seconds) s: \(tally.sessions.values.reduce(0, +)) sessions, \(shaken) handshakes")
-            if Duration.seconds(seconds) >= Self.patience { break }
+            if Duration.seconds(seconds) >= LightFleet.patience { break }
         }
         guard let place = newLeader() else { throw Failure(.timedOut, "not all workers have a session again") }
         let (leader, follower) = (survivors[place], survivors[1 - place])
@@ -142,7 +95,7 @@ final class Reconnect {
     private func showHandshakeShare(of used: UInt64, handshakes: Int, _ follower: Survivor) throws(Failure) {
         let (all, onLoop) = (Clock.processor(of: follower.pid), Clock.loopProcessor(of: follower.pid))
         let before = tally.handshakes[follower.id, default: 0]
-        try repeatTogether(min(workers.count, 2000), "the follower did not shake hands") { [self] number, done in
+        try fleet.repeatTogether(min(workers.count, 2000), "the follower did not shake hands") { [self] number, done in
             workers[number].shakeHands(with: follower.id, at: follower.node.address, done: done)
         }
         let count = Double(max(1, tally.handshakes[follower.id, default: 0] - before))
@@ -177,25 +130,6 @@ final class Reconnect {
             }
             showRow("wait") { UInt64($0.span.count) }
             showRow("processor", \.work)
-        }
-    }
-
-    /// Calls `body` with each number below `count`, a few at a time, and returns when all have called back.
-    private func repeatTogether(
-        _ count: Int, _ complaint: String, _ body: @escaping (Int, _ done: @escaping () -> Void) -> Void
-    ) throws(Failure) {
-        var (begun, ended) = (0, 0)
-        func beginNext() {
-            guard begun < count else { return }
-            begun += 1
-            body(begun - 1) {
-                ended += 1
-                beginNext()
-            }
-        }
-        for _ in 0..<Self.together { beginNext() }
-        guard bench.loop.run(until: { ended == count }, limit: .seconds(1800)) else {
-            throw Failure(.timedOut, complaint)
         }
     }
 

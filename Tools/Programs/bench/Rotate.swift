@@ -4,52 +4,83 @@ import Glibc
 import Model
 import Wire
 
-/// The time from sending `secret update` until a program in the last of the tasks reads the new value.
+/// The time from sending `secret update` until the last task has the new value: in processes here, in containers by
+/// `Swaps`, and on thousands of workers by `LightRotation`.
 ///
-/// The value is the time at which it was sent. A task is this program (`bench watch`), which reads the file whenever
-/// its folder changes, and prints the age of each new value.
+/// A process's value is the time at which it was sent. The process is this program (`bench watch`), which reads the
+/// file whenever its folder changes or a signal arrives, and prints the age of each new value.
 struct Rotate {
+    /// How a task learns of a new value; also the name of its service and secret.
+    private enum OnChange: String {
+        case none, signal
+    }
+
     var bench: Bench
 
     func run() throws(Failure) {
-        Show.print("")
-        Show.print("secret update: \(bench.rotations) times, three managers, tasks on one worker: \(bench.tasks);")
-        Show.print("asked of a follower; times from the sending of the request to the last task, in ms")
-        Show.print("")
-        try bench.withCluster { (cluster) throws(Failure) in
-            try cluster.form(managers: 3, workers: 1)
-            let outputs = try startTasks(cluster)
-            let asked = try cluster.follower()
-            var (committed, read) = (Sample(), Sample())
-            for number in 1...bench.rotations {
-                let begin = Clock.nanoseconds
-                let replace = ReplaceSecret {
-                    $0.reference = "bench"
-                    $0.value = Self.value(number, begin)
-                }
-                try cluster.ask(asked, .replaceSecret(replace))
-                committed.add(Clock.nanoseconds - begin)
-                var (oldest, missing) = (UInt64(0), outputs)
-                while !missing.isEmpty, Clock.nanoseconds - begin < 30_000_000_000 {
-                    // Polling the files every turn would take processor time from the daemons and tasks being measured.
-                    cluster.pause(.milliseconds(1))
-                    while let last = missing.last, let age = Self.age(number, last) {
-                        oldest = max(oldest, age)
-                        missing.removeLast()
-                    }
-                }
-                guard missing.isEmpty else { throw lost(number, cluster, missing) }
-                read.add(oldest)
-                // Back-to-back updates would be measured while the previous one is still being cleaned up.
-                cluster.pause(.milliseconds(50))
-            }
-            let widths = [16, 10, 10, 10, 10]
-            Show.row(["", "min", "p50", "p99", "max"], widths)
-            for (name, sample) in [("answered", committed), ("read in the task", read)] {
-                var sample = sample
-                Show.row([name] + [0, 0.5, 0.99, 1].map { Show.milliseconds(sample.quantile($0)) }, widths)
+        if bench.tasks > 0 { try rotateInProcesses() }
+        if bench.containers > 0 {
+            try bench.withEngine { (cluster, engine) throws(Failure) in
+                try Swaps(bench: bench, cluster: cluster, engine: engine, containers: bench.containers)
+                    .compareRotations()
             }
         }
+        if bench.workers > 0 { try LightRotation(bench: bench).run() }
+    }
+
+    // MARK: - Processes
+
+    private func rotateInProcesses() throws(Failure) {
+        Show.print("")
+        Show.print(
+            "secret update: \(bench.rotations) times, \(bench.tasks) processes on \(bench.daemons) workers,"
+        )
+        Show.print("all at once (parallelism 0); asked of a follower of three managers; from the request, in ms")
+        Show.print("")
+        try bench.withCluster { (cluster) throws(Failure) in
+            try cluster.form(managers: 3, workers: bench.daemons)
+            let (plain, signalled) = (try measure(.none, cluster), try measure(.signal, cluster))
+            Self.showTable([
+                ("none: answered", plain.answered), ("none: read by the last task", plain.read),
+                ("signal:HUP: answered", signalled.answered), ("signal:HUP: read by the last task", signalled.read),
+            ])
+        }
+    }
+
+    private func measure(_ onChange: OnChange, _ cluster: Cluster) throws(Failure) -> (answered: Sample, read: Sample) {
+        let outputs = try startTasks(onChange, cluster)
+        let asked = try cluster.follower()
+        // With a reaction, the default would be one task at a time.
+        let pace = UpdateConfig { $0.parallelism = 0 }
+        let rollout = RolloutSpec { $0.pace = pace }
+        let change = VersionChange { $0.rollout = rollout }
+        var (answered, read) = (Sample(), Sample())
+        for number in 1...bench.rotations {
+            let begin = Clock.nanoseconds
+            let replace = ReplaceSecret {
+                $0.reference = onChange.rawValue
+                $0.value = Self.secret("\(number) \(begin)\n")
+                $0.change = change
+            }
+            try cluster.ask(asked, .replaceSecret(replace))
+            answered.add(Clock.nanoseconds - begin)
+            var (oldest, missing) = (UInt64(0), outputs)
+            while !missing.isEmpty, Clock.nanoseconds - begin < 30_000_000_000 {
+                // Polling the files every turn would take processor time from the daemons and tasks being measured.
+                cluster.pause(.milliseconds(1))
+                while let last = missing.last, let age = Self.age(number, last) {
+                    oldest = max(oldest, age)
+                    missing.removeLast()
+                }
+            }
+            guard missing.isEmpty else { throw lost(number, cluster, missing) }
+            read.add(oldest)
+            // Back-to-back updates would be measured while the previous one is still being cleaned up.
+            cluster.pause(.milliseconds(50))
+        }
+        try cluster.ask(asked, .deleteService(DeleteObject { $0.reference = onChange.rawValue }))
+        try cluster.eventually(within: .seconds(120), "the service's tasks stay") { try cluster.tasks(asked).isEmpty }
+        return (answered, read)
     }
 
     /// A failure with diagnostics for a value that did not arrive.
@@ -67,11 +98,6 @@ struct Rotate {
         return Failure(.timedOut, "value \(number) did not reach a task", why: "it wrote \(last) last;\n\(text)")
     }
 
-    private static func value(_ number: Int, _ moment: UInt64) -> SecretBox {
-        let text = Bytes(utf8: "\(number) \(moment)\n")
-        return SecretBox(unsafe text.withUnsafeBytes { unsafe SecretBytes(copying: $0) })
-    }
-
     /// The age that the task printed for value `number`; `nil` if it has not yet.
     private static func age(_ number: Int, _ output: String) -> UInt64? {
         for line in smallFile(output).split(separator: "\n").reversed() {
@@ -82,45 +108,80 @@ struct Rotate {
     }
 
     /// Creates secret and service, and waits until all tasks have read the first value; returns their outputs' paths.
-    private func startTasks(_ cluster: Cluster) throws(Failure) -> [String] {
-        let secret = SecretSpec { $0.name = "bench" }
-        let put = PutSecret {
-            $0.spec = secret
-            $0.value = Self.value(0, Clock.nanoseconds)
-        }
-        try cluster.ask(cluster.nodes[0], .putSecret(put))
-        var reference = SecretReference()
-        reference.secretName = "bench"
-        reference.target = FileTarget {
-            $0.name = "bench"
-            $0.mode = 0o444
-        }
-        let program = ProgramSpec {
-            $0.command = [bench.program, "watch", "/run/secrets/bench"]
-            $0.secrets = [reference]
-        }
-        let task = TaskSpec {
-            $0.program = program
-            $0.memory = .preferred
-        }
+    private func startTasks(_ onChange: OnChange, _ cluster: Cluster) throws(Failure) -> [String] {
+        let name = onChange.rawValue
+        try Self.putSecret(name, Self.secret("0 \(Clock.nanoseconds)\n"), cluster)
+        let command = [bench.program, onChange == .signal ? "watch-signal" : "watch", "/run/secrets/\(name)"]
+        let task = Self.task(
+            command, secret: name, reaction: onChange == .signal ? Reaction { $0.signal = "HUP" } : nil)
         let mode = ReplicatedMode { $0.replicas = UInt64(bench.tasks) }
-        try cluster.ask(cluster.nodes[0], .putService(PutService { $0.spec = ServiceSpec("bench", mode, task) }))
+        try cluster.ask(cluster.nodes[0], .putService(PutService { $0.spec = ServiceSpec(name, mode, task) }))
         var outputs: [String] = []
-        let worker = cluster.nodes[cluster.nodes.count - 1]
-        try cluster.eventually(within: .seconds(120), "the tasks did not start:\n\(smallFile(worker.log))") {
-            outputs = try cluster.tasks(cluster.nodes[0], of: "bench").filter { $0.status?.state == .running }
-                .map { "\(worker.folder)/state/logs/\($0.id).log" }
-            return outputs.count == bench.tasks && outputs.allSatisfy { Self.age(0, $0) != nil }
+        try cluster.eventually(
+            within: .seconds(120), "the tasks did not start:\n\(cluster.nodes.map { smallFile($0.log) }.joined())"
+        ) {
+            let running = try cluster.tasks(cluster.nodes[0], of: name).filter { $0.status?.state == .running }
+            guard running.count == bench.tasks else { return false }
+            outputs = running.compactMap { task in
+                cluster.nodes.map { "\($0.folder)/state/logs/\(task.id).log" }.first { Self.age(0, $0) != nil }
+            }
+            return outputs.count == bench.tasks
         }
         return outputs
     }
+}
 
-    /// The task's side: prints `NUMBER AGE` for each new value of `path`, for ever, woken by changes in its folder.
-    static func watch(_ path: String) {
+// MARK: - Shared with the other parts
+
+extension Rotate {
+    static func secret(_ text: some StringProtocol) -> SecretBox {
+        SecretBox(unsafe Bytes(utf8: String(text)).withUnsafeBytes { unsafe SecretBytes(copying: $0) })
+    }
+
+    static func putSecret(_ name: String, _ value: SecretBox, _ cluster: Cluster) throws(Failure) {
+        let spec = SecretSpec { $0.name = name }
+        try cluster.ask(cluster.nodes[0], .putSecret(PutSecret { ($0.spec, $0.value) = (spec, value) }))
+    }
+
+    /// A process task that sees one secret under the secret's own name.
+    static func task(_ command: [String], secret: String, reaction: Reaction? = nil) -> TaskSpec {
+        let target = FileTarget { ($0.name, $0.mode) = (secret, 0o444) }
+        let reference = SecretReference { ($0.secretName, $0.target, $0.reaction) = (secret, target, reaction) }
+        let program = ProgramSpec { ($0.command, $0.secrets, $0.stopGraceMilliseconds) = (command, [reference], 0) }
+        return TaskSpec { ($0.program, $0.memory) = (program, .preferred) }
+    }
+
+    static func showTable(_ rows: [(name: String, sample: Sample)]) {
+        let widths = [34, 10, 10, 10, 10]
+        Show.row(["", "min", "p50", "p99", "max"], widths)
+        for var row in rows {
+            Show.row([row.name] + [0, 0.5, 0.99, 1].map { Show.milliseconds(row.sample.quantile($0)) }, widths)
+        }
+    }
+}
+
+// MARK: - In a task
+
+extension Rotate {
+    /// Reads `path` after each change in its folder.
+    static func watchFolder(of path: String) {
         let folder = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
         let changes = inotify_init1(0)
         guard unsafe inotify_add_watch(changes, folder, UInt32(IN_MOVED_TO)) >= 0 else { exit(1) }
         var events = [UInt8](repeating: 0, count: 4096)
+        printAges(of: path) { unsafe read(changes, &events, events.count) > 0 }
+    }
+
+    /// Reads `path` after each SIGHUP.
+    static func watchSignal(for path: String) {
+        var (signals, received) = (sigset_t(), Int32(0))
+        unsafe sigaddset(&signals, SIGHUP)
+        unsafe sigprocmask(SIG_BLOCK, &signals, nil)
+        printAges(of: path) { unsafe sigwait(&signals, &received) == 0 }
+    }
+
+    /// Prints `NUMBER AGE` for each new value of `path`, for as long as `awaitChange` succeeds.
+    private static func printAges(of path: String, awaitChange: () -> Bool) {
         var last = ""
         repeat {
             let text = smallFile(path)
@@ -129,6 +190,6 @@ struct Rotate {
             last = text
             let words = text.dropLast().split(separator: " ")
             if words.count == 2, let moment = UInt64(words[1]) { Show.print("\(words[0]) \(now - moment)") }
-        } while unsafe read(changes, &events, events.count) > 0
+        } while awaitChange()
     }
 }

@@ -19,17 +19,9 @@ struct Services {
     private static let command = ["/bin/sleep", "1000000"]
 
     func run() throws(Failure) {
-        try bench.withCluster { (cluster) throws(Failure) in
-            let engine = try EngineHost(bench.loop, folder: "\(cluster.base)/engine")
-            cluster.engine = engine
-            try cluster.form(managers: 3, workers: 1)
-            try cluster.eventually("the worker has no container runner") {
-                guard case .nodes(let list)? = try cluster.ask(cluster.nodes[0], .listNodes(ListObjects())).result
-                else { return false }
-                return list.nodes.contains { $0.node?.description?.runners.contains("container") == true }
-            }
+        try bench.withEngine { (cluster, engine) throws(Failure) in
             try starts(cluster, engine)
-            try Swaps(bench: bench, cluster: cluster, engine: engine).run()
+            try Swaps(bench: bench, cluster: cluster, engine: engine, containers: 1).compareSwaps()
         }
     }
 

@@ -4,14 +4,14 @@ import Linux
 import Model
 import Wire
 
-/// The time from the first request of a change until a program in a container reads the new value, and how long all
-/// containers of the service are silent meanwhile.
+/// The time from the first request of a change until the last container of a service reads the new value, and how long
+/// all its containers are silent meanwhile.
 ///
-/// The program writes the value that it reads to a pipe every few milliseconds, and exits when asked to.
+/// A container's program writes the value that it reads to a pipe every few milliseconds, and exits when asked to.
 struct Swaps {
     /// How a value is changed.
-    private enum Way: CaseIterable {
-        case update, stopFirst, startFirst, swarmStopFirst, swarmStartFirst
+    private enum Way {
+        case update, stopFirst, startFirst, swarmStopFirst, swarmStartFirst, swarmAllAtOnce
 
         var title: String {
             switch self {
@@ -20,27 +20,47 @@ struct Swaps {
             case .startFirst: "swap, start-first"
             case .swarmStopFirst: "Swarm: swap"
             case .swarmStartFirst: "Swarm: swap, start-first"
+            case .swarmAllAtOnce: "rotators: swap, all at once"
             }
         }
-        var isSwarm: Bool { self == .swarmStopFirst || self == .swarmStartFirst }
+        var isSwarm: Bool { self == .swarmStopFirst || self == .swarmStartFirst || self == .swarmAllAtOnce }
         var startsFirst: Bool { self == .startFirst || self == .swarmStartFirst }
     }
 
     var bench: Bench
     var cluster: Cluster
     var engine: EngineHost
+    /// The replicas of the service, for every way alike.
+    var containers: Int
 
-    func run() throws(Failure) {
+    /// Compares an update with swaps in either order, by Conclave and by Swarm.
+    func compareSwaps() throws(Failure) {
         Show.print("")
         Show.print(
             "a changed secret, one container, \(bench.swaps) times, in ms: from the first request to the new value")
         Show.print("read in a container, and the longest time in which none wrote a line (each writes one every 5 ms);")
         Show.print("swap: secret create, then service update --secret-rm --secret-add")
+        try showTable([.update, .stopFirst, .startFirst, .swarmStopFirst, .swarmStartFirst])
+    }
+
+    /// Compares an update with the rotation that Swarm documents, and with that of third-party rotators for Swarm.
+    func compareRotations() throws(Failure) {
         Show.print("")
-        let widths = [26, 9, 9, 11, 9, 9, 12]
+        Show.print("a changed secret, \(containers) containers on one engine, \(bench.swaps) times, in ms:")
+        Show.print("from the first request until the last container has read the value, and the longest time in")
+        Show.print("which none wrote a line (each writes one every 5 ms);")
+        Show.print("swap: secret create, then service update --secret-rm --secret-add, in Docker Swarm: by its default")
+        Show.print("policy of one task at a time, or with parallelism 0, as its third-party rotators can")
+        try showTable([.update, .swarmStopFirst, .swarmAllAtOnce])
+    }
+
+    /// - Parameter ways: `update` first, to which the others are compared.
+    private func showTable(_ ways: [Way]) throws(Failure) {
+        Show.print("")
+        let widths = [28, 10, 10, 11, 9, 9, 12]
         Show.row(["", "read p50", "p99", "to update", "silent", "p99", "new process"], widths)
         var update: UInt64 = 0
-        for way in Way.allCases {
+        for way in ways {
             var (read, silent) = try measure(way)
             if way == .update { update = read.quantile(0.5) }
             Show.row(
@@ -57,17 +77,17 @@ struct Swaps {
         defer { beats.close() }
         let asked = try cluster.follower()
         try put(way, 0, beats, asked)
-        try hear(0, beats, within: .seconds(60))
+        try hear(0, beats)
         var (read, silent) = (Sample(), Sample())
         for number in 1...bench.swaps {
             // The cleanup of the previous change is not measured with the next one.
-            try cluster.eventually("the last container stays") { try engine.containers(ended: false) == 1 }
+            try cluster.eventually("the last container stays") { try engine.containers(ended: false) == containers }
             cluster.pause(.milliseconds(300))
             let version = way.isSwarm ? try engine.swarmServiceVersion() : 0
             let begin = Clock.nanoseconds
             beats.begin()
             try change(way, number, beats, asked, version)
-            try hear(number, beats, within: .seconds(60))
+            try hear(number, beats)
             read.add(Clock.nanoseconds - begin)
             silent.add(beats.longestSilence)
         }
@@ -75,8 +95,10 @@ struct Swaps {
         return (read, silent)
     }
 
-    private func hear(_ number: Int, _ beats: Beats, within limit: Duration) throws(Failure) {
-        guard bench.loop.run(until: { beats.heard == number }, limit: limit) else {
+    /// Waits until every container has read value `number`.
+    private func hear(_ number: Int, _ beats: Beats) throws(Failure) {
+        let limit = Duration.seconds(45 + 15 * containers)
+        guard bench.loop.run(until: { beats.heard == number && beats.readers.count >= containers }, limit: limit) else {
             throw Failure(
                 .timedOut, "value \(number) was not read", why: cluster.nodes.map { smallFile($0.log) }.joined())
         }
@@ -85,8 +107,8 @@ struct Swaps {
     // MARK: - The service
 
     private static let loop = """
-        trap 'exit 0' TERM; exec 3>/beats/pipe; \
-        while :; do read -r value </run/secrets/key && echo "$value" >&3; usleep 5000; done
+        trap 'exit 0' TERM; exec 3>/beats/pipe; read -r name </proc/sys/kernel/random/uuid; \
+        while :; do read -r value </run/secrets/key && echo "$value $name" >&3; usleep 5000; done
         """
 
     private func put(_ way: Way, _ number: Int, _ beats: Beats, _ asked: Cluster.Node) throws(Failure) {
@@ -114,7 +136,7 @@ struct Swaps {
                 $0.spec = service(way, number, beats)
             }
             try cluster.ask(asked, .replaceService(replace))
-        case .swarmStopFirst, .swarmStartFirst:
+        case .swarmStopFirst, .swarmStartFirst, .swarmAllAtOnce:
             try engine.updateSwarmService(try swarmService(way, number, beats), version: version)
         }
     }
@@ -125,7 +147,7 @@ struct Swaps {
         } else {
             try cluster.ask(asked, .deleteService(DeleteObject { $0.reference = "bench" }))
         }
-        try cluster.eventually("the service's container stays") { try engine.containers() == 0 }
+        try cluster.eventually(within: .seconds(120), "the service's containers stay") { try engine.containers() == 0 }
         guard !way.isSwarm else { return }
         // The next way begins with secrets of the same names.
         for number in 0...(way == .update ? 0 : bench.swaps) {
@@ -158,7 +180,7 @@ struct Swaps {
             $0.program = program
             $0.container = container
         }
-        let mode = ReplicatedMode { $0.replicas = 1 }
+        let mode = ReplicatedMode { $0.replicas = UInt64(containers) }
         let update = UpdateConfig { $0.order = way.startsFirst ? .startFirst : .stopFirst }
         var spec = ServiceSpec("bench", mode, task)
         spec.update = update
@@ -172,8 +194,9 @@ struct Swaps {
         let name = "key-\(way)-\(number)"
         let id = try engine.createSwarmSecret(name, "\(number)\n")
         return EngineHost.SwarmService(
-            command: ["/bin/sh", "-c", Self.loop], secret: (id, name), mount: (beats.folder, "/beats"),
-            startsFirst: way.startsFirst)
+            command: ["/bin/sh", "-c", Self.loop], replicas: containers, secret: (id, name),
+            mount: (beats.folder, "/beats"),
+            startsFirst: way.startsFirst, parallelism: way == .swarmAllAtOnce ? 0 : 1)
     }
 
     private func putSecret(_ name: String, _ number: Int, _ asked: Cluster.Node) throws(Failure) {
@@ -185,7 +208,5 @@ struct Swaps {
         try cluster.ask(asked, .putSecret(put))
     }
 
-    private static func value(_ number: Int) -> SecretBox {
-        SecretBox(unsafe Bytes(utf8: "\(number)\n").withUnsafeBytes { unsafe SecretBytes(copying: $0) })
-    }
+    private static func value(_ number: Int) -> SecretBox { Rotate.secret("\(number)\n") }
 }
