@@ -33,7 +33,7 @@ final class RequestBench {
         case removeMember(MemberID)
         case showToken(Role)
         case showUnlockKey
-        case watchEvents, sendBackup
+        case watchEvents, preview, sendBackup
         case wakeAt(Moment)
     }
 
@@ -97,6 +97,7 @@ final class RequestBench {
             return send(.showToken(role ?? .unspecified), on: stream)
         case .showUnlockKey(let stream): return send(.showUnlockKey, on: stream)
         case .watchEvents(_, let stream): return send(.watchEvents, on: stream)
+        case .preview(_, _, let stream): return send(.preview, on: stream)
         case .sendBackup(_, let stream): return send(.sendBackup, on: stream)
         case .wakeAt(let moment): return .wakeAt(moment)
         }

@@ -170,7 +170,9 @@ private struct JoinedCores {
             toAgent.append(.checked(task, number: number, number == 1 ? .passed : .failed("ill")))
         case .stop(let task, _): toAgent.append(.runner(task, .program(.ended(code: 143, reason: ""))))
         case .cleanUp(let task): toAgent.append(.runner(task, .cleaned))
-        case .hangUp, .forget, .remember, .wakeAt: break
+        case .verify(let task, let generation, _, _), .notify(let task, let generation, _):
+            toAgent.append(.runner(task, .actionEnded(generation: generation, CommandResult())))
+        case .hangUp, .discard, .forget, .remember, .wakeAt: break
         }
     }
 }
