@@ -33,12 +33,11 @@ import Wire
         #expect(leader.map { place($0, stale: true) } == leader.map { _ in .leader })
         let observed: [Operation] = [
             .listNodes(ListObjects()), .listSecrets(ListObjects()), .listServices(ListObjects()),
-            .listTasks(ListTasks()),
+            .listTasks(ListTasks()), .listConfigs(ListObjects()), .listRollouts(ListObjects()),
         ]
         #expect(observed.map { place($0) } == observed.map { _ in .leader })
         #expect(observed.map { place($0, stale: true) } == observed.map { _ in .anyManager })
-        let any: [Operation] = [.listConfigs(ListObjects()), .getJoinToken(GetJoinToken())]
-        #expect(any.map { place($0) } == any.map { _ in .anyManager })
+        #expect(place(.getJoinToken(GetJoinToken())) == .anyManager)
     }
 
     // MARK: Secrets and configs

@@ -15,9 +15,7 @@ import Wire
         if case .configs(let list)? = bench.reply.result { list.configs.map(\.config?.spec?.name) } else { nil }
     }
 
-    @Test(arguments: [NodeID.m1, .m2])
-    func `any manager lists configs once its store is known to be current`(leader: NodeID) {
-        bench.setLeader(leader)
+    @Test func `the leader lists configs once its store is known to be current`() {
         #expect(bench.ask(.configs()) == [.confirm])
         bench.manager.addConfig("meanwhile")
         #expect(bench.confirm() == [.answer] && configNames == ["meanwhile"] && bench.isBookEmpty)

@@ -103,7 +103,7 @@ struct Bench {
     mutating func addConfig() -> ConfigID {
         var config = Config()
         config.id = ConfigID(high: 4, low: 1)
-        config.data = [7]
+        config.versions = [StoredVersion { ($0.number, $0.data) = (1, [7]) }]
         store.put(config, place)
         return config.id
     }

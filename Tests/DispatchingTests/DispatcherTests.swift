@@ -24,7 +24,7 @@ import Wire
         #expect(effects.assignments.isEmpty)
         #expect(effects.sealRequests.map(\.task) == [mine])
         let sent = bench.seal(effects).assignments
-        #expect(sent.map(\.kinds) == [["value", "task"]])
+        #expect(sent.map(\.kinds) == [["value", "task", "versions"]])
         #expect(bench.dispatcher.trace.deliveries.map(\.node) == [bench.one])
     }
 
@@ -47,7 +47,7 @@ import Wire
         bench.updateSecret()
         let sent = bench.seal(bench.step(.sourcesChanged([.secret(bench.secret)]))).assignments
         #expect(sent.map(\.kind) == [.incremental])
-        #expect(sent.map(\.kinds) == [["value"]])
+        #expect(sent.map(\.kinds) == [["value", "versions"]])
         #expect(sent[0].appliesTo == 1 && sent[0].number == 2)
     }
 
@@ -67,7 +67,7 @@ import Wire
         let (_, effects) = bench.register(bench.one, 1)
         bench.remove(task)
         let sent = bench.seal(effects).assignments
-        #expect(sent.map(\.kinds) == [[]])
+        #expect(sent.map(\.kinds) == [["versions"]])
         #expect(bench.dispatcher.trace.deliveries.isEmpty)
     }
 
@@ -192,7 +192,8 @@ import Wire
         let held = bench.dispatcher.held[task] ?? []
         #expect(held.map(\.secretID) == [bench.secret])
         let status = bench.dispatcher.observed[task]
-        for text in [held.first?.error, status?.error, status?.containerID] {
+        #expect(held.first?.error.utf8.count == Limits.sentenceBytes / 2)
+        for text in [status?.error, status?.containerID] {
             #expect((1000...Limits.sentenceBytes).contains(text?.utf8.count ?? 0))
         }
     }

@@ -118,7 +118,7 @@ import Testing
         #expect(!bench.dispatcher.awaitsNode(bench.store))
         let sent = bench.seal(bench.step(.changed([bench.one]))).assignments
         #expect(sent.map(\.kind) == [.complete])
-        #expect(sent.map(\.kinds) == [["value", "task"]])
+        #expect(sent.map(\.kinds) == [["value", "task", "versions"]])
     }
 
     @Test func `a node whose down status can't be committed may come back, or else is still to be marked down`() {
@@ -287,9 +287,9 @@ import Testing
         let config = bench.addConfig()
         let first = bench.addTask(1, on: bench.one, uses: false, configs: [config])
         let (_, effects) = bench.register(bench.one, 1)
-        #expect(effects.assignments.map(\.kinds) == [["config", "task"]])
+        #expect(effects.assignments.map(\.kinds) == [["config", "task", "versions"]])
         let second = bench.addTask(2, on: bench.one, uses: false, configs: [config])
-        #expect(bench.step(.changed([bench.one])).assignments.map(\.kinds) == [["task"]])
+        #expect(bench.step(.changed([bench.one])).assignments.map(\.kinds) == [["task", "versions"]])
         bench.end(first)
         #expect(bench.step(.changed([bench.one])).assignments.map(\.kinds) == [["removedTask"]])
         bench.end(second)
@@ -303,7 +303,7 @@ import Testing
         let second = bench.addTask(2, on: bench.one)
         let effects = bench.step(.changed([bench.one]))
         #expect(effects.sealRequests.map(\.task) == [second])
-        #expect(bench.seal(effects).assignments.map(\.kinds) == [["value", "task"]])
+        #expect(bench.seal(effects).assignments.map(\.kinds) == [["value", "task", "versions"]])
         bench.end(first)
         #expect(bench.step(.changed([bench.one])).assignments.map(\.kinds) == [["removedTask"]])
         #expect(bench.step(.sourcesChanged([.secret(bench.secret)])).sealRequests.isEmpty)
@@ -338,6 +338,6 @@ import Testing
         let (_, effects) = bench.register(bench.one, 1)
         #expect(effects.sealRequests.count == 1)
         #expect(bench.step(.changed([bench.one])).sealRequests.isEmpty)
-        #expect(bench.seal(effects).assignments.map(\.kinds) == [["value", "task"]])
+        #expect(bench.seal(effects).assignments.map(\.kinds) == [["value", "task", "versions"]])
     }
 }

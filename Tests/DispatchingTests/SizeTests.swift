@@ -22,7 +22,7 @@ struct SizeTests {
             effects = bench.step(.drained(bench.one, session))
         }
         #expect(parts.allSatisfy { $0.number == 1 && $0.kind == .complete && $0.encodedSize <= Dispatcher.partBytes })
-        #expect(parts.flatMap(\.kinds) == Array(repeating: "value", count: 300) + Array(repeating: "task", count: 300))
+        #expect(parts.flatMap(\.kinds) == ["value", "task", "versions"].flatMap { Array(repeating: $0, count: 300) })
     }
 
     @Test mutating func `small specs with costly placeholders are sent one per turn, and delay no value`() {
@@ -42,7 +42,7 @@ struct SizeTests {
         bench.updateSecret()
         let update = bench.step(.sourcesChanged([.secret(bench.secret)]))
         #expect(update.sealRequests.map(\.task) == [bystander])
-        #expect(bench.seal(update).assignments.flatMap(\.kinds) == ["value"])
+        #expect(bench.seal(update).assignments.flatMap(\.kinds) == ["value", "versions"])
 
         let plain = bench.addTask(99, on: bench.one, uses: false)
         bench.change(plain) { $0.serviceID = ServiceID(high: 5, low: 1) }
@@ -65,7 +65,7 @@ struct SizeTests {
         _ = bench.seal(effects)
         bench.change(late) { $0.desired = .shutdown }
         let rest = bench.step(.drained(bench.one, session)).assignments
-        #expect(rest.flatMap(\.kinds) == ["task", "task"])
+        #expect(rest.flatMap(\.kinds) == ["task", "task", "versions", "versions"])
         var desired: [TaskState] = []
         for case .task(let task)? in rest.flatMap(\.changes).map(\.thing) { desired.append(task.desired) }
         #expect(desired == [.running, .shutdown])
@@ -81,7 +81,7 @@ struct SizeTests {
         #expect(effects.sealRequests.map(\.task) == [running[0]])
         #expect(effects.commits.map(\.id) == [new])
         let sent = bench.seal(effects).assignments
-        #expect(sent.flatMap(\.kinds) == ["value"])
+        #expect(sent.flatMap(\.kinds) == ["value", "versions"])
         #expect(bench.dispatcher.held[running[1]]?.first?.error.contains("more than 1000 bytes") == true)
     }
 }

@@ -26,14 +26,9 @@ import Wire
     shown.held = [held]
     let json = shown.dockerJSON
     #expect(json["Protection"] == "weak")
-    #expect(
-        json["Secrets"] == [
-            [
-                "SecretID": .string(reference.secretID.description), "SecretName": "db", "Version": 3,
-                "Stage": "swapped",
-                "Err": "",
-            ]
-        ])
+    let line = json["Secrets"]?.array?.first
+    #expect(json["Secrets"]?.array?.count == 1 && line?["SecretID"] == .string(reference.secretID.description))
+    #expect(["SecretName", "Version", "Stage", "Err"].map { line?[$0] } == ["db", 3, "swapped", ""])
     #expect(json["Status"]?["State"] == "running")
     #expect(json["Status"]?["ContainerStatus"]?["ContainerID"] == "abc")
 }

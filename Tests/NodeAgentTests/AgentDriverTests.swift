@@ -224,7 +224,7 @@ import Wire
         return (bench, task)
     }
 
-    @Test func `a health check runs inside the task, and its first output line is the failure reason`() throws {
+    @Test func `a health check runs inside the task, and its output is the failure reason`() throws {
         let (bench, task) = Self.checked(["CMD-SHELL", "probe || exit 1"])
         #expect(bench.wait { bench.fake.execution != nil })
         #expect(bench.wait { bench.state(task.id) == .starting })
@@ -239,7 +239,7 @@ import Wire
         #expect(bench.fake.log.contains("stop 10000"))
         let reports = bench.link.sent.filter { $0.type == .reportTasks }.compactMap { try? ReportTasks.decode($0.body) }
         let errors = reports.flatMap(\.tasks).compactMap { $0.status?.error }
-        #expect(errors.contains("task: unhealthy: exit code 1: no database"), "\(errors)")
+        #expect(errors.contains("task: unhealthy: exit code 1: no database more"), "\(errors)")
     }
 
     @Test func `a task's record says that the task runs and is healthy`() {

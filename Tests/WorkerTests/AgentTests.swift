@@ -566,7 +566,8 @@ extension [Agent.Effect] {
         _ = bench.step(bench.assignment(3, .incremental, [bench.value(task, version: 3)]))
         _ = bench.step(.opened(task.id, bench.secret, version: 3, Bench.secretBox()))
         _ = bench.step(.opened(task.id, bench.secret, version: 2, Bench.secretBox()))
-        #expect(bench.agent.task(task.id)?.values.map(\.version) == [3])
+        // The first is still in the task's file.
+        #expect(bench.agent.task(task.id)?.values.map(\.version) == [1, 3])
     }
 
     @Test func `no task starts without a lease, and a waiting task starts once the lease is renewed`() {

@@ -34,7 +34,7 @@ private func complaint(_ body: () throws(Failure) -> Void) -> String {
         ("source=a,b", "2: invalid field 'b' must be a key=value pair"), ("target=a", "2: source is required"),
         ("", "2: source is required"),
         ("source=a,mode=abc", "2: invalid mode \"abc\": give an octal number, such as 0440"),
-        ("source=a@x", "2: invalid version in secret request: x"),
+        ("source=a@x", "2: invalid version 'x' of a"),
     ]
     for (text, message) in expected {
         #expect(complaint { () throws(Failure) in _ = try FileReference(text, kind: "secret") } == message)

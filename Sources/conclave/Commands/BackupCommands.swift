@@ -209,10 +209,10 @@ enum BackupCommands {
         flags: [keyFile, passphraseFile, .text("as", nil, "string", "Name of a new secret that gets the value")],
         arguments: [Argument("FILE|-", offering: [.files]), Argument("SECRET[@VERSION]", offering: [.secrets])]
     ) { session throws(Failure) in
-        let (name, version) = try parseSecretVersion(session.parsed.arguments[1])
+        let reference = try VersionReference(session.parsed.arguments[1])
         let backup = try readBackup(session.parsed.arguments[0], session)
-        let value = SecretBox(try backup.value(of: name, version: version))
-        let found = try backup.store.findSecret(name)
+        let value = SecretBox(try backup.value(of: reference.name, version: reference.number))
+        let found = try backup.store.findSecret(reference.name)
         if let new = session.parsed.text("as") {
             var put = PutSecret()
             var spec = found.spec ?? SecretSpec()
@@ -223,7 +223,7 @@ enum BackupCommands {
             return 0
         }
         var replace = ReplaceSecret()
-        replace.reference = found.spec?.name ?? name
+        replace.reference = found.spec?.name ?? reference.name
         replace.value = value
         do throws(Failure) {
             let reply = try session.askDaemon(.replaceSecret(replace))
@@ -233,17 +233,6 @@ enum BackupCommands {
             throw Failure(.notFound, error.message, try: "--as \(replace.reference) creates the secret again")
         }
         return 0
-    }
-
-    /// Parses `NAME@3`, or `NAME` for the newest version.
-    static func parseSecretVersion(_ reference: String) throws(Failure) -> (name: String, version: UInt64) {
-        guard let at = reference.lastIndex(of: "@") else { return (reference, 0) }
-        guard let version = UInt64(reference[reference.index(after: at)...]), version > 0 else {
-            throw Failure(
-                .invalid, "\"\(reference.printable)\" has an invalid version number",
-                try: "NAME@3, or NAME for the newest version")
-        }
-        return (String(reference[..<at]), version)
     }
 }
 
