@@ -1,3 +1,5 @@
+import Text
+
 extension Command {
     /// Parses a command line. `self` is the program.
     ///

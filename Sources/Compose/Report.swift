@@ -26,7 +26,9 @@ final class Report {
     /// Warns about variables that are used but not set.
     func warn(of missing: [String: Mark]) {
         for (name, mark) in missing.sorted(by: { $0.key < $1.key }) {
-            warning(mark, "the variable \(name) is not set; using an empty string")
+            let isTasks = ["CONCLAVE_SECRETS", "CONCLAVE_CONFIGS"].contains(name)
+            let advice = isTasks ? "; write $$\(name) for the task's variable" : ""
+            warning(mark, "the variable \(name) is not set; using an empty string\(advice)")
         }
     }
 

@@ -242,7 +242,13 @@ struct Section {
     /// Reports each key that was not read. Keys that begin with `x-` are the user's own.
     func reportUnknownKeys() {
         for pair in mapping.pairs where !taken.contains(pair.key) {
-            if pair.key.hasPrefix("x-"), !pair.key.hasPrefix("x-conclave-") { continue }
+            if pair.key.hasPrefix("x-"), !pair.key.hasPrefix("x-conclave-") {
+                // A verification that is silently ignored would let a bad value through.
+                if pair.key.count > 5, let meant = NearestName.find(pair.key, in: ["x-verify", "x-on-change"]) {
+                    report.warning(pair.mark, "\(name(pair.key.printable)) is ignored; write \(meant) beside a source:")
+                }
+                continue
+            }
             report.error(pair.mark, "\(path.isEmpty ? "the file" : path) has an unknown key '\(pair.key.printable)'")
         }
     }

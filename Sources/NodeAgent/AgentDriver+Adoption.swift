@@ -37,12 +37,14 @@ extension AgentDriver {
             if let status = task.status { since[task.id] = (status.state, status.since, status.started) }
             let launch = adoptedLaunch(of: task, as: UserTable.User(uid: note.uid, gid: note.gid))
             launches[task.id] = launch
+            let isStale = (try? environment.files.status(unwrittenMark(of: task.id))) != nil
+            if isStale { unwritten.insert(task.id) }
             adopting[task.id] = { event in
                 adopted[place] = AdoptedTask(
                     task: task, found: note.isOver ? .over : event.map(AdoptedTask.Found.program) ?? .unknown,
                     shown: note.shown,
                     isHealthy: note.isHealthy)
-                adopted[place]?.unnotified = note.unnotified.map(\.source)
+                adopted[place]?.unnotified = isStale ? task.spec.files.map(\.source) : note.unnotified.map(\.source)
                 left -= 1
                 if left == 0 { done(adopted.compactMap(\.self)) }
             }

@@ -228,7 +228,7 @@ extension AgentDriver {
     private func forgetTask(_ id: TaskID) {
         launches[id] = nil
         noted[id] = nil
-        unwritten.remove(id)
+        clearUnwritten(id)
         lateNotes.remove(id)
         since[id] = nil
         records.removeRecord(id) { [self] error in
@@ -294,7 +294,7 @@ extension AgentDriver {
         note.task?.spec = held.task.spec
         noted[id] = note
         records.saveRecord(id, note) { [self] error in
-            if let error { retryRecord(of: id, after: error) } else { unwritten.remove(id) }
+            if let error { retryRecord(of: id, after: error) } else { clearUnwritten(id) }
             done()
         }
     }
@@ -303,10 +303,19 @@ extension AgentDriver {
     private func retryRecord(of id: TaskID, after error: SystemError) {
         if unwritten.insert(id).inserted {
             notice("the record of task \(id) was not written to the state directory: \(error)")
+            try? environment.files.makeDirectory(unwrittenMark(of: id), mode: 0o700)
         }
         environment.time.after(.seconds(5)) { [weak self] in
             if self?.unwritten.contains(id) == true { self?.writeLater(noteOf: id) }
         }
+    }
+
+    /// Tells the next agent that a task's record may lack a notice that is owed. The run directory is in memory, so it
+    /// has room when the disk is full, and it lasts as long as the task can.
+    func unwrittenMark(of id: TaskID) -> String { "\(plan.options.runDirectory)/unwritten-\(id)" }
+
+    private func clearUnwritten(_ id: TaskID) {
+        if unwritten.remove(id) != nil { try? environment.files.removeTree(unwrittenMark(of: id)) }
     }
 
     // MARK: - Leaving

@@ -40,7 +40,8 @@ extension AgentDriver {
                     switch end {
                     case .exited(0): nil
                     case .exited(let code): "exit code \(code)"
-                    case .failed(let reason), .unreachable(let reason): reason.abridged
+                    case .failed(let reason): "\(words.first ?? ""): \(reason)".abridged
+                    case .unreachable(let reason): reason.abridged
                     case .timedOut: "it took over \(limit.milliseconds) ms"
                     }
                 report(CommandResult(failure: failure, output: output))

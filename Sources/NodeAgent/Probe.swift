@@ -10,11 +10,15 @@ extension AgentDriver {
     func runProbe(
         _ launch: ExecLaunch, in id: TaskID, within limit: Duration, done: @escaping (Probe.End, String) -> Void
     ) {
-        let values = agent.task(id)?.values.map(\.value) ?? []
+        let values = quotableValues(of: id)
         let probe = Probe(time: environment.time, limit: limit) { [weak self] end, tail in
-            done(end, tail.takeText(hiding: values + (self?.agent.task(id)?.values.map(\.value) ?? [])))
+            done(end, tail.takeText(hiding: values + (self?.quotableValues(of: id) ?? [])))
         }
         probe.attachExecution(runner(of: id).exec(id, launch) { event in probe.handleProbeEvent(event) })
+    }
+
+    private func quotableValues(of id: TaskID) -> [SecretBox] {
+        agent.task(id).map { $0.values.map(\.value) + $0.formerValues } ?? []
     }
 }
 

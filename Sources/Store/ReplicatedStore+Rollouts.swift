@@ -208,6 +208,7 @@ extension ReplicatedStore {
 extension ReplicatedStore {
     mutating func applyRolloutProgress(_ progress: RolloutProgress, _ at: Circumstances) {
         guard var rollout = rollouts[progress.id], rollout.meta?.revision == progress.revision else { return }
+        rollout.troubles = Array((rollout.troubles + progress.troubles).prefix(StoreLimits.troubles))
         let isWalking = rollout.state == .running || rollout.state == .monitoring
         switch progress.state {
         case .running where isWalking, .monitoring where isWalking, .paused where isWalking:
@@ -223,7 +224,6 @@ extension ReplicatedStore {
         case .rolledBack where rollout.state == .rollingBack: rollout.state = .rolledBack
         default: return
         }
-        rollout.troubles = Array((rollout.troubles + progress.troubles).prefix(StoreLimits.troubles))
         rollout.unreachable = Array(progress.unreachable.prefix(StoreLimits.troubles))
         putRollout(rollout, at)
     }
@@ -285,7 +285,8 @@ extension ReplicatedStore {
         }
         standing.rolloutID = rollout?.id ?? .none
         object.standing = standing
-        pruneVersions(&object)
+        // Tasks that refused the version still show the old one.
+        pruneVersions(&object, sparing: rollout?.troubles.isEmpty == false ? standing.previous : 0)
         shelve(object)
     }
 

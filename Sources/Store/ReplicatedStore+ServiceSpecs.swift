@@ -74,7 +74,8 @@ extension ReplicatedStore {
             guard hasVersion(reference) else {
                 throw Failure(
                     .notFound, "\(kind) \(name) has no version \(reference.pin)",
-                    why: versioned(reference.source)?[version: reference.pin] == nil ? "" : "its credential is retired",
+                    why: versioned(reference.source)?[version: reference.pin] == nil
+                        ? "" : "its credential is not prepared",
                     try: "conclave \(kind) history \(name)")
             }
             // A task is given each secret and config once.
@@ -111,8 +112,12 @@ extension ReplicatedStore {
 
     private func hasVersion(_ reference: SourceReference) -> Bool {
         guard reference.pin != 0 else { return true }
-        guard let version = versioned(reference.source)?[version: reference.pin] else { return false }
-        return version.credential != .retiring && version.credential != .retired
+        guard let object = versioned(reference.source), let version = object[version: reference.pin] else {
+            return false
+        }
+        // A pin may be older than the secret's hooks.
+        return object.hook.isEmpty || version.credential == .prepared
+            || version.credential == .unspecified && pinnedVersions(of: reference.source).contains(reference.pin)
     }
 
     private static func checkNoneMissing(missing names: [String], _ kind: String) throws(Failure) {

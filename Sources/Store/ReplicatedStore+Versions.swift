@@ -20,7 +20,7 @@ extension ReplicatedStore {
         guard reference.pin == 0 else { return SourceVersion(reference.source, reference.pin) }
         guard var due = dueVersion(of: reference.source, for: task) else { return nil }
         if let frozen = task.frozen[reference.source]?.version, frozen != due.version {
-            (due.version, due.previous) = (frozen, 0)
+            (due.version, due.previous, due.trial) = (frozen, 0, false)
         }
         return due
     }
@@ -49,7 +49,9 @@ extension ReplicatedStore {
             (due.attempt, due.returning) = (rollout.attempt, rollout.state != .completed)
         } else if rollout.batch(of: RolloutPosition(task)) != nil, let step = rollout.steps[source] {
             (due.version, due.attempt) = (step.to, rollout.attempt)
-            if step.to != step.from { due.previous = rollout.spec?.overlapMilliseconds ?? 0 > 0 ? step.from : 0 }
+            guard step.to != step.from else { return due }
+            due.previous = rollout.spec?.overlapMilliseconds ?? 0 > 0 ? step.from : 0
+            due.trial = task.spec.files.contains { $0.source == source && $0.reaction?.verify.isEmpty == false }
         }
         return due
     }

@@ -1,6 +1,6 @@
 /// Finds when an X.509 certificate ends (RFC 5280 §4.1), and reads nothing else of it.
 package enum CertificateEnd {
-    private static let opening = Array("-----BEGIN CERTIFICATE-----".utf8)
+    private static let opening = Array("BEGIN CERTIFICATE-----".utf8)
     /// The validity follows the issuer's name, well within this many bytes.
     private static let mostBytes = 8192
 
@@ -9,12 +9,10 @@ package enum CertificateEnd {
     /// `content` may hold a private key too, so only a certificate's own text is copied.
     package static func find(in content: some RandomAccessCollection<UInt8>) -> Int64? {
         if let end = read(der: content) { return end }
-        guard
-            let start = content.indices.first(where: {
-                content[$0] == opening[0] && content[$0...].starts(with: opening)
-            })
+        let first = opening[0]
+        guard let start = content.indices.first(where: { content[$0] == first && content[$0...].starts(with: opening) })
         else { return nil }
-        let text = content[start...].dropFirst(opening.count).prefix(mostBytes).prefix { $0 != opening[0] }
+        let text = content[start...].dropFirst(opening.count).prefix(mostBytes).prefix { $0 != UInt8(ascii: "-") }
         let digits = text.filter { $0 > 0x20 }
         return Base64.bytes(String(decoding: digits.prefix(digits.count / 4 * 4), as: UTF8.self)).flatMap {
             read(der: $0)

@@ -40,9 +40,7 @@ extension Agent {
             finishSwap(change, of: &held, at: now, &effects)
         } else {
             let checked = change.new.filter { !$0.returning && !change.isBeforeStart }
-            let jobs = FileChange.jobs(for: checked.flatMap { held.files.references(to: $0.source) }) { reaction in
-                reaction.verify.isEmpty ? nil : .run(reaction.verify, limit: reaction.effectiveTimeout)
-            }
+            let jobs = FileChange.verifications(for: checked.flatMap { held.files.references(to: $0.source) })
             // A generation that is replaced on its way may have been shown in part.
             held.needsWrite = held.needsWrite || held.change != nil
             verifyOrPublish(change, jobs, files, of: &held, &effects)
@@ -91,10 +89,9 @@ extension Agent {
                 (configs[key] ?? held.shownConfigs[key]).map { (key, $0) }
             })
         if !held.isStale { held.dropUnneededValues() }
-        let jobs = FileChange.jobs(for: held.files.unnotified.flatMap(held.files.references(to:))) { reaction in
-            if !reaction.command.isEmpty { return .run(reaction.command, limit: reaction.effectiveTimeout) }
-            return reaction.signal.isEmpty ? nil : SignalName.number(reaction.signal).map(TaskAction.signal)
-        }
+        let jobs =
+            FileChange.verifications(for: held.files.unverified.flatMap(held.files.references(to:)))
+            + FileChange.notices(for: held.files.unnotified.flatMap(held.files.references(to:)))
         notifyOrConfirm(change, jobs, of: &held, at: now, &effects)
     }
 
@@ -122,8 +119,12 @@ extension Agent {
         case .publishing: return
         case .notifying(let jobs):
             for source in jobs[0].sources {
-                held.files.markNotified(
-                    source, result, isLast: !jobs.dropFirst().contains { $0.sources.contains(source) }, at: time)
+                let isLast = !jobs.dropFirst().contains { $0.sources.contains(source) }
+                if jobs[0].verifies {
+                    held.files.markVerifiedAfterStart(source, result, isLast: isLast, at: time)
+                } else {
+                    held.files.markNotified(source, result, isLast: isLast, at: time)
+                }
             }
             notifyOrConfirm(change, Array(jobs.dropFirst()), of: &held, at: now, &effects)
         case .verifying(let jobs, let files):
@@ -139,7 +140,8 @@ extension Agent {
             } else {
                 // The files of one rollout change together; those of another need not suffer.
                 let attempts = Set(change.new.filter { jobs[0].sources.contains($0.source) }.map(\.attempt))
-                if isWanted { held.files.refuse(change.new.filter { attempts.contains($0.attempt) }, result) }
+                let refused = change.new.filter { attempts.contains($0.attempt) }
+                if isWanted { held.files.refuse(refused, result, for: jobs[0].sources[0]) }
                 (held.change, held.isStale) = (nil, true)
                 effects.append(.discard(id))
             }

@@ -186,7 +186,7 @@ extension Agent {
     private mutating func cleanUpTask(_ id: TaskID, _ effects: inout [Effect]) {
         tasks[id]?.phase = .cleaning
         watched.removeAll { $0 == id }
-        tasks[id]?.values = []
+        tasks[id]?.dropAllValues()
         tasks[id]?.change = nil
         tasks[id]?.shownConfigs = [:]
         tasks[id]?.files.forgetLines()

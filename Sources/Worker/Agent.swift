@@ -84,7 +84,7 @@ package struct Agent {
         case verify(TaskID, generation: UInt64, [PublishedFile], TaskAction)
         /// Removes the generation that `verify` wrote.
         case discard(TaskID)
-        /// Tells a task that its files have changed.
+        /// Tells a task that its files have changed, or verifies those that it started with.
         case notify(TaskID, generation: UInt64, TaskAction)
         /// Runs a health check of a running task.
         case check(TaskID, number: UInt64, HealthCheck)

@@ -9,6 +9,7 @@ struct FileChange: Sendable {
         /// The first command is running.
         case verifying([Job], [PublishedFile])
         case publishing
+        /// Includes the verification of versions that the program started with.
         case notifying([Job])
     }
 
@@ -16,6 +17,8 @@ struct FileChange: Sendable {
     struct Job: Sendable {
         var action: TaskAction
         var sources: [Source]
+        /// Whether it is a verification rather than a notice.
+        var verifies = false
     }
 
     /// The versions of all files after the change.
@@ -23,13 +26,25 @@ struct FileChange: Sendable {
     /// Those that differ from what the files showed.
     var new: [SourceVersion]
     var step = Step.publishing
-    /// Whether the program has yet to start, and so needs neither verification nor notice.
+    /// Whether the program has yet to start, so that nothing can be verified now and no notice is needed.
     var isBeforeStart = false
 
     var isPublishing: Bool { if case .publishing = step { true } else { false } }
 
+    static func verifications(for references: [SourceReference]) -> [Job] {
+        jobs(for: references) { $0.verify.isEmpty ? nil : .run($0.verify, limit: $0.effectiveTimeout) }
+            .map { Job(action: $0.action, sources: $0.sources, verifies: true) }
+    }
+
+    static func notices(for references: [SourceReference]) -> [Job] {
+        jobs(for: references) { reaction in
+            if !reaction.command.isEmpty { return .run(reaction.command, limit: reaction.effectiveTimeout) }
+            return reaction.signal.isEmpty ? nil : SignalName.number(reaction.signal).map(TaskAction.signal)
+        }
+    }
+
     /// The distinct actions that `action` finds in the reactions of `references`, in their order.
-    static func jobs(for references: [SourceReference], _ action: (Reaction) -> TaskAction?) -> [Job] {
+    private static func jobs(for references: [SourceReference], _ action: (Reaction) -> TaskAction?) -> [Job] {
         var jobs: [Job] = []
         for reference in references {
             guard let action = reference.reaction.flatMap(action) else { continue }

@@ -23,6 +23,8 @@ package struct HeldTask: Sendable {
     package var status = TaskStatus()
     /// The values of the versions that the files show or should show; held only while the task needs them.
     package var values: [HeldValue] = []
+    /// The last values that were replaced, if commands run in the task: a program may quote the one that it still uses.
+    package private(set) var formerValues: [SecretBox] = []
     package internal(set) var files: TaskLedger
     /// The number of the last change of the files.
     var generation: UInt64 = 0
@@ -83,11 +85,27 @@ package struct HeldTask: Sendable {
     /// Forgets the values that the files neither show nor should show. The registry's credentials are used only once.
     mutating func dropUnneededValues() {
         let (files, isPrepared) = (files, phase != .accepted)
-        values.removeAll { value in
+        func isUnneeded(_ value: HeldValue) -> Bool {
             let source = Source.secret(value.secretID)
             let needs = [files.showing[source], files.wanted[source]].flatMap { [$0?.version, $0?.previous] }
             return !needs.contains(value.version) || isPrepared && files.references(to: source).isEmpty
         }
+        let dropped = values.filter { isUnneeded($0) && !files.references(to: .secret($0.secretID)).isEmpty }
+        values.removeAll(where: isUnneeded)
+        guard !dropped.isEmpty, runsCommands else { return }
+        formerValues = (formerValues + dropped.map(\.value)).suffix(Self.formerPerFile * files.sources.count)
+        while formerValues.count > dropped.count, formerValues.reduce(0, { $0 + $1.count }) > Self.formerBytes {
+            formerValues.removeFirst()
+        }
+    }
+
+    mutating func dropAllValues() { (values, formerValues) = ([], []) }
+
+    private static let formerPerFile = 4
+    private static let formerBytes = 64 * 1024
+
+    private var runsCommands: Bool {
+        health != nil || files.references.compactMap(\.reaction).contains { !$0.verify.isEmpty || !$0.command.isEmpty }
     }
 }
 

@@ -31,6 +31,14 @@ package struct TaskLedger: Sendable {
         sources = references.map(\.source).filter { seen.insert($0).inserted }
     }
 
+    /// The files whose versions on trial the program started with, and that no verification has judged.
+    var unverified: [Source] {
+        sources.filter { source in
+            guard let want = wanted[source], want.trial, let line = shownLines[source] else { return false }
+            return line.version == want.version && line.atStart && line.verified == .zero && line.stage != .failed
+        }
+    }
+
     func references(to source: Source) -> [SourceReference] { bySource[source] ?? [] }
 
     /// The lines of the versions that the files show, for the task's record; a command's output stays off the disk.
@@ -113,9 +121,13 @@ package struct TaskLedger: Sendable {
     }
 
     /// Keeps the task on what it shows, for `versions`, until other versions or a higher attempt are wanted.
-    mutating func refuse(_ versions: [SourceVersion], _ result: CommandResult) {
+    ///
+    /// - Parameter culprit: the file whose verification failed.
+    mutating func refuse(_ versions: [SourceVersion], _ result: CommandResult, for culprit: Source) {
+        let subject = versions.count > 1 ? " of \(references(to: culprit).first?.name ?? "")" : ""
         editOffered(versions) {
-            ($0.stage, $0.error, $0.output) = (.failed, "verify failed: \(result.failure ?? "")", result.output)
+            ($0.stage, $0.output) = (.failed, result.output)
+            $0.error = "verify\(subject) failed: \(result.failure ?? "")"
         }
         refused.formUnion(versions.map(\.source))
     }
@@ -127,7 +139,7 @@ package struct TaskLedger: Sendable {
         owed.formUnion(sources.filter { references(to: $0).contains { $0.reaction?.notifies == true } })
     }
 
-    /// Notes that the files show `versions`. A notice that failed is owed again for a higher attempt.
+    /// Notes that the files show `versions`. A higher attempt repeats what has failed since.
     mutating func markShown(_ versions: [SourceVersion], atStart: Bool, at time: Timestamp) {
         for version in versions {
             let (source, old) = (version.source, shownLines[version.source])
@@ -141,11 +153,12 @@ package struct TaskLedger: Sendable {
                 }
                 (line.stage, line.error, line.swapped, line.atStart) = (.swapped, "", time, atStart)
             } else if line.stage == .failed, line.attempt < version.attempt {
-                oweNotice(of: [source])
+                if line.atStart { (line.stage, line.error) = (.swapped, "") } else { oweNotice(of: [source]) }
             }
             if owed.contains(source) {
                 (line.stage, line.error, line.confirmed, line.atStart) = (.swapped, "", false, false)
             }
+            if version.trial, line.atStart, line.verified == .zero { line.confirmed = false }
             line.attempt = max(line.attempt, version.attempt)
             shownLines[source] = line
             if line != old { changed.insert(source) }
@@ -166,11 +179,26 @@ package struct TaskLedger: Sendable {
         changed.insert(source)
     }
 
+    /// - Parameter isLast: whether no other verification of the same file follows.
+    mutating func markVerifiedAfterStart(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
+        guard var line = shownLines[source], line.stage != .failed else { return }
+        line.output = result.output
+        if let failure = result.failure {
+            (line.stage, line.error) = (.failed, "verify failed after the start: \(failure)")
+        } else if isLast {
+            // Zero would mean that it is still to be done.
+            line.verified = max(time, Timestamp(rawValue: 1))
+        }
+        shownLines[source] = line
+        changed.insert(source)
+    }
+
     /// Whether a line waits for `confirmShown`.
     var hasUnconfirmed: Bool { shownLines.values.contains { !$0.confirmed && $0.stage != .failed } }
 
     mutating func confirmShown() {
-        for (source, line) in shownLines where !line.confirmed && line.stage != .failed && !owed.contains(source) {
+        let open = owed.union(unverified)
+        for (source, line) in shownLines where !line.confirmed && line.stage != .failed && !open.contains(source) {
             shownLines[source]?.confirmed = true
             changed.insert(source)
         }

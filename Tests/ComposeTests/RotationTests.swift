@@ -21,6 +21,15 @@ private func reference(_ keys: String) throws -> SecretReference? {
     #expect(throws: StackProblems.self) { try reference("source: db, x-on-change: reload") }
 }
 
+@Test func `a mistyped or misplaced reaction gets a warning`() throws {
+    var reader = StackReader(StackContext(stack: "s", variables: [:], folder: "/") { _ in .success([]) })
+    let text = """
+        secrets: {db: {external: true}}
+        services: {web: {image: a, x-on-change: restart, x-mine: 1, secrets: [{source: db, x-verfy: "true"}]}}
+        """
+    #expect(try reader.readStack([file(text)]).warnings.count { $0.message.contains("is ignored") } == 2)
+}
+
 @Test func `a set names files from its own folder, and recipes`() throws {
     let set = try SetFile(
         file("secrets: {key: k.pem, pw: {generate: password}}\nconfigs: {cert: {file: /c.pem}}"), folder: "d")

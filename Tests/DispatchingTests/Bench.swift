@@ -1,6 +1,7 @@
 import Bytes
 import Model
 import Testing
+import Wire
 
 @testable import Dispatching
 @testable import Store

@@ -70,6 +70,30 @@ struct RotationTests {
         #expect(try cluster.must("m1", "exec", "web.3", "cat", "/run/secrets/db") == "first-value")
     }
 
+    @Test func `a task that starts in the middle of a rollout verifies its version too`() throws {
+        let cluster = try TestCluster("trial")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"], workers: [])
+        try cluster.must("m1", "secret", "create", "db", "-", input: "first-value")
+        try cluster.serve("web", 1, "--secret", "source=db,on-change=signal:HUP,\(verified)")
+        #expect(try cluster.ask("secret update --wait --failure-action pause db", input: "bad-value").code == 10)
+        try cluster.must("m1", "service", "update", "--force", "web")
+        let resumed = try cluster.ask("secret rollout resume --wait db")
+        #expect(resumed.code == 10 && resumed.errors.contains("verify failed after the start"), "\(resumed.all)")
+        #expect(try cluster.ask("secret rollout abort --wait db").code == 0)
+        #expect(try cluster.must("m1", "exec", "web.1", "cat", "/run/secrets/db") == "first-value")
+    }
+
+    @Test func `an on-change that quotes the old value does not show it`() throws {
+        let cluster = try TestCluster("quoting")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"], workers: [])
+        try cluster.must("m1", "secret", "create", "db", "-", input: "first-value")
+        try cluster.serve("web", 1, "--secret", #"source=db,on-change=exec:sh -c "echo first-value; false""#)
+        let failed = try cluster.ask("secret update --wait db", input: "another-one")
+        #expect(failed.code == 11 && failed.all.contains("***") && !failed.all.contains("first-"), "\(failed.all)")
+    }
+
     @Test func `a leader that is killed in the middle changes nothing`() throws {
         let cluster = try TestCluster("rotation")
         defer { cluster.tearDown() }

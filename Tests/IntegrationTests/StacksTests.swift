@@ -282,7 +282,7 @@ struct StacksTests {
         try stack.write("page.txt", "the second page")
         let changed = try stack.deploy("-c", more, "--wait")
         #expect(
-            changed.errors.hasPrefix("Updating secret shop_key (version 2)\nUpdating config shop_page\n"),
+            changed.errors.hasPrefix("Updating secret shop_key (version 2)\nUpdating config shop_page (version 2)\n"),
             "\(changed.all)")
         for task in web + ["shop_agent.1"] {
             let isNew = try eventually { try stack.read(task, "/run/secrets/key") == "the second key" }

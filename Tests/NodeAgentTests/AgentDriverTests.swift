@@ -59,6 +59,32 @@ import Wire
         #expect(notices.count == 1 && notices[0].hasPrefix("the record of task \(task.id) was not written"))
     }
 
+    @Test func `the next agent notifies a task whose record the disk refused`() throws {
+        let bench = AgentBench()
+        try #require(bench.register())
+        var task = AgentBench.task(1)
+        task.spec?.program?.secrets[0].reaction = Reaction { $0.signal = "HUP" }
+        bench.assign(1, task, value: (1, "first"))
+        try #require(bench.wait { bench.state(task.id) == .running && bench.record(of: task.id)?.shown.count == 1 })
+        try #require(bench.wait { bench.driver.records.isIdle })
+        let (files, path) = (bench.environment.files, bench.folder["tasks/\(task.id)/task"])
+        try files.makeDirectory(bench.folder["run"], mode: 0o700)
+        try files.rename(path, to: path + ".old")
+        try files.makeDirectory(path, mode: 0o700)
+        bench.assign(2, value: (2, "second"), for: task.id)
+        try #require(bench.wait { bench.fake.log.contains("signal 1") && bench.driver.records.isIdle })
+        try files.removeTree(path)
+        try files.rename(path + ".old", to: path)
+
+        bench.fake.log = []
+        bench.fake.adopted[task.id] = .started(pid: 77)
+        bench.replaceAgent()
+        try #require(bench.register())
+        bench.assign(1, task, value: (1, "first"))
+        #expect(bench.wait { bench.fake.log.contains("signal 1") })
+        #expect(bench.wait { (try? files.list(bench.folder["run"])) == [] })
+    }
+
     @Test func `a report carries the wall-clock time of the state and the process ID`() throws {
         let bench = AgentBench()
         #expect(bench.register())

@@ -183,10 +183,17 @@ extension Hand {
         #expect(loaded.exposures(of: hand.db.id).count == 1 && loaded.weight == hand.store.weight)
     }
 
+    @Test func `a version without a credential can't be pinned`() throws {
+        var hand = try Hand(hook: "pg", isUsed: false)
+        hand.put(2) { $0.rollout = RolloutSpec { $0.stage = true } }
+        #expect(hand.service(hand.spec("new", [hand.reference("db", version: 2)])).failure?.code == .notFound)
+        #expect(hand.service(hand.spec("old", [hand.reference("db", version: 1)])).failure == nil)
+    }
+
     @Test func `a removed manager counts as exposed to every secret`() throws {
         var hand = try Hand(isUsed: false)
         let manager = Node { ($0.id, $0.roleSince) = (NodeID(high: 7, low: 7), hand.store.index) }
-        hand.store.put(manager, Circumstances(index: hand.store.index, time: .zero, sealed: []))
+        hand.store.put(manager, Circumstances(index: hand.store.index, time: .zero, sealed: []), spec: true)
         #expect(hand.run(.removeNode(RemoveNode { ($0.id, $0.force) = (manager.id, true) })).failure == nil)
         #expect(hand.store.exposedSecrets(to: try hand.store.findExposedNodes(manager.id.description))(hand.db.id))
     }

@@ -16,7 +16,8 @@ private struct RunningTask {
     static let (a, b) = (Source.secret(SecretID(high: 2, low: 1)), Source.secret(SecretID(high: 2, low: 2)))
     static let guarded = Reaction { ($0.verify, $0.signal) = (["check"], "HUP") }
 
-    init(_ reactions: [Reaction?], health: HealthCheck? = nil, adopting old: RunningTask? = nil) {
+    init(_ reactions: [Reaction?], health: HealthCheck? = nil, onTrial: Bool = false, adopting old: RunningTask? = nil)
+    {
         let references = zip(["a", "b"], reactions).enumerated().map { place, pair in
             SecretReference {
                 ($0.secretID, $0.secretName, $0.reaction) = (SecretID(high: 2, low: UInt64(place + 1)), pair.0, pair.1)
@@ -29,7 +30,7 @@ private struct RunningTask {
         step(.connected)
         step(.registered(Registered { ($0.session, $0.leaseMilliseconds) = (session, 60_000) }))
         guard old == nil else { return }
-        want(1, 1)
+        want(1, 1) { $0[0].trial = onTrial }
         step(.runner(task.id, .prepared(PreparedTask())))
         step(.runner(task.id, .program(.started(pid: 7))))
     }
@@ -111,6 +112,26 @@ private struct RunningTask {
         #expect(task.end() == [])
         #expect(task.ledger == ["2 notified 2 confirmed", "2 notified 2 confirmed"])
         #expect(task.held.values.map(\.version) == [2, 2])
+    }
+
+    @Test func `a version on trial that a program starts with is confirmed only after its verification`() {
+        var task = RunningTask([RunningTask.guarded], onTrial: true)
+        #expect(task.ledger == ["1 swapped 1"])
+        #expect(task.end("exit code 1") == [] && task.ledger == ["1 failed 1"])
+        #expect(task.want(1, 1) { ($0[0].trial, $0[0].attempt) = (true, Index(9)) } == ["notify"])
+        #expect(task.end() == [] && task.ledger == ["1 swapped 1 confirmed"])
+    }
+
+    @Test func `a replaced value is kept for hiding only if commands run in the task, and not for ever`() {
+        for (reaction, count) in [(RunningTask.guarded, 4), (Reaction { $0.signal = "HUP" }, 0)] {
+            var task = RunningTask([reaction])
+            for version in UInt64(2)...9 {
+                if task.want(version, 1).first?.hasPrefix("verify") == true { task.end() }
+                task.published()
+                task.end()
+            }
+            #expect(task.held.formerValues.count == count && task.held.values.map(\.version) == [9])
+        }
     }
 
     @Test func `a refused set is never published, and going back costs nothing`() {

@@ -123,6 +123,8 @@ public struct SourceVersion: Message {
     public var attempt = Index.zero
     /// A rollback asks for the version, which is not verified.
     public var returning = false
+    /// The version's rollout is under way, so a task that starts with the version verifies it once its program runs.
+    public var trial = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -136,6 +138,7 @@ public struct SourceVersion: Message {
         try coder.uint64(4, "previous", &previous)
         try coder.uint64(5, "attempt", &attempt)
         try coder.bool(6, "returning", &returning)
+        try coder.bool(7, "trial", &trial)
         try coder.unknown(&unknown)
     }
 }

@@ -78,9 +78,7 @@ final class RotationChecks: ProgramBehaviour {
         guard let task = store.task(id) else { return }
         for (name, content) in files where !name.hasSuffix(".previous") && seen[id]?.shown.contains(content) != true {
             holders[content, default: []].insert(task.name)
-            let isGuarded = task.spec.files.contains { $0.name == name && $0.reaction?.verify.isEmpty == false }
-            let wasCompleted = allowances.contains { $0.value[.none] != nil && key(of: content, name) == $0.key }
-            if isGuarded, host.programs[id] != nil, !wasCompleted, Self.words(content).last == "bad" {
+            if host.programs[id] != nil, mustRefuse(content, of: name, task) {
                 cluster.recordViolation("O4: \(task.name) is shown a value of \(name) that its verification refuses")
             }
             if name == "db", isCountedOn(task), !database.contains(content) {
@@ -88,6 +86,13 @@ final class RotationChecks: ProgramBehaviour {
             }
         }
         seen[id, default: Seen()].shown.formUnion(files.values)
+    }
+
+    /// Whether a task's verification refuses a content that no rollout has completed.
+    private func mustRefuse(_ content: [UInt8], of name: String, _ task: StoredTask) -> Bool {
+        Self.words(content).last == "bad"
+            && task.spec.files.contains { $0.name == name && $0.pin == 0 && $0.reaction?.verify.isEmpty == false }
+            && key(of: content, name).flatMap { allowances[$0]?[.none] } == nil
     }
 
     private func key(of content: [UInt8], _ name: String) -> String? {
@@ -99,9 +104,9 @@ final class RotationChecks: ProgramBehaviour {
             if words.first == "reload" { readFiles(task, on: host) }
             return 0
         }
-        guard let staged, words.last?.hasSuffix("..staged") == true else { return 2 }
-        guard Self.words(staged[words[1]]).last != "bad" else { return 1 }
-        seen[task, default: Seen()].verified.formUnion(staged.values)
+        guard let files = words.last?.hasSuffix("..staged") == true ? staged : host.shown[task] else { return 2 }
+        guard Self.words(files[words[1]]).last != "bad" else { return 1 }
+        seen[task, default: Seen()].verified.formUnion(files.values)
         return 0
     }
 
@@ -180,6 +185,11 @@ final class RotationChecks: ProgramBehaviour {
         for line in ledger.values.joined() {
             guard let content = content(of: line.source, line.version) else { continue }
             let seen = seen[line.taskID] ?? Seen()
+            if line.confirmed, let task = store.task(line.taskID), let name = store.versioned(line.source)?.name,
+                mustRefuse(content, of: name, task)
+            {
+                cluster.recordViolation("O4: \(task.name) confirms a value of \(name) that its verification refuses")
+            }
             let claims = [
                 ("verified", line.verified != .zero, seen.verified), ("swapped", line.swapped != .zero, seen.shown),
                 ("notified", line.stage == .notified, seen.read),

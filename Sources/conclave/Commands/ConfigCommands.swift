@@ -54,7 +54,11 @@ enum ConfigCommands {
             $0.keep = parsed.number("keep").map(UInt32.init(clamping:))
         }
         replace.change = try RolloutFlags.versionChange(session)
-        if parsed.arguments.count > 1 { replace.data = try ValueInput.config(parsed.arguments[1]) }
+        if parsed.arguments.count > 1 {
+            replace.data = try ValueInput.config(parsed.arguments[1])
+        } else if RolloutFlags.expectsVersion(session) {
+            throw Failure(.invalid, "there is nothing to roll out", try: "a file, or \"-\" for standard input")
+        }
         return try session.changeVersion(
             of: replace.reference, by: PreviewChange { $0.config = replace }, hasContent: !replace.data.isEmpty)
     }

@@ -57,8 +57,16 @@ enum SecretCommands {
         } catch  where error.code == .conflict && session.parsed.has("or-update") {
             var replace = settingsRequest(session)
             (replace.value, replace.change, replace.labelsAdded) = (put.value, put.change, spec.labels)
+            let old = try findSecret(spec.name, session)
+            // A script that runs again must not rotate the value each time.
+            let isKept = put.value == nil && old.secret?[version: old.current]?.recipe == put.change?.recipe
+            if isKept { replace.change?.recipe = "" }
             let reply = try session.askDaemon(.replaceSecret(replace))
             session.print(SecretID(bytes: reply.id))
+            guard !isKept else {
+                session.printNote("the generated value is kept; \"conclave secret update --generate\" makes a new one")
+                return 0
+            }
             return try session.reportRollout(reply, of: "version \(reply.version)", kind: "secret", name: spec.name)
         } catch {
             throw error.advising("conclave secret update \(spec.name), to change its value", on: .conflict)
@@ -118,7 +126,9 @@ enum SecretCommands {
         var replace = settingsRequest(session)
         replace.change = try RolloutFlags.versionChange(session)
         let hasSettings = ["label-add", "label-rm", "keep", "hook", "note", "expires"].contains(where: parsed.isGiven)
-        let hasValue = parsed.arguments.count > 1 || parsed.isGiven("generate") || !hasSettings
+        let hasValue =
+            parsed.arguments.count > 1 || parsed.isGiven("generate") || !hasSettings
+            || RolloutFlags.expectsVersion(session)
         if hasValue {
             // The name is checked first, so that the user does not type a value twice in vain.
             if parsed.arguments.count == 1, Output.isTerminal(STDIN_FILENO) { _ = try findSecret(name, session) }

@@ -51,10 +51,14 @@ enum StackCommands {
         let deployment = try StackDeployment(stack, definition, variables: files.reader.context.variables, session)
         guard !session.parsed.has("dry-run") else { return try deployment.previewStack() }
         let rollout = try deployment.deployStack()
-        guard session.parsed.has("wait") else { return 0 }
-        let rolledOut = rollout == .none ? 0 : try RolloutWatch.followRollout(rollout, session)
-        let converged = try Convergence.awaitConvergence(for: definition.services.map(\.name), session)
-        return rolledOut == 0 ? converged : rolledOut
+        guard session.parsed.has("wait") else {
+            if rollout != .none {
+                session.printNote("follow it with: conclave secret rollout inspect --wait \(rollout.short)")
+            }
+            return 0
+        }
+        let code = rollout == .none ? 0 : try RolloutWatch.followRollout(rollout, session)
+        return code != 0 ? code : try Convergence.awaitConvergence(for: definition.services.map(\.name), session)
     }
 
     private static let config: Verb = Verb(

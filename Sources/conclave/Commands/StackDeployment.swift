@@ -199,9 +199,9 @@ struct StackDeployment {
         }
 
         var services: [OneService] = []
-        /// The current version of each secret.
+        /// The current version of each secret and config.
         var secrets: [String: UInt64] = [:]
-        var configs: [String: Index] = [:]
+        var configs: [String: UInt64] = [:]
     }
 
     private func listStackObjects() throws(Failure) -> Names {
@@ -212,9 +212,7 @@ struct StackDeployment {
             case .configs(let configs)? = try session.askDaemon(.listConfigs(list)).result
         else { throw .unexpected }
         for shown in secrets.secrets { names.secrets[shown.secret?.spec?.name ?? ""] = shown.current }
-        for shown in configs.configs {
-            names.configs[shown.config?.spec?.name ?? ""] = shown.config?.meta?.specRevision ?? .zero
-        }
+        for shown in configs.configs { names.configs[shown.config?.spec?.name ?? ""] = shown.current }
         for service in try StackCommands.stackServices(stack, session) {
             names.services.append(
                 Names.OneService(
@@ -226,15 +224,11 @@ struct StackDeployment {
     /// Reports the changes in Docker's words; unchanged objects are not mentioned.
     private func reportChanges(_ before: Names, _ after: Names) {
         if before == after { return session.printNote("Nothing has changed in stack \(stack.printable)") }
-        for name in after.secrets.keys.sorted(by: { $0.precedesNaturally($1) }) {
-            guard let version = after.secrets[name], version != before.secrets[name] else { continue }
-            session.printNote(
-                before.secrets[name] == nil ? "Creating secret \(name)" : "Updating secret \(name) (version \(version))"
-            )
-        }
-        for name in after.configs.keys.sorted(by: { $0.precedesNaturally($1) })
-        where after.configs[name] != before.configs[name] {
-            session.printNote("\(before.configs[name] == nil ? "Creating" : "Updating") config \(name)")
+        for (kind, old, new) in [("secret", before.secrets, after.secrets), ("config", before.configs, after.configs)] {
+            for (name, version) in new.sorted(by: { $0.key.precedesNaturally($1.key) }) where version != old[name] {
+                session.printNote(
+                    old[name] == nil ? "Creating \(kind) \(name)" : "Updating \(kind) \(name) (version \(version))")
+            }
         }
         for service in after.services {
             guard let held = before.services.first(where: { $0.id == service.id }) else {

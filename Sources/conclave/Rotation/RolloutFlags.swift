@@ -44,6 +44,11 @@ enum RolloutFlags {
     /// For `secret update` and `config update`.
     static let update: [Flag] = Array([[keep, Flags.revision], Flags.labelChanges, version, all].joined())
 
+    /// Whether an option is given that means nothing without a new version.
+    static func expectsVersion(_ session: Session) -> Bool {
+        (pace.map(\.name) + ["stage", "wait"]).contains(where: session.parsed.isGiven)
+    }
+
     static func rolloutSpec(_ session: Session) throws(Failure) -> RolloutSpec {
         let parsed = session.parsed
         guard !parsed.has("stage") || !parsed.has("wait") else {
@@ -70,7 +75,7 @@ enum RolloutFlags {
         let end =
             life.map { session.now.addingReportingOverflow($0).partialValue }
             ?? (try? Moments.read(timestamp: text.count == 10 ? text + "T00:00:00Z" : text))
-        guard let end, end > 0 else {
+        guard let end, end > 0, life ?? 0 >= 0 else {
             throw session.invalid(
                 text, "expires", "give a date (2030-01-31), a time (2030-01-31T12:00:00Z) or a duration (90d)")
         }

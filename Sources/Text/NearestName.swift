@@ -1,12 +1,12 @@
 /// Suggests the intended name for a mistyped one.
-enum NearestName {
+package enum NearestName {
     /// Words in the names of commands and options that remove something or override a refusal.
     private static let removing: Set<Substring> = ["rm", "remove", "down", "leave", "prune", "rotate", "force", "loss"]
 
     /// The nearest of `names` that differs from `typed` by few letters, or begins with it; `nil`: none is near.
     ///
     /// In a tie the first wins. A name that removes something is never suggested: `demote` is near `remove`.
-    static func find(_ typed: String, in names: [String]) -> String? {
+    package static func find(_ typed: String, in names: [String]) -> String? {
         let allowed = max(1, typed.count / 3)
         var best: (name: String, distance: Int)?
         for name in names where !name.split(separator: "-").contains(where: removing.contains) {
