@@ -216,7 +216,7 @@ struct RotationTests {
         let derived = try cluster.ask("exec web.1 openssl pkey -in /run/secrets/db -pubout")
         #expect(
             try derived.lines.dropFirst().first
-                == cluster.ask("secret inspect db@2 -f {{.SelectedVersion.PublicKey}}").lines.first, "\(derived.all)")
+                == cluster.ask("secret inspect db@1 -f {{.SelectedVersion.PublicKey}}").lines.first, "\(derived.all)")
     }
 
     @Test func `the same value makes no version, even after the payload key has turned`() throws {

@@ -55,25 +55,36 @@ enum SecretCommands {
         do throws(Failure) {
             reply = try session.askDaemon(.putSecret(put))
         } catch  where error.code == .conflict && session.parsed.has("or-update") {
-            var replace = settingsRequest(session)
-            (replace.value, replace.change, replace.labelsAdded) = (put.value, put.change, spec.labels)
-            let old = try findSecret(spec.name, session)
-            // A script that runs again must not rotate the value each time.
-            let isKept = put.value == nil && old.secret?[version: old.current]?.recipe == put.change?.recipe
-            if isKept { replace.change?.recipe = "" }
-            let reply = try session.askDaemon(.replaceSecret(replace))
-            session.print(SecretID(bytes: reply.id))
-            guard !isKept else {
-                session.printNote("the generated value is kept; \"conclave secret update --generate\" makes a new one")
-                return 0
-            }
-            return try session.reportRollout(reply, of: "version \(reply.version)", kind: "secret", name: spec.name)
+            return try updateExisting(put, session)
         } catch {
             throw error.advising("conclave secret update \(spec.name), to change its value", on: .conflict)
         }
         session.print(SecretID(bytes: reply.id))
         // A service that is created next must find its credential.
         return reply.rolloutID == .none ? 0 : try RolloutWatch.followRollout(reply.rolloutID, isQuiet: true, session)
+    }
+
+    /// `create --or-update` for a secret that exists.
+    private static func updateExisting(_ put: PutSecret, _ session: Session) throws(Failure) -> Int32 {
+        var replace = settingsRequest(session)
+        (replace.value, replace.change, replace.labelsAdded) = (put.value, put.change, put.spec?.labels ?? [:])
+        let old = try findSecret(replace.reference, session)
+        // A script that runs again must not rotate the value each time.
+        guard put.value == nil, old.secret?[version: old.current]?.recipe == put.change?.recipe else {
+            let reply = try session.askDaemon(.replaceSecret(replace))
+            session.print(SecretID(bytes: reply.id))
+            return try session.reportRollout(
+                reply, of: "version \(reply.version)", kind: "secret", name: replace.reference)
+        }
+        replace.change?.recipe = ""
+        if hasSettings(session) { _ = try session.askDaemon(.replaceSecret(replace)) }
+        session.print(old.secret?.id ?? .none)
+        session.printNote("the generated value is kept; \"conclave secret update --generate\" makes a new one")
+        return 0
+    }
+
+    private static func hasSettings(_ session: Session) -> Bool {
+        ["label", "label-add", "label-rm", "keep", "hook", "note", "expires"].contains(where: session.parsed.isGiven)
     }
 
     /// The value from the file or standard input; `nil`: a manager generates it.
@@ -125,9 +136,8 @@ enum SecretCommands {
         }
         var replace = settingsRequest(session)
         replace.change = try RolloutFlags.versionChange(session)
-        let hasSettings = ["label-add", "label-rm", "keep", "hook", "note", "expires"].contains(where: parsed.isGiven)
         let hasValue =
-            parsed.arguments.count > 1 || parsed.isGiven("generate") || !hasSettings
+            parsed.arguments.count > 1 || parsed.isGiven("generate") || !hasSettings(session)
             || RolloutFlags.expectsVersion(session)
         if hasValue {
             // The name is checked first, so that the user does not type a value twice in vain.
