@@ -60,9 +60,14 @@ package enum BLAKE2b {
             let answer = unsafe crypto_generichash_blake2b_salt_personal(
                 output.octets, output.count, input.octets, UInt64(input.count), key.octets, key.count, nil,
                 padded.octets)
+            sodium_stackzero(stackBytes)
             precondition(answer == 0, "BLAKE2b refused its sizes")
         }
     }
+
+    /// How much of the stack is wiped after each call. The library leaves the last block of the input there, and the
+    /// unused bytes of the next enumeration that is made would carry it to the heap.
+    static let stackBytes = 4096
 }
 
 /// Incremental BLAKE2b. Its state is wiped when the stream is destroyed.
@@ -92,6 +97,7 @@ package struct HashStream: ~Copyable {
 
     package mutating func update(_ input: UnsafeRawBufferPointer) {
         _ = unsafe crypto_generichash_update(OpaquePointer(state), input.octets, UInt64(input.count))
+        sodium_stackzero(BLAKE2b.stackBytes)
     }
 
     package mutating func update(_ input: Bytes) {
@@ -108,5 +114,6 @@ package struct HashStream: ~Copyable {
     package func finish(into output: UnsafeMutableRawBufferPointer) {
         precondition(output.count == count, "a hash of \(count) bytes into \(output.count)")
         _ = unsafe crypto_generichash_final(OpaquePointer(state), output.octets, count)
+        sodium_stackzero(BLAKE2b.stackBytes)
     }
 }

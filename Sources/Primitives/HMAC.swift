@@ -32,6 +32,7 @@ package enum HMAC {
             _ = unsafe crypto_generichash_update(state, block.octets, UInt64(blockBytes))
             _ = unsafe crypto_generichash_update(state, output.octets, UInt64(hashBytes))
             _ = unsafe crypto_generichash_final(state, output.octets, hashBytes)
+            sodium_stackzero(BLAKE2b.stackBytes)
             unsafe sodium_memzero(scratch.baseAddress!, total)
         }
     }

@@ -123,7 +123,7 @@ struct StacksTests {
 
         try stack.write("key.txt", "the second key")
         let changed = try stack.deploy()
-        #expect(changed.errors == "Updating secret shop_key (version 2)\n", "\(changed.all)")
+        #expect(changed.errors.hasPrefix("Updating secret shop_key (version 2)\nfollow it with: "), "\(changed.all)")
         let isNew = try eventually { try stack.read("shop_agent.1", "/run/secrets/key") == "the second key" }
         #expect(isNew)
         #expect(try cluster.must("m1", "stack", "ps", "shop", "--format", "{{.ID}} {{.Pid}}") == process)
