@@ -10,19 +10,18 @@ extension Planner {
     /// - Parameter created: the tasks that the plan creates.
     mutating func planRollouts(_ view: PlanView, created: [StoredTask], _ plan: inout Plan) {
         let rollouts = view.store.activeRollouts
-        var looked = 0
         for id in rollouts where id >= nextRollout {
             guard let rollout = view.store.rollouts[id], [.running, .monitoring, .rollingBack].contains(rollout.state)
             else {
                 continue
             }
-            guard plan.rolloutBytes < PlanLimits.rolloutBytes, looked < PlanLimits.lookedTasks else {
+            guard plan.rolloutBytes < PlanLimits.rolloutBytes, plan.lookedFollowers < PlanLimits.lookedTasks else {
                 return (plan.isPartial, nextRollout) = (true, id)
             }
             var supervisor = RolloutSupervisor(rollout, view, created: created)
             if let progress = supervisor.decideRollout() { plan.addProgress(progress) }
             if let wake = supervisor.wakeAt { plan.wake(at: wake) }
-            looked += supervisor.places.count + 1
+            plan.lookedFollowers += supervisor.places.count + 1
             plan.lookedTasks += supervisor.places.count
         }
         // News may have come for the rollouts that earlier plans of this round examined.
