@@ -179,6 +179,12 @@ final class RotationChecks: ProgramBehaviour {
         }
     }
 
+    /// Whether a line answers the attempt under way; a task that is about to be replaced may keep an abandoned version.
+    private func isCounted(_ line: HeldVersion, of task: StoredTask) -> Bool {
+        guard let due = store.versions(for: task)[line.source] else { return false }
+        return due.trial && due.version == line.version && due.attempt <= line.attempt
+    }
+
     func checkLedger(_ ledger: [TaskID: [HeldVersion]]) {
         guard cluster.world.now >= nextLedgerCheck else { return }
         nextLedgerCheck = cluster.world.now + 5000
@@ -186,7 +192,7 @@ final class RotationChecks: ProgramBehaviour {
             guard let content = content(of: line.source, line.version) else { continue }
             let seen = seen[line.taskID] ?? Seen()
             if line.confirmed, let task = store.task(line.taskID), let name = store.versioned(line.source)?.name,
-                mustRefuse(content, of: name, task)
+                mustRefuse(content, of: name, task), isCounted(line, of: task)
             {
                 cluster.recordViolation("O4: \(task.name) confirms a value of \(name) that its verification refuses")
             }
