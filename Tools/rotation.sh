@@ -166,9 +166,13 @@ expect_served() {
 # The secrets folder of the task in slot $1, as that task sees it.
 secrets_of() { echo "/proc/$(echo "$before" | xargs -n 1 | sed -n "s/^web\.$1=//p")/root/run/secrets/"; }
 
+has_one_generation() { [ "$(compgen -G "$(secrets_of "$1")..g*" | wc -l)" -eq 1 ]; }
+
 # Runs `secret update` while a client connects to one task after the other, and the kernel reports every change in the
 # tasks' secrets folders. Sets `code`, and leaves the files `progress`, `complaint`, `handshakes` and `changes`.
 watched_update() {
+    # The wiping of a replaced generation would look like a change.
+    for slot in $slots; do wait_for 200 has_one_generation "$slot" || die "web.$slot keeps an old generation"; done
     : >"$base/inotifywait.log"
     # shellcheck disable=SC2046
     inotifywait -mr -e create,moved_to,modify --format '%w%f' $(for slot in $slots; do secrets_of "$slot"; done) \
