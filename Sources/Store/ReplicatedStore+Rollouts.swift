@@ -58,6 +58,8 @@ extension ReplicatedStore {
         guard update.isAsked else { return outcome }
         let spec = change.map { $0.rollout ?? RolloutSpec() }
         (outcome.rolloutID, outcome.unchanged) = rollOut([update.target], spec, at)
+        // The same content again makes no revision, and the next update may expect the one that is answered.
+        if outcome.unchanged, let meta = versioned(update.target.source)?.meta { outcome.revision = meta.specRevision }
         return outcome
     }
 

@@ -67,6 +67,7 @@ extension Hand {
         hand.put(2)
         let revision = hand.db.meta?.revision
         for _ in 0..<12 { #expect(hand.put(2).unchanged) }
+        #expect(hand.put(2).revision == revision)
         #expect(hand.db.versions.map(\.number) == [1, 2] && hand.db.meta?.revision == revision)
         #expect(hand.put(1).version == 3)
     }

@@ -16,6 +16,7 @@ final class Burst {
     private let value: SecretBox
     /// The highest revision of each secret that was acknowledged; 0: none.
     private var floors = Array(repeating: UInt64(0), count: keys)
+    private var serial = 0
     private var connection: ControlConnection?
     private var (rest, waiting) = (0, 0)
     private(set) var fault: String?
@@ -61,9 +62,10 @@ final class Burst {
             put.value = value
             return .putSecret(put)
         }
+        serial += 1
         let replace = ReplaceSecret {
             $0.reference = name(key)
-            $0.value = value
+            $0.value = value.numbered(serial)
         }
         return .replaceSecret(replace)
     }

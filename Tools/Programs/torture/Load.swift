@@ -44,6 +44,7 @@ final class Load {
     private let clients: [Client]
     /// Some values, each with the canary.
     private let values: [SecretBox]
+    private var serial = 0
     private var chance: Chance
     private var known: [Known]
     private(set) var history = History()
@@ -140,7 +141,10 @@ final class Load {
         send(client)
     }
 
-    private func value() -> SecretBox { chance.pick(values) }
+    private func value() -> SecretBox {
+        serial += 1
+        return chance.pick(values).numbered(serial)
+    }
 
     private func send(_ client: Client) {
         guard client.asked != nil else { return }
@@ -241,5 +245,13 @@ final class Load {
             check(told, key, floor: floor)
         }
         try burst.check(at: manager)
+    }
+}
+
+extension SecretBox {
+    /// This value with a number in place of its end: an update with the same value would make no version.
+    func numbered(_ number: Int) -> SecretBox {
+        let end = Array("#\(number)".utf8)
+        return SecretBox(SecretBytes(copying: Bytes(unsafe borrow { unsafe [UInt8]($0.dropLast(end.count)) } + end)))
     }
 }
