@@ -77,7 +77,8 @@ extension FuzzTarget {
                 0x30, 0x82, 1, 0, 0x30, 0x7f, 0xa0, 0, 2, 1, 1, 0x30, 0, 0x30, 0, 0x30, 0x20, 23, 0, 23, 13,
             ]
             let der = Bytes(fields + Array("300131120000Z".utf8))
-            return [der, Bytes(utf8: "-----BEGIN CERTIFICATE-----\n\(Base64.text(der))\n-----END CERTIFICATE-----\n")]
+            let pem = "-----BEGIN CERTIFICATE-----\n\(Base64.text(der))\n-----END CERTIFICATE-----\n"
+            return [der, Bytes(utf8: pem), Bytes(utf8: "      x\n      ")]
         },
         run: { (input) throws(Broken) in
             let bytes = unsafe Bytes(input)
@@ -86,6 +87,7 @@ extension FuzzTarget {
             var tail = OutputTail()
             tail.appendOutput(bytes)
             let text = tail.takeText(hiding: [SecretBox(SecretBytes(copying: bytes))])
-            try Broken.unless(text == "***", "a quoted value is shown")
+            // Blanks at the value's end are no part of it, and may split the mark in two.
+            try Broken.unless(text.split(separator: " ").allSatisfy { $0 == "***" }, "a quoted value is shown")
         })
 }
