@@ -12,6 +12,8 @@ package final class Loop {
     let uv: UnsafeMutablePointer<uv_loop_t>
     private var endOfTurn: [() -> Void] = []
     private var turnBegan: Moment?
+    /// The number of turns that have ended.
+    fileprivate var turns: UInt64 = 0
     private let prepare: UnsafeMutablePointer<uv_prepare_t>
     private let check: UnsafeMutablePointer<uv_check_t>
     private let wake: UnsafeMutablePointer<uv_async_t>
@@ -105,6 +107,7 @@ package final class Loop {
             for each in all { each() }
         }
         turnBegan = nil
+        turns += 1
     }
 
     static func clock() -> Moment {
@@ -155,17 +158,23 @@ final class LoopTimer: Seams.Timer {
     private var uv: UnsafeMutablePointer<uv_timer_t>?
     private var handler: (() -> Void)?
     private let loop: Loop
+    private let turn: UInt64
 
     init(_ loop: Loop, _ delay: Duration, _ handler: @escaping () -> Void) {
         self.loop = loop
         self.handler = handler
+        turn = loop.turns
         let uv = UnsafeMutablePointer<uv_timer_t>.allocate(capacity: 1)
         unsafe self.uv = uv
         unsafe uv_timer_init(loop.uv, uv)
         unsafe uv.pointee.data = Unmanaged.passRetained(self).toOpaque()
         unsafe uv_update_time(loop.uv)
         // Rounded up: a timer that fires a fraction of a millisecond early would miss the deadline that it guards.
-        let milliseconds = delay <= .zero ? 0 : min(delay.milliseconds, .max - 1) + 1
+        start(milliseconds: delay <= .zero ? 0 : min(delay.milliseconds, .max - 1) + 1)
+    }
+
+    private func start(milliseconds: UInt64) {
+        guard let uv = unsafe uv else { return }
         unsafe uv_timer_start(
             uv,
             { handle in
@@ -175,6 +184,9 @@ final class LoopTimer: Seams.Timer {
 
     private func fire() {
         loop.beginTurn()
+        // libuv runs timers for as long as any is due, and `now` stands still meanwhile. Handlers that wait for a moment
+        // would set their timers again and again, and the turn would never end.
+        guard turn != loop.turns else { return loop.atEndOfTurn { self.start(milliseconds: 0) } }
         let handler = handler
         cancel()
         handler?()

@@ -8,8 +8,8 @@ package protocol Time: AnyObject {
     var now: Moment { get }
     /// The time of day, for people and certificates; may jump.
     var wallClock: Timestamp { get }
-    /// Calls `handler` once, `delay` from now or a little later; timers for the same moment fire in the order they were
-    /// set.
+    /// Calls `handler` once, in a later turn, `delay` from now or a little later; timers for the same moment fire in the
+    /// order they were set.
     @discardableResult
     func after(_ delay: Duration, _ handler: @escaping () -> Void) -> any Timer
     /// Calls `handler` once when the callbacks of this turn have run, in the order of registration.

@@ -5,6 +5,19 @@ import Seams
 import Testing
 
 @Suite(.serialized) struct LoopTests {
+    @Test func `a timer never runs in the turn that set it`() {
+        let loop = Loop()
+        var (runs, turns) = (0, 0)
+        func repeatAtOnce() {
+            #expect(turns == runs)
+            runs += 1
+            loop.atEndOfTurn { turns += 1 }
+            if runs < 5 { loop.after(.zero, repeatAtOnce) }
+        }
+        loop.after(.zero, repeatAtOnce)
+        #expect(loop.run { turns == 5 })
+    }
+
     @Test func `timers run in the order of their deadlines, and a cancelled one does not run`() {
         let loop = Loop()
         var seen: [Int] = []

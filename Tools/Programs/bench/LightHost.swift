@@ -23,7 +23,6 @@ final class LightHost: Environment {
             waiting.append(dial)
         }
 
-        /// A timer without a delay could fire again before the loop has read its sockets.
         private func awaitTurn() {
             loop.after(.milliseconds(1)) { [self] in
                 let due = Array(waiting.prefix(Self.perTurn))
