@@ -112,8 +112,14 @@ extension Dispatcher {
             version.error = version.error.prefix(bytes: Limits.sentenceBytes / 2)
             version.output = version.output.prefix(bytes: Limits.sentenceBytes / 2)
             held[task.id, default: []][version.source] = version
+            if version.isVerdict { news.insert(task.id) }
         }
     }
+}
+
+extension HeldVersion {
+    /// Whether the line can bring a rollout to its next step.
+    var isVerdict: Bool { confirmed || stage == .failed }
 }
 
 extension TaskState {

@@ -22,8 +22,6 @@ package struct Plan: Equatable, Sendable {
 
     /// How many tasks were examined for this plan.
     package var lookedTasks = 0
-    /// How many of them were examined for rollouts.
-    package var lookedFollowers = 0
 
     /// Whether there is nothing to change.
     package var isEmpty: Bool {

@@ -26,7 +26,7 @@ package struct PlanPacer {
 
     private enum Rest: Equatable {
         /// The rest counts from the next turn, since the clock stands still within this one.
-        case beginning(Duration)
+        case beginning
         case until(Moment)
     }
 
@@ -56,7 +56,7 @@ package struct PlanPacer {
             dueAt = plan.wakeAt.map { now + Self.delay(until: $0, from: time) }
             isDue = isDue || plan.isPartial
             isProposing = !plan.isEmpty
-            rest = Self.restLength(after: plan).map(Rest.beginning) ?? rest
+            if plan.lookedTasks >= PlanLimits.lookedTasks / 2 { rest = .beginning }
             return nextWake(after: now)
         case .postponed: dueAt = now + Self.retryPause
         case .proposalEnded(let isApplied):
@@ -65,18 +65,10 @@ package struct PlanPacer {
             if !isApplied { dueAt = now + Self.retryPause }
         case .wake:
             if case .until(let end)? = rest, end <= now { rest = nil }
-            if case .beginning(let length)? = rest { rest = .until(now + length) }
+            if rest == .beginning { rest = .until(now + Self.restTime) }
             if let moment = dueAt, moment <= now { (dueAt, isDue) = (nil, true) }
         }
         return (isReady ? [.awaitEndOfTurn] : []) + nextWake(after: now)
-    }
-
-    /// Each task that confirms a version asks for a plan, which examines all its rollout's tasks again. A rest of several
-    /// times the plan's own cost leaves the loop to the sending of values.
-    private static func restLength(after plan: Plan) -> Duration? {
-        let forRollouts = Duration.milliseconds(plan.lookedFollowers < 64 ? 0 : min(500, plan.lookedFollowers / 8))
-        let length = max(forRollouts, plan.lookedTasks >= PlanLimits.lookedTasks / 2 ? restTime : .zero)
-        return length > .zero ? length : nil
     }
 
     private var isReady: Bool { isDue && !isProposing && rest == nil }

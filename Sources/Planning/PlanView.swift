@@ -24,6 +24,10 @@ struct PlanView {
     func state(_ task: StoredTask) -> TaskState { status(task).state }
     func runs(_ task: StoredTask) -> Bool { state(task) == .running }
 
+    func uptake(of sources: Set<Source>, by task: StoredTask) -> Uptake {
+        store.uptake(of: sources, by: task, status(task), ledger: ledger[task.id] ?? [])
+    }
+
     /// Why a task can't stay on its node.
     enum Loss {
         /// The node can still stop it.
@@ -34,7 +38,7 @@ struct PlanView {
 
     func loss(_ task: StoredTask) -> Loss? {
         guard task.nodeID != .none else { return nil }
-        guard let node = store.node(task.nodeID), node.status?.state != .down else { return .gone }
-        return node.spec?.availability == .drain ? .drained : nil
+        guard let node = store.condition(of: task.nodeID), !node.isDown else { return .gone }
+        return node.isDrained ? .drained : nil
     }
 }

@@ -31,6 +31,7 @@ package struct Planner: Sendable {
 
     /// The rollout that the last plan had no time for.
     var nextRollout = RolloutID.none
+    var rolloutWaits: [RolloutID: RolloutWait] = [:]
     private let caution: Caution
 
     package init(generator: any RandomNumberGenerator & Sendable, caution: Caution = Caution()) {
@@ -42,7 +43,7 @@ package struct Planner: Sendable {
     ///
     /// - Parameters:
     ///   - observed: the statuses that agents reported for tasks that have not ended; newer than the store.
-    ///   - news: the tasks whose observation changed since the last call; `nil`: any may have.
+    ///   - news: the tasks whose status or lines of the ledger changed since the last call; `nil`: any may have.
     ///   - time: the wall clock, the one that entries are stamped with.
     package mutating func plan(
         _ store: ReplicatedStore, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]] = [:],
@@ -59,7 +60,7 @@ package struct Planner: Sendable {
         generator = orchestrator.generator
         var plan = orchestrator.plan
         scheduleWaitingTasks(orchestrator, view, &plan)
-        planRollouts(view, created: orchestrator.created, &plan)
+        planRollouts(view, created: orchestrator.created, news: news, &plan)
         planReleases(view, &plan)
         for wake in wakes.values { plan.wake(at: wake) }
         precondition(
@@ -81,7 +82,6 @@ package struct Planner: Sendable {
 
     /// Plans one service. If that yields changes, the service stays due: its next step depends on their outcome.
     private mutating func planDueService(at service: ServiceID, _ orchestrator: inout Orchestrator) {
-
         let before = (orchestrator.plan.changes.count, orchestrator.plan.updates.count)
         let others = orchestrator.plan.wakeAt
         orchestrator.plan.wakeAt = nil
@@ -103,6 +103,7 @@ extension Planner {
     private mutating func noticeStoreChanges(_ store: ReplicatedStore) {
         defer { seen = store.index }
         guard let seen, let changes = store.changes(after: seen) else { return noticeAll(store) }
+        rolloutWaits.dropConcerned(by: changes)
         var isGlobalDue = false
         for change in changes {
             switch change.object {
@@ -142,6 +143,7 @@ extension Planner {
         loads = NodeLoads()
         waiting = WaitingTasks()
         wakes = [:]
+        rolloutWaits = [:]
         watched = []
         due = Set(store.allServices.map(\.id))
         var busyNodes: Set<NodeID> = []

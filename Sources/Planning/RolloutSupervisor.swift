@@ -20,9 +20,14 @@ struct RolloutSupervisor {
     let places: [Place]
     private var batches: Batches
     private var progress: RolloutProgress
+    private let services: [ServiceID]
+    private var behind: Set<TaskID> = []
 
     /// The next deadline that will change the decision.
     var wakeAt: Timestamp? { batches.wakeAt }
+
+    /// What the rollout waits for, after a decision without progress.
+    var wait: RolloutWait { RolloutWait(sources: sources, services: Set(services), behind: behind, wakeAt: wakeAt) }
 
     /// - Parameter created: the tasks that the same plan creates.
     init(_ rollout: Rollout, _ view: PlanView, created: [StoredTask] = []) {
@@ -33,8 +38,9 @@ struct RolloutSupervisor {
         progress = RolloutProgress {
             ($0.id, $0.revision, $0.state) = (rollout.id, rollout.meta?.revision ?? .zero, rollout.state)
         }
+        services = view.store.followingServices(of: rollout)
         var places: [Place] = []
-        for service in view.store.followingServices(of: rollout) {
+        for service in services {
             var byPosition: [Position: Place] = [:]
             var follows: [Revision: Bool] = [:]
             for task in view.store.tasks(of: service) + created.filter({ $0.serviceID == service }) {
@@ -51,11 +57,17 @@ struct RolloutSupervisor {
 
     /// The progress to commit; `nil`: there is none now.
     mutating func decideRollout() -> RolloutProgress? {
-        progress.unreachable = unreachableTasks
         if rollout.state == .rollingBack { superviseRollback() } else { superviseBatches() }
         let isNews =
             progress.state != rollout.state || progress.settles || progress.reachesAll || !progress.batch.isEmpty
-        return isNews ? progress : nil
+        guard isNews else { return nil }
+        progress.unreachable = unreachableTasks
+        return progress
+    }
+
+    static func isIdle(_ rollout: Rollout, _ view: PlanView) -> Bool {
+        var supervisor = RolloutSupervisor(rollout, view)
+        return supervisor.decideRollout() == nil
     }
 
     /// The positions that the rollout has yet to reach, in the order in which it will: those where a bad version shows
@@ -139,8 +151,10 @@ struct RolloutSupervisor {
                 if isAwaited(task) { verdict.isBehind = true }
                 continue
             }
-            switch view.store.uptake(of: sources, by: task, view.status(task), ledger: view.ledger[task.id] ?? []) {
-            case .behind: verdict.isBehind = true
+            switch view.uptake(of: sources, by: task) {
+            case .behind:
+                verdict.isBehind = true
+                behind.insert(task.id)
             case .confirmed: break
             case .failed(let reason): verdict.failure = view.store.trouble(of: task, reason)
             }
@@ -174,16 +188,12 @@ struct RolloutSupervisor {
     // MARK: - Back
 
     private mutating func superviseRollback() {
-        var failures: [TaskTrouble] = []
-        for place in places {
-            let verdict = judgeLiveTasks(of: place)
-            // A task that is stopping is sent nothing, and may have the new version until it ends.
-            let isStopping = place.tasks.contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
-            if verdict.isBehind || isStopping && !rollout.batches.isEmpty { return }
-            failures += verdict.failure.map { [$0] } ?? []
-        }
+        let verdicts = places.map { judgeLiveTasks(of: $0) }
+        // A task that is stopping is sent nothing, and may have the new version until it ends.
+        let isStopping = places.lazy.flatMap(\.tasks).contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
+        guard !verdicts.contains(where: \.isBehind), !isStopping || rollout.batches.isEmpty else { return }
         progress.state = .rolledBack
-        progress.troubles = failures.prefix(StoreLimits.troubles).map { trouble in
+        progress.troubles = verdicts.compactMap(\.failure).prefix(StoreLimits.troubles).map { trouble in
             var trouble = trouble
             trouble.reason = "while rolling back: \(trouble.reason)".abridged
             return trouble

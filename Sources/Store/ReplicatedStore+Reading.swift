@@ -16,6 +16,11 @@ extension ReplicatedStore {
     @inlinable
     package func nodeID(of member: MemberID) -> NodeID? { indexes.nodesByMember[member] }
 
+    /// Whether a node can keep its tasks; much cheaper than its row. `nil`: it was removed.
+    package func condition(of node: NodeID) -> (isDown: Bool, isDrained: Bool)? {
+        nodes.read(node) { ($0.status?.state == .down, $0.spec?.availability == .drain) }
+    }
+
     /// All nodes, ordered by ID.
     package var allNodes: [Node] { nodes.values }
     package var allSecrets: [Secret] { secrets.values }
@@ -75,6 +80,11 @@ extension ReplicatedStore {
     /// The tasks that name the secret or config, have not ended and are assigned, by ID.
     package func tasks(using source: Source) -> [StoredTask] {
         taskIDs(using: source).compactMap { tasks[$0] }.filter { $0.nodeID != .none }
+    }
+
+    /// The IDs and nodes of `tasks(using:)`; much cheaper than their rows.
+    package func placements(using source: Source) -> [(task: TaskID, node: NodeID)] {
+        taskIDs(using: source).compactMap { tasks.read($0) { ($0.id, $0.nodeID) } }.filter { $0.node != .none }
     }
 
     /// The live tasks that name the secret or config, with or without a node.

@@ -51,6 +51,7 @@ extension ReplicatedStore {
             throw Failure(.invalid, "the request changes nothing in secret \(secret.name)")
         }
         let update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
+        // Logs from before versions have entries that repeat a spec, and made a revision by that.
         if command.spec != nil || secret != before { put(secret, at, spec: true) }
         if secret.hook != before.hook { noticeHookChange(of: secret.id, at) }
         return update

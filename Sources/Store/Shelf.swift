@@ -65,6 +65,12 @@ package struct Shelf<Key: Comparable & Sendable, Value: Sendable>: Sendable {
         }
     }
 
+    /// A part of a value, without a copy of the whole: rows have dozens of references.
+    func read<Part>(_ key: Key, _ part: (borrowing Value) -> Part) -> Part? {
+        let place = place(of: key)
+        return place.found ? part(leaves[place.leaf][place.at].box.value) : nil
+    }
+
     private mutating func insert(_ pair: Pair, leaf: Int, at: Int) {
         count += 1
         guard leaf < leaves.count else {

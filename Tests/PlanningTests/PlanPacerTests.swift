@@ -109,12 +109,6 @@ struct PlanPacerTests {
         #expect(bench.step(.turnEnded) == planning)
     }
 
-    @Test func `the rest after a rollout's plan grows with its tasks`() {
-        bench.plan { $0.lookedFollowers = 400 }
-        #expect(bench.step(.changed) == wake(at: 1) && bench.step(.wake, after: 1) == wake(at: 51))
-        #expect(bench.step(.wake, after: 50) == [.awaitEndOfTurn])
-    }
-
     @Test func `a shorter plan is followed by no rest`() {
         bench.plan { $0.lookedTasks = PlanLimits.lookedTasks / 2 - 1 }
         #expect(bench.step(.changed) == [.awaitEndOfTurn])

@@ -46,6 +46,7 @@ extension World {
                 (line.stage, line.confirmed, line.error) = isFailed ? (.failed, false, "no") : (.notified, true, "")
                 return line
             }
+            news.insert(task.id)
         }
         plan()
     }
@@ -79,6 +80,20 @@ extension World {
         var world = World(replicas: 3, nil)
         world.roll()
         #expect(world.versions == [2, 2, 2] && world.rollout.batches.first?.index == world.rollout.attempt)
+    }
+
+    @Test func `a confirmation costs a look at its task, and only the last one a look at all`() {
+        var world = World(replicas: 20, nil)
+        world.roll()
+        var reported = world
+        reported.report()
+        let plans = world.running.map { task in
+            world.ledger[task.id] = reported.ledger[task.id]
+            return world.planner.plan(
+                world.store, observed: world.observed, ledger: world.ledger, news: [task.id], at: world.now)
+        }
+        #expect(plans.dropLast().allSatisfy { $0.isEmpty && $0.lookedTasks == 1 })
+        #expect(plans.last?.rollouts.map(\.state) == [.monitoring])
     }
 
     @Test func `a batch begins when the last one is confirmed, and the rollout ends when that is monitored`() {
