@@ -9,13 +9,19 @@ extension Dispatcher {
     /// it.
     static let partBytes = 512 * 1024
 
-    /// Sends the due assignments. Nodes whose new tasks were postponed go first, so that no node starves the others.
+    /// Sends the due assignments. Nodes that had to wait go first, so that no node starves the others.
     mutating func flushAll(_ store: ReplicatedStore, _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]) {
         func flushDue(_ node: NodeID) {
-            while sessions[node]?.isDue == true, !isDown(node, store) { flushAssignment(node, store, time, &effects) }
+            while sessions[node]?.isDue == true, !isDown(node, store) {
+                if sessions[node]?.outgoing == nil {
+                    guard pacing.admitAssignment(of: node), takeNews(of: node, store) else { return }
+                }
+                flushAssignment(node, store, time, &effects)
+            }
         }
         pacing.advanceTurn(to: now)
-        while let node = pacing.resumeNext() {
+        while let node = pacing.resumeDeferred() { flushDue(node) }
+        while let node = pacing.resumePostponed() {
             markDirty(node)
             flushDue(node)
         }
@@ -31,14 +37,22 @@ extension Dispatcher {
         unsettled.insert(node)
     }
 
-    /// Marks the nodes of the tasks whose versions have changed: a batch of one task must not cost a plan for every node.
+    /// Notes the tasks that may be due other versions; `takeNews` looks at them when their nodes have their turn.
     mutating func noticeVersions(of sources: [Source], _ store: ReplicatedStore) {
-        for task in sources.flatMap(store.tasks(using:))
-        where task.needsValues && sessions[task.nodeID]?.isDirty == false {
-            if store.versions(for: task).isNews(after: sessions[task.nodeID]?.sent.versions[task.id]) {
-                markDirty(task.nodeID)
-            }
+        for (task, node) in sources.flatMap(store.placements(using:)) {
+            sessions[node]?.unchecked.insert(task)
+            unsettled.insert(node)
         }
+    }
+
+    /// Whether a node's assignment must be planned again: a batch of one task must not cost a plan for every node.
+    private mutating func takeNews(of node: NodeID, _ store: ReplicatedStore) -> Bool {
+        guard let session = sessions[node] else { return false }
+        sessions[node]?.unchecked = []
+        return session.isDirty
+            || session.unchecked.lazy.compactMap(store.task).contains {
+                $0.needsValues && store.versions(for: $0).isNews(after: session.sent.versions[$0.id])
+            }
     }
 
     /// Begins a node's next assignment if one is due, or continues the one that is under way.

@@ -68,7 +68,7 @@ extension Dispatcher {
         return nil
     }
 
-    func isDown(_ node: NodeID, _ store: ReplicatedStore) -> Bool { store.node(node)?.status?.state == .down }
+    func isDown(_ node: NodeID, _ store: ReplicatedStore) -> Bool { store.condition(of: node)?.isDown == true }
 
     /// Whether a node has registered again while the store still lists it as down. Until the store catches up the node
     /// is sent nothing, since its tasks may be moving to other nodes. Planning must wait too, or such a move could be
@@ -176,7 +176,7 @@ extension Dispatcher {
     mutating func forgetObserved(of node: NodeID, _ store: ReplicatedStore, but told: Set<TaskID> = []) {
         for task in store.tasks(on: node) {
             if !told.contains(task.id), observed.removeValue(forKey: task.id) != nil { news.insert(task.id) }
-            held[task.id] = nil
+            if held.removeValue(forKey: task.id) != nil { news.insert(task.id) }
         }
     }
 

@@ -39,6 +39,8 @@ struct WorkerSession: Sendable {
     var number: UInt64 = 0
     var sent = Content()
     var isDirty = true
+    /// Tasks whose secrets or configs have changed since their versions were last compared with `sent`.
+    var unchecked: Set<TaskID> = []
     /// The rest of the assignment that is under way; `nil`: there is none.
     var outgoing: ArraySlice<AssignmentPlan.Step>?
     var duty = Duty(.sending)
@@ -55,8 +57,8 @@ struct WorkerSession: Sendable {
         self.sealKey = sealKey
     }
 
-    /// Whether there is something to send, and nothing to wait for.
-    var isDue: Bool { channel != nil && !isWaiting && (isDirty || outgoing != nil) }
+    /// Whether there may be something to send, and nothing to wait for.
+    var isDue: Bool { channel != nil && !isWaiting && (isDirty || outgoing != nil || !unchecked.isEmpty) }
 
     /// The values that are still to be sealed among the next `bytes` of values.
     func unsealed(within bytes: Int) -> [Dispatcher.SealRequest] {

@@ -71,6 +71,23 @@ struct SizeTests {
         #expect(desired == [.running, .shutdown])
     }
 
+    @Test mutating func `a version for many nodes goes out over several turns, to each once`() {
+        let nodes = (1...UInt64(Pacing.assignmentsPerTurn) + 5).map { NodeID(high: 7, low: $0) }
+        for node in nodes {
+            bench.copyNode(bench.one, as: node)
+            _ = bench.addTask(node.low, on: node)
+            bench.now = bench.now + .milliseconds(1)
+            _ = bench.seal(bench.register(node, node.low).1)
+        }
+        bench.updateSecret()
+        bench.now = bench.now + .milliseconds(1)
+        let first = bench.step(.sourcesChanged([.secret(bench.secret)]))
+        #expect(first.sealRequests.count == Pacing.assignmentsPerTurn && bench.step(.flush).sealRequests.isEmpty)
+        bench.now = bench.now + .milliseconds(1)
+        #expect(bench.dispatcher.nextWake() == bench.now)
+        #expect((first + bench.step(.wake)).sealRequests.map(\.node) == nodes)
+    }
+
     @Test mutating func `a secret that outgrows a node's memory stops no task, and new tasks are rejected`() {
         bench.describe(bench.one, memoryBytes: 8000)
         let running = [bench.addTask(2, on: bench.one), bench.addTask(3, on: bench.one)]
