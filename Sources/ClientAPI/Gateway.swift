@@ -48,8 +48,9 @@ package struct Gateway {
         case .getStatus(let status): status.local ? .here : .leader
         case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .unlockNode, nil: .here
         case .watchEvents, .createBackup: .anyManager
-        case .listSecrets, .listConfigs, .getJoinToken: request.needsLeader ? .leader : .anyManager
-        case .listNodes, .listServices, .listTasks, .listRollouts: request.stale ? .anyManager : .leader
+        case .getJoinToken(let token): token.isChange ? .leader : .anyManager
+        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .listRollouts:
+            request.stale ? .anyManager : .leader
         case .changeNode, .deleteNode, .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig,
             .putService, .replaceService, .deleteService, .putPiece, .deployStack, .noteBackup, .changeCluster,
             .getUnlockKey, .replaceConfig, .changeRollout, .previewChange:
@@ -70,15 +71,6 @@ extension Request {
             .replaceSecret, .deleteSecret, .putConfig, .deleteConfig, .putService, .replaceService, .deleteService,
             .putPiece, .deployStack, .noteBackup, .changeCluster, .replaceConfig, .changeRollout:
             true
-        }
-    }
-
-    fileprivate var needsLeader: Bool {
-        switch operation {
-        case .getJoinToken(let token): token.isChange
-        // Only the leader knows how many tasks hold a version.
-        case .listSecrets, .listConfigs: !stale
-        default: false
         }
     }
 }
