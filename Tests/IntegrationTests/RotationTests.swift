@@ -27,7 +27,10 @@ extension TestCluster {
     }
 
     fileprivate func said(_ service: String) throws -> [String] { try ask("service logs --raw \(service)").lines }
-    fileprivate func pids() throws -> Set<String> { Set(try ask("ps --format {{.Pid}}").lines) }
+    /// A task that has ended is listed, with its PID, for as long as its replacement waits.
+    fileprivate func pids() throws -> Set<String> {
+        Set(try ask("ps --format {{.State}}:{{.Pid}}").lines.filter { $0.hasPrefix("running:") })
+    }
     fileprivate func ledger(_ name: String = "db") throws -> [String] {
         try ask("secret usage \(name) --format {{.Shown}}:{{.Stage}}").lines
     }
@@ -92,6 +95,19 @@ struct RotationTests {
         try cluster.serve("web", 1, "--secret", #"source=db,on-change=exec:sh -c "echo first-value; false""#)
         let failed = try cluster.ask("secret update --wait db", input: "another-one")
         #expect(failed.code == 11 && failed.all.contains("***") && !failed.all.contains("first-"), "\(failed.all)")
+    }
+
+    @Test func `a program that HUP ends is told apart from a bad value`() throws {
+        let cluster = try TestCluster("hangup")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"], workers: [])
+        try cluster.must("m1", "secret", "create", "db", "-", input: "first-value")
+        let create = "service create --name web --secret source=db,on-change=signal:HUP --process -- /bin/sleep 1000"
+        #expect(try cluster.ask(create).code == 0)
+        let failed = try cluster.ask("secret update --wait db", input: "another-one")
+        #expect(failed.code == 11 && failed.errors.contains("if it has no handler"), "\(failed.all)")
+        #expect(try cluster.ask("secret update --keep 0 db").errors.contains("give 1 or more"))
+        #expect(try cluster.ask("secret update --expires 2001-01-01 db").errors.contains("not in the future"))
     }
 
     @Test func `a leader that is killed in the middle changes nothing`() throws {

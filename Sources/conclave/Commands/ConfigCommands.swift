@@ -24,11 +24,11 @@ enum ConfigCommands {
         flags: [Flags.label, RolloutFlags.keep] + RolloutFlags.version, refused: RefusedFlags.value,
         arguments: [Argument("CONFIG"), Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in
-        let spec = ConfigSpec {
+        var spec = ConfigSpec {
             $0.name = session.parsed.arguments[0]
             $0.labels = session.labels(session.parsed.list("label"))
-            $0.keep = UInt32(clamping: session.parsed.number("keep") ?? 0)
         }
+        spec.keep = try RolloutFlags.keptVersions(session) ?? 0
         var put = PutConfig()
         (put.spec, put.change) = (spec, try RolloutFlags.versionChange(session))
         put.data = try ValueInput.config(session.parsed.arguments[1])
@@ -51,8 +51,8 @@ enum ConfigCommands {
         var replace = ReplaceConfig {
             ($0.reference, $0.expected) = (parsed.arguments[0], Index(parsed.number("revision") ?? 0))
             ($0.labelsAdded, $0.labelsRemoved) = (session.labels(parsed.list("label-add")), parsed.list("label-rm"))
-            $0.keep = parsed.number("keep").map(UInt32.init(clamping:))
         }
+        replace.keep = try RolloutFlags.keptVersions(session)
         replace.change = try RolloutFlags.versionChange(session)
         if parsed.arguments.count > 1 {
             replace.data = try ValueInput.config(parsed.arguments[1])

@@ -46,7 +46,7 @@ enum SecretCommands {
         var spec = SecretSpec()
         spec.name = arguments[0]
         spec.labels = session.labels(session.parsed.list("label"))
-        spec.keep = UInt32(clamping: session.parsed.number("keep") ?? 0)
+        spec.keep = try RolloutFlags.keptVersions(session) ?? 0
         spec.hook = session.parsed.text("hook") ?? ""
         var put = PutSecret { $0.spec = spec }
         put.change = try RolloutFlags.versionChange(session)
@@ -66,7 +66,7 @@ enum SecretCommands {
 
     /// `create --or-update` for a secret that exists.
     private static func updateExisting(_ put: PutSecret, _ session: Session) throws(Failure) -> Int32 {
-        var replace = settingsRequest(session)
+        var replace = try settingsRequest(session)
         (replace.value, replace.change, replace.labelsAdded) = (put.value, put.change, put.spec?.labels ?? [:])
         let old = try findSecret(replace.reference, session)
         // A script that runs again must not rotate the value each time.
@@ -95,12 +95,12 @@ enum SecretCommands {
         return nil
     }
 
-    private static func settingsRequest(_ session: Session) -> ReplaceSecret {
-        let parsed = session.parsed
+    private static func settingsRequest(_ session: Session) throws(Failure) -> ReplaceSecret {
+        let (parsed, keep) = (session.parsed, try RolloutFlags.keptVersions(session))
         return ReplaceSecret {
             ($0.reference, $0.expected) = (parsed.arguments[0], Index(parsed.number("revision") ?? 0))
             ($0.labelsAdded, $0.labelsRemoved) = (session.labels(parsed.list("label-add")), parsed.list("label-rm"))
-            ($0.keep, $0.hook) = (parsed.number("keep").map(UInt32.init(clamping:)), parsed.text("hook"))
+            ($0.keep, $0.hook) = (keep, parsed.text("hook"))
         }
     }
 
@@ -134,7 +134,7 @@ enum SecretCommands {
             throw Failure(
                 .invalid, "'\(parsed.path)' requires a secret's name, or --file", try: "\(parsed.path) --help")
         }
-        var replace = settingsRequest(session)
+        var replace = try settingsRequest(session)
         replace.change = try RolloutFlags.versionChange(session)
         let hasValue =
             parsed.arguments.count > 1 || parsed.isGiven("generate") || !hasSettings(session)

@@ -61,7 +61,7 @@ struct FileReference {
             guard reaction.readOnChange(parts[1], split: Self.words) else {
                 throw Failure(
                     .invalid, "invalid on-change in \(kind) request: \(parts[1].printable)",
-                    try: "none, restart, signal:HUP, or exec:PATH ARG…")
+                    try: "none, restart, signal:NAME (such as HUP or USR1), or exec:PATH ARG…")
             }
         case "verify":
             guard reaction.readVerify(parts[1], split: Self.words) else {

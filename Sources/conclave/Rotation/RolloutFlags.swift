@@ -49,6 +49,15 @@ enum RolloutFlags {
         (pace.map(\.name) + ["stage", "wait"]).contains(where: session.parsed.isGiven)
     }
 
+    /// `--keep`; `nil`: it was not given.
+    static func keptVersions(_ session: Session) throws(Failure) -> UInt32? {
+        guard let number = session.parsed.number("keep") else { return nil }
+        guard number > 0 else {
+            throw session.invalid("0", "keep", "the current version is always kept; give 1 or more")
+        }
+        return UInt32(clamping: number)
+    }
+
     static func rolloutSpec(_ session: Session) throws(Failure) -> RolloutSpec {
         let parsed = session.parsed
         guard !parsed.has("stage") || !parsed.has("wait") else {
@@ -79,6 +88,7 @@ enum RolloutFlags {
             throw session.invalid(
                 text, "expires", "give a date (2030-01-31), a time (2030-01-31T12:00:00Z) or a duration (90d)")
         }
+        if end <= session.now { session.printWarning("--expires \(text.printable) is not in the future") }
         change.expires = Timestamp(rawValue: UInt64(end))
         return change
     }

@@ -54,6 +54,9 @@ struct RolloutWatch {
         case .rolledBack:
             session.reportFailure(
                 Failure(.unspecified, "\(last.name) was rolled back", why: last.message, try: inspect))
+            if last.message.hasSuffix("non-zero exit (\(128 + SIGHUP))") {
+                session.printNote("that is how a program ends on HUP if it has no handler; on-change=restart suits it")
+            }
             return Convergence.rolledBack
         case .superseded: throw Failure(.conflict, "the rollout of \(last.name) was superseded", why: last.message)
         default:
