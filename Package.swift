@@ -137,7 +137,8 @@ let package = Package(
             "Wire", "Bytes", path: "Tools/Programs/torture"),
         program(
             "bench", "Client", "Managing", "HTTP", "DaemonTools", "NetworkHosts", "Runners", "Linux", "Raft",
-            "Planning", "Segments", "Store", "Channels", "Custody", "Worker", "Link", "Identity", "Sealing", "Logging",
+            "Planning", "Dispatching", "Segments", "Store", "Channels", "Custody", "Worker", "Link", "Identity",
+            "Sealing", "Logging",
             "Text", "Seams", "Model", "Primitives", "Wire", "Bytes", path: "Tools/Programs/bench"),
         program("simulate", "Simulator", "Model", "Wire", "Bytes", path: "Tools/Programs/simulate"),
         .target(name: "Mutants", path: "Tools/Library/Mutants", swiftSettings: strict),

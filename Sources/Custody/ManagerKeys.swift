@@ -26,10 +26,8 @@ package final class ManagerKeys {
 
     /// The keys that a job needs to seal values; `nil` until the payload key in use has arrived.
     package func sealer(for state: Cluster?) -> Sealer? {
-        guard let keys = cluster, let epoch = state?.payloadEpoch, let key = keys.payloadKeys.key(of: epoch) else {
-            return nil
-        }
-        return Sealer(clusterID: holder.keyring.clusterID, keys: keys, epoch: epoch, key: key)
+        guard let keys = cluster, let epoch = state?.payloadEpoch else { return nil }
+        return Sealer(holder.keyring.clusterID, keys: keys, epoch: epoch)
     }
 
     /// A digest that only managers can compute, so that a request is bound to its content without revealing it.

@@ -13,6 +13,12 @@ package struct Sealer: Sendable {
     let epoch: UInt32
     let key: SecretBox
 
+    /// `nil`: `keys` have no payload key of `epoch`.
+    package init?(_ clusterID: ClusterID, keys: ClusterKeyring, epoch: UInt32) {
+        guard let key = keys.payloadKeys.key(of: epoch) else { return nil }
+        (self.clusterID, self.keys, self.epoch, self.key) = (clusterID, keys, epoch, key)
+    }
+
     /// - Parameters:
     ///   - current: an envelope of the same secret; when it holds the same value, nothing is sealed.
     ///   - repeatable: the versions that the store compares the value with.

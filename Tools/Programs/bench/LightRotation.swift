@@ -1,5 +1,6 @@
 import Bytes
 import DaemonTools
+import Glibc
 import Linux
 import Model
 import Seams
@@ -11,11 +12,17 @@ import Wire
 /// The workers open their values one after another on one processor, which they may share with the managers. The
 /// leader's processor time tells what would remain with a host for each.
 struct LightRotation {
-    var bench: Bench
+    private var bench: Bench
 
     private static let valueBytes = 1024
     /// A rotation takes seconds here, so there are fewer than with processes.
     private static let mostRotations = 20
+
+    init(bench: Bench) {
+        self.bench = bench
+        // More workers with tasks, and their managers, overload the machine: leases lapse, and the leader loses its term.
+        self.bench.workers = min(bench.workers, 1500 * sysconf(Int32(_SC_NPROCESSORS_ONLN)))
+    }
 
     func run() throws(Failure) {
         let rotations = min(bench.rotations, Self.mostRotations)
@@ -109,7 +116,7 @@ struct LightRotation {
         return "term \(status.term.rawValue), \(status.nodesReady) nodes ready, \(status.tasksRunning) tasks running"
     }
 
-    private static func value(_ number: Int) -> SecretBox {
+    static func value(_ number: Int) -> SecretBox {
         Rotate.secret(String(repeating: "\(number) ", count: valueBytes).prefix(valueBytes))
     }
 }

@@ -13,7 +13,7 @@ struct Bench {
 
           secrets     secrets created a second, by 1, 16 and 64 clients, at leader and follower
           rotate      from secret update to its reading by the last task: in processes, in containers beside Docker
-                      Swarm and its rotators, and on thousands of light workers
+                      Swarm and its rotators, on thousands of light workers, and on simulated sessions
           services    from service create to running, and from a changed secret to its reading, beside Docker Swarm
           raft        what consensus alone costs an entry
           log         what a batch of the log and a snapshot cost on this disk
@@ -34,7 +34,9 @@ struct Bench {
           --entries N     of raft (default 500000)
           --losses N      of each kind in failover (default 20)
           --megabytes N   of state in size (default 1000)
-          --workers N     light workers of rotate and reconnect (default 10000, at most 16384; 0 skips them)
+          --workers N     light workers of rotate and reconnect (default 10000, at most 16384; 0 skips them);
+                          rotate takes no more than 1500 for each processor
+          --sessions N    simulated sessions of rotate (default 10000, at most 16384; 0 skips them)
           --dir PATH      where the daemons' directories are made (default /tmp)
           --help          this text
 
@@ -53,7 +55,8 @@ struct Bench {
     private(set) var starts = 20
     private(set) var swaps = 10
     private(set) var megabytes = 1000
-    private(set) var workers = 10_000
+    var workers = 10_000
+    private(set) var sessions = 10_000
     private var entries = 500_000
     private var parent = "/tmp"
     private var wanted: [String] = []
@@ -97,8 +100,8 @@ struct Bench {
             switch word {
             case let name where Self.all.contains(name): wanted.append(word)
             case "--seconds", "--clients", "--rotations", "--tasks", "--losses", "--entries", "--starts", "--swaps",
-                "--megabytes", "--workers", "--daemons", "--containers":
-                let least = ["--tasks", "--containers", "--workers"].contains(word) ? 0 : 1
+                "--megabytes", "--workers", "--daemons", "--containers", "--sessions":
+                let least = ["--tasks", "--containers", "--workers", "--sessions"].contains(word) ? 0 : 1
                 guard let number = rest.popFirst().flatMap({ Int($0) }), (least...100_000_000).contains(number) else {
                     return nil
                 }
@@ -113,6 +116,7 @@ struct Bench {
                 if word == "--swaps" { swaps = number }
                 if word == "--megabytes" { megabytes = number }
                 if word == "--workers" { workers = min(number, StoreLimits.workers) }
+                if word == "--sessions" { sessions = min(number, StoreLimits.workers) }
                 if word == "--entries" { entries = max(number, 5000) }
             case "--dir":
                 guard let path = rest.popFirst(), path.hasPrefix("/") else { return nil }

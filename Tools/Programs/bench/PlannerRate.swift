@@ -11,11 +11,11 @@ struct PlannerRate {
     private static let replicas: UInt64 = 100
     private static let rounds = 200
 
-    private var store = ReplicatedStore()
+    private var bare = BareStore(nodes: nodes)
     private var planner = Planner(generator: SplitMix(seed: 1))
     private var observed: [TaskID: TaskStatus] = [:]
     private var news: Set<TaskID> = []
-    private var now = Timestamp(rawValue: 1_000_000_000_000)
+    private var store: ReplicatedStore { bare.store }
 
     static func run() {
         Show.print("")
@@ -57,18 +57,6 @@ struct PlannerRate {
     }
 
     private init() {
-        var cluster = Model.Cluster()
-        cluster.id = ClusterID(high: 1, low: 1)
-        var bootstrap = Bootstrap()
-        bootstrap.cluster = cluster
-        bootstrap.node = Self.node(1)
-        apply(.bootstrap(bootstrap))
-        for number in 1...Self.nodes {
-            if number > 1 {
-                apply(.addNode(AddNode { $0.node = Self.node(number) }))
-            }
-            observe(number, .ready)
-        }
         for number in 1...Self.services {
             let program = ProgramSpec { $0.command = ["/bin/sleep", "1000000"] }
             let restart = RestartPolicy { $0.delayMilliseconds = 0 }
@@ -81,24 +69,14 @@ struct PlannerRate {
                 $0.id = ServiceID(high: number, low: 1)
                 $0.spec = ServiceSpec("service-\(number)", mode, task)
             }
-            apply(.createService(create))
+            bare.apply(.createService(create))
         }
-    }
-
-    private static func node(_ number: UInt64) -> Node {
-        var node = Node()
-        node.id = NodeID(high: number, low: 0)
-        node.name = "node-\(number)"
-        node.role = number == 1 ? .manager : .worker
-        node.member = number == 1 ? MemberID(1) : .none
-        node.key = Bytes((0..<32).map { UInt8(truncatingIfNeeded: number >> ($0 % 8 * 8)) })
-        return node
     }
 
     // MARK: - Changes
 
     private mutating func make(_ change: Change, _ round: Int) {
-        now = Timestamp(rawValue: now.rawValue + 1_000_000_000)
+        bare.now = Timestamp(rawValue: bare.now.rawValue + 1_000_000_000)
         let node = UInt64(round) % Self.nodes + 1
         let service = ServiceID(high: UInt64(round) % Self.services + 1, low: 1)
         switch change {
@@ -108,48 +86,30 @@ struct PlannerRate {
             guard let task = store.tasks(of: service).first(where: { !$0.hasEnded }) else { return }
             let failed = TaskChange {
                 $0.id = task.id
-                $0.status = status(.failed)
-                $0.status?.started = now
+                $0.status = bare.status(.failed)
+                $0.status?.started = bare.now
             }
             let command = ChangeTasks { $0.changes = [failed] }
             observed[task.id] = nil
             news = [task.id]
-            apply(.changeTasks(command))
+            bare.apply(.changeTasks(command))
         case .scaling:
             var scale = UpdateService()
             scale.id = service
             scale.spec = store.service(service)?.spec
             scale.spec?.replicated?.replicas += 1
-            apply(.updateService(scale))
+            bare.apply(.updateService(scale))
         case .label:
             var update = UpdateNode()
             update.id = NodeID(high: node, low: 0)
             update.spec = store.node(update.id)?.spec ?? NodeSpec()
             update.spec?.labels["round"] = "\(round)"
-            apply(.updateNode(update))
+            bare.apply(.updateNode(update))
         case .loss:
-            observe(node, .down)
+            bare.observe(node, .down)
             for task in store.tasks(on: NodeID(high: node, low: 0)) where observed.removeValue(forKey: task.id) != nil {
                 news.insert(task.id)
             }
-        }
-    }
-
-    private mutating func observe(_ number: UInt64, _ state: NodeState) {
-        var observation = NodeObservation()
-        observation.id = NodeID(high: number, low: 0)
-        observation.status = NodeStatus {
-            $0.state = state
-            $0.since = now
-        }
-        observation.description = NodeDescription { $0.runners = ["process"] }
-        apply(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
-    }
-
-    private func status(_ state: TaskState) -> TaskStatus {
-        TaskStatus {
-            $0.state = state
-            $0.since = now
         }
     }
 
@@ -160,7 +120,7 @@ struct PlannerRate {
     private mutating func settle(_ time: inout UInt64, _ plans: inout Int) {
         while true {
             let begin = Clock.nanoseconds
-            let plan = planner.plan(store, observed: observed, news: news, at: now)
+            let plan = planner.plan(store, observed: observed, news: news, at: bare.now)
             time += Clock.nanoseconds - begin
             plans += 1
             news = []
@@ -169,26 +129,12 @@ struct PlannerRate {
                 $0.changes = plan.changes
                 $0.updates = plan.updates
             }
-            apply(.changeTasks(command))
+            bare.apply(.changeTasks(command))
         }
-        for node in store.allNodes where node.status?.state == .down { observe(node.id.high, .ready) }
+        for node in store.allNodes where node.status?.state == .down { bare.observe(node.id.high, .ready) }
         for task in store.allTasks where !task.hasEnded && observed[task.id] == nil {
-            observed[task.id] = status(.running)
+            observed[task.id] = bare.status(.running)
         }
-        _ = planner.plan(store, observed: observed, news: Set(observed.keys), at: now)
-    }
-
-    private mutating func apply(_ command: Command) {
-        let proposal = Proposal {
-            $0.time = now
-            $0.command = command
-        }
-        let entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded())
-        do throws(StoreError) {
-            let applied = try store.apply(entry)
-            precondition(applied.outcome.failure == nil, "\(applied.outcome)")
-        } catch {
-            preconditionFailure("\(error)")
-        }
+        _ = planner.plan(store, observed: observed, news: Set(observed.keys), at: bare.now)
     }
 }

@@ -5,7 +5,7 @@ import Model
 import Wire
 
 /// The time from sending `secret update` until the last task has the new value: in processes here, in containers by
-/// `Swaps`, and on thousands of workers by `LightRotation`.
+/// `Swaps`, on thousands of workers by `LightRotation`, and on more by `SimulatedRotation`.
 ///
 /// A process's value is the time at which it was sent. The process is this program (`bench watch`), which reads the
 /// file whenever its folder changes or a signal arrives, and prints the age of each new value.
@@ -26,6 +26,7 @@ struct Rotate {
             }
         }
         if bench.workers > 0 { try LightRotation(bench: bench).run() }
+        if bench.sessions > 0 { try SimulatedRotation(bench).run() }
     }
 
     // MARK: - Processes
@@ -66,8 +67,8 @@ struct Rotate {
             answered.add(Clock.nanoseconds - begin)
             var (oldest, missing) = (UInt64(0), outputs)
             while !missing.isEmpty, Clock.nanoseconds - begin < 30_000_000_000 {
-                // Polling the files every turn would take processor time from the daemons and tasks being measured.
-                cluster.pause(.milliseconds(1))
+                // The tasks tell the time themselves; frequent looks would only take the processors from them.
+                cluster.pause(.milliseconds(50))
                 while let last = missing.last, let age = Self.age(number, last) {
                     oldest = max(oldest, age)
                     missing.removeLast()
