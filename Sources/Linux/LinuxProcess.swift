@@ -47,4 +47,10 @@ final class LinuxProcess: ProcessHandle {
         guard code == 0 else { throw SystemError("signal", "process \(pid)", code: code) }
         return true
     }
+
+    func killWithGroup() {
+        // While the process lives, no other group can have its number.
+        if pid > 1, getpgid(pid) == pid, (try? signal(0)) == true { kill(-pid, SIGKILL) }
+        _ = try? signal(SIGKILL)
+    }
 }

@@ -92,4 +92,6 @@ package protocol ProcessHandle: AnyObject {
     func onExit(_ handler: @escaping (ExitStatus) -> Void)
     /// - Returns: `false` when the process has already ended.
     @discardableResult func signal(_ number: Int32) throws(SystemError) -> Bool
+    /// Kills the process, and the process group that it leads.
+    func killWithGroup()
 }

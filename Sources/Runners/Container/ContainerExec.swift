@@ -100,7 +100,7 @@ final class ContainerExec: Execution {
         early = []
         if endsEarly { call?.endInput() }
         if let size { resizeTerminal(size, tries: Self.mostTries) }
-        if isKilled { signal(SIGKILL) }
+        if isKilled { killProgram() }
     }
 
     private func forwardOutput(_ bytes: Bytes) {
@@ -144,17 +144,20 @@ final class ContainerExec: Execution {
         }
     }
 
-    /// Signals the program by its PID, because the engine has no request for this.
-    func signal(_ number: Int32) { signal(number, tries: Self.mostTries) }
+    func signal(_ number: Int32) { withProcess { _ = try? $0.signal(number) } }
 
-    private func signal(_ number: Int32, tries: Int) {
+    /// Engines make the program the leader of a group, which has the commands that a script is waiting for.
+    private func killProgram() { withProcess { $0.killWithGroup() } }
+
+    /// Finds the program by its PID, because the engine has no request to signal it.
+    private func withProcess(tries: Int = mostTries, _ body: @escaping (any ProcessHandle) -> Void) {
         guard tries > 0, let id, let engine else { return }
         engine.inspectExec(id) { result in
             guard case .success(let found) = result, found["Running"]?.bool == true else { return }
             if let pid = found["Pid"]?.integer.flatMap({ Int32(exactly: $0) }), pid > 0 {
-                _ = try? self.host.processes.adoptProcess(pid: pid, startTime: nil).signal(number)
+                (try? self.host.processes.adoptProcess(pid: pid, startTime: nil)).map(body)
             } else {
-                self.host.time.after(Self.pause) { self.signal(number, tries: tries - 1) }
+                self.host.time.after(Self.pause) { self.withProcess(tries: tries - 1, body) }
             }
         }
     }
@@ -164,7 +167,7 @@ final class ContainerExec: Execution {
 
     func kill() {
         isKilled = true
-        if isHandedOver { signal(SIGKILL) }
+        if isHandedOver { killProgram() }
         call?.resume()
     }
 

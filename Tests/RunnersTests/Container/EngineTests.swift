@@ -244,12 +244,12 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `an exec whose client is gone is killed`(_ kind: String) throws {
+    func `an exec whose client is gone is killed, with its children`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("sleep 1000")
         try node.run(task)
         var isStarted = false
-        let session = node.runner.exec(task.task, ExecLaunch("echo on; exec sleep 4242")) { event in
+        let session = node.runner.exec(task.task, ExecLaunch("(echo on; exec sleep 4242); true")) { event in
             if case .output = event { isStarted = true }
         }
         node.wait { isStarted }
