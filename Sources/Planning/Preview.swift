@@ -55,7 +55,7 @@ package struct Preview {
         var unbegun = rollout
         (unbegun.reachesAll, unbegun.reached) = (false, [])
         let places = RolloutSupervisor(unbegun, view).dirtyPlaces.filter {
-            !isBack || rollout.batch(of: $0.position) != nil
+            isBack ? rollout.batch(of: $0.position) != nil : !hasNewTaskSpec($0.position.serviceID)
         }
         let sources = Set(rollout.steps.map(\.source))
         for (number, place) in places.enumerated() {
@@ -64,6 +64,11 @@ package struct Preview {
                 of: number, parallelism: after.parallelism(of: rollout), canary: rollout.spec?.canary ?? 0)
             addTask(task, Self.actions(for: task.spec.references(following: sources)), batch: isBack ? 0 : batch)
         }
+    }
+
+    /// Whether the service's own update replaces its tasks, and so brings them their versions.
+    private func hasNewTaskSpec(_ id: ServiceID) -> Bool {
+        after.service(id)?.replacesTasks(of: before.service(id)) ?? false
     }
 
     private static func actions(for references: [SourceReference]) -> String {
@@ -86,7 +91,8 @@ package struct Preview {
             service)
         for task in active where surplus.contains(Position(task)) { addTask(task, "stop") }
         let outdated = active.filter {
-            !surplus.contains(Position($0)) && !supervisor.isCurrent($0) && !after.isOutdated($0)
+            !surplus.contains(Position($0)) && !supervisor.isCurrent($0)
+                && (hasNewTaskSpec(id) || !after.isOutdated($0))
         }
         let ordered = outdated.filter { !view.runs($0) } + outdated.filter(view.runs)
         for (number, task) in ordered.enumerated() {

@@ -24,9 +24,7 @@ extension ReplicatedStore {
     /// The services that restart their tasks for a change of some file, and name `source`.
     package func restartingServices(for source: Source) -> [ServiceID] {
         serviceIDs(using: source).filter { id in
-            [services[id]?.spec, services[id]?.previousSpec].contains {
-                ($0?.task).files.contains { $0.reaction?.restart == true }
-            }
+            [services[id]?.spec, services[id]?.previousSpec].contains { ($0?.task).restartsOnChange }
         }
     }
 
@@ -40,6 +38,8 @@ extension ReplicatedStore {
 }
 
 extension TaskSpec? {
+    package var restartsOnChange: Bool { files.contains { $0.reaction?.restart == true } }
+
     /// The files that a rollout of `sources` changes.
     package func references(following sources: Set<Source>) -> [SourceReference] {
         files.filter { $0.pin == 0 && sources.contains($0.source) }
@@ -194,7 +194,7 @@ extension ReplicatedStore {
     }
 
     /// - Parameter positions: `nil`: all that are left.
-    private func addBatch(_ positions: [RolloutPosition]?, to rollout: inout Rollout, _ at: Circumstances) {
+    func addBatch(_ positions: [RolloutPosition]?, to rollout: inout Rollout, _ at: Circumstances) {
         guard !rollout.reachesAll else { return }
         rollout.reachesAll = positions.map { rollout.reached.count + $0.count > StoreLimits.rolloutPositions } ?? true
         for var position in positions ?? [] where !rollout.reachesAll && rollout.batch(of: position) == nil {
@@ -261,6 +261,7 @@ extension ReplicatedStore {
 
     /// The credentials of a rollout's new versions outlive it by the overlap, like any that tasks have used.
     private mutating func abandonVersions(of rollout: Rollout, _ at: Circumstances) {
+        thawTasks(of: rollout, at)
         let end = at.time.adding(milliseconds: rollout.batches.isEmpty ? 0 : rollout.spec?.overlapMilliseconds ?? 0)
         for step in rollout.steps {
             amend(step.source) { object in
