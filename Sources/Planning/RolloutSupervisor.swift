@@ -102,7 +102,7 @@ struct RolloutSupervisor {
         let stages =
             zip(reached, verdicts).map { one, verdict -> Batches.Stage in
                 if verdict.isBehind || one.batch.settled == .zero && !isSettled { return .underWay }
-                return .settled(settleTime(of: one.batch), runs: one.place.tasks.contains(where: \.isPlaced))
+                return .settled(settleTime(of: one.batch), runs: true)
             } + dirty.map { _ in .dirty }
         let failures = verdicts.compactMap(\.failure)
         if batches.isTooMany(failures: failures.count, stages), let first = failures.first {
@@ -148,7 +148,7 @@ struct RolloutSupervisor {
         var verdict: (isBehind: Bool, failure: TaskTrouble?) = (false, nil)
         for task in place.tasks where task.isAlive && view.loss(task) != .gone {
             guard task.isPlaced else {
-                if isAwaited(task) { verdict.isBehind = true }
+                if isAwaited(task, in: place) { verdict.isBehind = true }
                 continue
             }
             switch view.uptake(of: sources, by: task) {
@@ -162,16 +162,18 @@ struct RolloutSupervisor {
         return verdict
     }
 
-    /// Whether a task that is stopping, or has no node, is part of a restart that the rollout waits for.
-    private mutating func isAwaited(_ task: StoredTask) -> Bool {
-        guard task.spec.references(following: sources).contains(where: { $0.reaction?.restart == true }) else {
-            return false
-        }
+    /// Whether a task that is stopping, or has no node, is part of a replacement that the rollout waits for. Otherwise a
+    /// position could pass its batch while no program is there to judge the version.
+    private mutating func isAwaited(_ task: StoredTask, in place: Place) -> Bool {
+        let isVacant = rollout.state != .rollingBack && !place.tasks.contains(where: \.isPlaced)
+        guard isVacant || task.spec.restartsOnChange || !task.frozen.isEmpty else { return false }
         guard task.isActive else { return task.desired != .remove }
-        let created = task.meta?.created ?? view.time
+        // A replacement gets its node only once the old task has ended.
+        let ends = place.tasks.filter(\.hasEnded).compactMap { $0.status?.since }
+        let since = ends.reduce(task.meta?.created ?? view.time, max)
         return task.failures == 0
             && batches.isBefore(
-                (view.isAhead(created) ? view.begun : created).adding(milliseconds: PlanLimits.pendingMilliseconds))
+                (view.isAhead(since) ? view.begun : since).adding(milliseconds: PlanLimits.pendingMilliseconds))
     }
 
     /// Whether a task ended by itself while its batch was monitored. One that was failing before says nothing.

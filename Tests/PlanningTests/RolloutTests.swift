@@ -96,6 +96,29 @@ extension World {
         #expect(plans.last?.rollouts.map(\.state) == [.monitoring])
     }
 
+    @Test func `a job that has finished is not run again for a version`() {
+        var world = World(replicas: 2, Reaction { $0.restart = true })
+        var spec = world.spec
+        spec.task?.restart = RestartPolicy { $0.condition = .none }
+        world.update(spec)
+        world.settle()
+        let (job, status) = (world.running[0].id, TaskStatus { ($0.state, $0.since) = (.complete, world.now) })
+        world.run(.changeTasks(ChangeTasks { $0.changes = [TaskChange { ($0.id, $0.status) = (job, status) }] }))
+        world.roll { $0.parallelism = 0 }
+        world.settle()
+        #expect(world.versions == [2])
+    }
+
+    @Test func `a canary that is being replaced has not passed`() {
+        var world = World(replicas: 3)
+        world.roll(canary: 1) { $0.monitorMilliseconds = 0 }
+        var spec = world.spec
+        spec.task?.forceUpdate += 1
+        world.update(spec)
+        world.settle()
+        #expect(world.versions == [2, 1, 1] && world.rollout.batches.map(\.settled) == [.zero])
+    }
+
     @Test func `a batch begins when the last one is confirmed, and the rollout ends when that is monitored`() {
         var world = World(replicas: 5)
         world.roll { $0.parallelism = 2 }
