@@ -87,6 +87,43 @@ struct RotationTests {
         #expect(try cluster.must("m1", "exec", "web.1", "cat", "/run/secrets/db") == "first-value")
     }
 
+    @Test func `a service and its file that are deployed together go together, or the file comes back`() throws {
+        let cluster = try TestCluster("joint")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"], workers: [])
+        func deploy(expecting word: String, value: String, _ flag: String = "--wait") throws -> Finished {
+            let stack = """
+                services:
+                  w:
+                    x-conclave-process: true
+                    command: [sh, -c, "grep -q \(word) /run/secrets/k && exec sleep 1000"]
+                    stop_grace_period: 0s
+                    deploy: {replicas: 2, update_config: {monitor: 1s, failure_action: rollback}}
+                    secrets: [{source: k, x-verify: "grep -q \(word) $$CONCLAVE_SECRETS/k"}]
+                secrets: {k: {file: k.txt}}
+                """
+            try Data(stack.utf8).write(to: cluster.base.appending(path: "stack.yml"))
+            try Data(value.utf8).write(to: cluster.base.appending(path: "k.txt"))
+            return try cluster.ask("stack deploy \(flag) -c \(cluster.base.path)/stack.yml s")
+        }
+        #expect(try deploy(expecting: "old", value: "old").code == 0)
+        let plan = try deploy(expecting: "new", value: "new", "--dry-run")
+        #expect(
+            plan.lines.filter { $0.contains("s_w.") }.map { $0.hasSuffix("replace") } == [true, true], "\(plan.all)")
+        let good = try deploy(expecting: "new", value: "new")
+        #expect(try good.code == 0 && cluster.ledger("s_k").allSatisfy { $0.hasPrefix("2:") }, "\(good.all)")
+
+        let pids = try cluster.pids()
+        let bad = try deploy(expecting: "newer", value: "wrong")
+        #expect(bad.code == 11, "\(bad.all)")
+        #expect(try eventually { try cluster.ask("service inspect s_w").all.contains("rollback_completed") })
+        let survivors = try cluster.pids()
+        #expect(survivors.count == 2 && survivors.intersection(pids).count == 1)
+        // The task that was to be replaced takes the next version in place again.
+        #expect(try cluster.ask("secret update --wait --monitor 0s s_k", input: "new again").code == 0)
+        #expect(try cluster.pids() == survivors)
+    }
+
     @Test func `an on-change that quotes the old value does not show it`() throws {
         let cluster = try TestCluster("quoting")
         defer { cluster.tearDown() }
@@ -220,6 +257,9 @@ struct RotationTests {
         let staged = try cluster.ask("node compromised w1")
         #expect(staged.code == 0 && staged.lines.count == 2 && staged.output.contains("staged v5"), "\(staged.all)")
         #expect(try cluster.ask("secret usage --nodes db --format {{.Node}}:{{.Versions}}").lines == ["w1:v1-v3"])
+        #expect(try cluster.ask("service create -d --name fixed --secret db@3 --process -- /bin/true").code == 0)
+        let pinned = try cluster.ask("node compromised w1")
+        #expect(pinned.code == 10 && pinned.errors.contains("service fixed is pinned to db@3"), "\(pinned.all)")
     }
 
     @Test(arguments: ["ed25519", "x25519"])

@@ -58,7 +58,12 @@ enum StackCommands {
             return 0
         }
         let code = rollout == .none ? 0 : try RolloutWatch.followRollout(rollout, session)
-        return code != 0 ? code : try Convergence.awaitConvergence(for: definition.services.map(\.name), session)
+        guard code == 0 else {
+            session.printNote(
+                "services follow their own update policies; see: conclave stack services \(stack.printable)")
+            return code
+        }
+        return try Convergence.awaitConvergence(for: definition.services.map(\.name), session)
     }
 
     private static let config: Verb = Verb(

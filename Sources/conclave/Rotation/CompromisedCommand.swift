@@ -11,7 +11,7 @@ enum CompromisedCommand {
             Stage new values for every secret that a node ever held, even if the node has been removed.
             The node is drained first, so that it is sent no new value. A secret gets a generated value if its current \
             one was generated, if it has hooks, or if --generate is given. No task gets the value before "conclave secret \
-            rollout resume". The other secrets are listed for you to replace, and the exit code is then 10. A node that \
+            rollout resume". The other secrets, and services with pins, are listed for you; the exit code is then 10. A node that \
             was a manager could open every secret, and must be demoted first.
             """,
         examples: [Example("conclave node compromised w3", "Stage the rollouts")],
@@ -48,8 +48,27 @@ enum CompromisedCommand {
         } else {
             session.printText(table.text)
         }
+        left += try warnOfPins(to: Set(exposed.secrets.compactMap { $0.secret?.id }), session)
         adviseNextSteps(for: node, staged: staged, session)
         return code != 0 ? code : left > 0 || isDry && !exposed.secrets.isEmpty ? Session.changesPending : 0
+    }
+
+    /// Returns how many references no rollout will move.
+    private static func warnOfPins(to secrets: Set<SecretID>, _ session: Session) throws(Failure) -> Int {
+        guard case .services(let list)? = try session.askDaemon(.listServices(ListObjects())).result else {
+            throw .unexpected
+        }
+        var count = 0
+        for service in list.services.compactMap(\.service) {
+            for pinned in service.spec?.task?.secrets ?? []
+            where pinned.version != 0 && secrets.contains(pinned.secretID) {
+                session.printWarning(
+                    "service \(service.name) is pinned to \(pinned.secretName)@\(pinned.version), and keeps that value until you update it"
+                )
+                count += 1
+            }
+        }
+        return count
     }
 
     /// Returns the node's row; `nil`: it has been removed.
