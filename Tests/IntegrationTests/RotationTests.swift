@@ -92,13 +92,15 @@ struct RotationTests {
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"], workers: [])
         func deploy(expecting word: String, value: String, _ flag: String = "--wait") throws -> Finished {
+            // A program that fails has run for a moment, and without a delay the update would go on to the next task.
+            let delay = word == value ? "0s" : "1h"
             let stack = """
                 services:
                   w:
                     x-conclave-process: true
                     command: [sh, -c, "grep -q \(word) /run/secrets/k && exec sleep 1000"]
                     stop_grace_period: 0s
-                    deploy: {replicas: 2, update_config: {monitor: 1s, failure_action: rollback}}
+                    deploy: {replicas: 2, update_config: {delay: \(delay), monitor: 3s, failure_action: rollback}}
                     secrets: [{source: k, x-verify: "grep -q \(word) $$CONCLAVE_SECRETS/k"}]
                 secrets: {k: {file: k.txt}}
                 """
@@ -118,7 +120,7 @@ struct RotationTests {
         #expect(bad.code == 11, "\(bad.all)")
         #expect(try eventually { try cluster.ask("service inspect s_w").all.contains("rollback_completed") })
         let survivors = try cluster.pids()
-        #expect(survivors.count == 2 && survivors.intersection(pids).count == 1)
+        #expect(survivors.count == 2 && survivors.intersection(pids).count == 1, "\(pids) \(survivors)")
         // The task that was to be replaced takes the next version in place again.
         #expect(try cluster.ask("secret update --wait --monitor 0s s_k", input: "new again").code == 0)
         #expect(try cluster.pids() == survivors)
