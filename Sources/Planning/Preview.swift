@@ -54,8 +54,9 @@ package struct Preview {
         }
         var unbegun = rollout
         (unbegun.reachesAll, unbegun.reached) = (false, [])
+        let replaced = Set(after.followingServices(of: rollout).filter(hasNewTaskSpec))
         let places = RolloutSupervisor(unbegun, view).dirtyPlaces.filter {
-            isBack ? rollout.batch(of: $0.position) != nil : !hasNewTaskSpec($0.position.serviceID)
+            isBack ? rollout.batch(of: $0.position) != nil : !replaced.contains($0.position.serviceID)
         }
         let sources = Set(rollout.steps.map(\.source))
         for (number, place) in places.enumerated() {
@@ -90,9 +91,9 @@ package struct Preview {
         let (wanted, surplus) = Orchestrator(view, crowdedOut: [], generator: SplitMix(seed: 0)).previewPositions(
             service)
         for task in active where surplus.contains(Position(task)) { addTask(task, "stop") }
+        let isReplaced = hasNewTaskSpec(id)
         let outdated = active.filter {
-            !surplus.contains(Position($0)) && !supervisor.isCurrent($0)
-                && (hasNewTaskSpec(id) || !after.isOutdated($0))
+            !surplus.contains(Position($0)) && !supervisor.isCurrent($0) && (isReplaced || !after.isOutdated($0))
         }
         let ordered = outdated.filter { !view.runs($0) } + outdated.filter(view.runs)
         for (number, task) in ordered.enumerated() {
