@@ -13,7 +13,9 @@ enum RestartSupervisor {
 
     /// The successor of `last`, the decisive task of a position, which has ended or was stopped before it had a node.
     static func successor(after last: StoredTask, _ policy: RestartPolicy, at time: Timestamp) -> Next {
-        guard endedByItself(last) else { return .create(after: .zero, failures: last.failures) }
+        guard endedByItself(last) else {
+            return .create(after: .zero, failures: wasHealthy(last, policy) ? 0 : last.failures)
+        }
         switch policy.condition {
         case .none: return .never
         case .onFailure where last.state == .complete: return .never

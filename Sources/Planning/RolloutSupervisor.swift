@@ -102,7 +102,8 @@ struct RolloutSupervisor {
         let stages =
             zip(reached, verdicts).map { one, verdict -> Batches.Stage in
                 if verdict.isBehind || one.batch.settled == .zero && !isSettled { return .underWay }
-                return .settled(settleTime(of: one.batch), runs: true)
+                let starts = one.place.tasks.filter(\.isPlaced).map { monitorStart(of: $0, in: one.batch) }
+                return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
             } + dirty.map { _ in .dirty }
         let failures = verdicts.compactMap(\.failure)
         if batches.isTooMany(failures: failures.count, stages), let first = failures.first {
@@ -110,18 +111,24 @@ struct RolloutSupervisor {
             progress.message = "task \(first.task) on \(first.node): \(first.reason)"
         } else if dirty.isEmpty {
             if isSettled { progress.state = batches.isMonitored(stages) ? .completed : .monitoring }
-        } else if batches.countBusy(stages) == 0, !isCanary || batches.isMonitored(stages) {
-            reachNextBatch(of: dirty, stages)
+        } else if batches.countBusy(stages) == 0 {
+            // Only a task can try a version: a batch that has lost all of its tasks does not count as the canary.
+            let tried = reached.filter { $0.place.tasks.contains(where: isWitness) }.map(\.batch.index)
+            let canary = Int(rollout.spec?.canary ?? 0)
+            if canary == 0 || tried.contains(where: { $0 != rollout.batches.last?.index })
+                || batches.isMonitored(stages)
+            {
+                reachNextBatch(of: dirty, stages, canary: tried.isEmpty ? canary : 0)
+            }
         }
         if progress.state != .running, progress.state != .monitoring {
             progress.troubles = Array(failures.prefix(StoreLimits.troubles))
         }
     }
 
-    private var isCanary: Bool { rollout.spec?.canary ?? 0 > 0 && rollout.batches.count == 1 }
+    private func isWitness(_ task: StoredTask) -> Bool { task.isPlaced && task.isAlive && view.loss(task) != .gone }
 
-    private mutating func reachNextBatch(of dirty: [Place], _ stages: [Batches.Stage]) {
-        let canary = rollout.batches.isEmpty ? Int(rollout.spec?.canary ?? 0) : 0
+    private mutating func reachNextBatch(of dirty: [Place], _ stages: [Batches.Stage], canary: Int) {
         progress.state = .running
         progress.reachesAll = canary == 0 && rollout.pace.effectiveParallelism == 0
         guard !progress.reachesAll else { return }
@@ -132,6 +139,15 @@ struct RolloutSupervisor {
     private func settleTime(of batch: RolloutBatch) -> Timestamp {
         if batch.settled == .zero { return view.time }
         return view.isAhead(batch.settled) ? view.begun : batch.settled
+    }
+
+    /// A task that replaces a sound one is monitored for the whole time again. A restart after a failure is not, or a
+    /// position that keeps failing within the allowed ratio would hold the rollout for ever.
+    private func monitorStart(of task: StoredTask, in batch: RolloutBatch) -> Timestamp {
+        let status = view.status(task)
+        let started = status.state == .running ? status.since : status.started
+        return task.failures == 0 && !view.isAhead(started)
+            ? max(settleTime(of: batch), started) : settleTime(of: batch)
     }
 
     private mutating func judgePlace(_ place: Place, in batch: RolloutBatch) -> (isBehind: Bool, failure: TaskTrouble?)
@@ -181,9 +197,8 @@ struct RolloutSupervisor {
         guard RestartSupervisor.endedByItself(task), let status = task.status,
             task.meta?.revision ?? .zero > max(batch.index, rollout.attempt), !view.store.isOutdated(task)
         else { return false }
-        let end =
-            batch.settled == .zero ? nil : batch.settled.adding(milliseconds: rollout.pace.effectiveMonitorMilliseconds)
-        guard status.since <= end ?? status.since else { return false }
+        let end = monitorStart(of: task, in: batch).adding(milliseconds: rollout.pace.effectiveMonitorMilliseconds)
+        guard batch.settled == .zero || status.since <= end else { return false }
         return task.failures == 0 || RestartSupervisor.wasHealthy(task, RestartPolicy())
     }
 

@@ -52,11 +52,10 @@ extension World {
     }
 
     fileprivate mutating func fail(slot: UInt64) {
-        let status = TaskStatus {
-            ($0.state, $0.since, $0.started, $0.error) = (.failed, now, Timestamp(seconds: 1), "exit code 1")
-        }
         let changes = running.filter { $0.slot == slot }.map { task in
-            TaskChange { ($0.id, $0.status) = (task.id, status) }
+            var status = TaskStatus { ($0.state, $0.since, $0.error) = (.failed, now, "exit code 1") }
+            status.started = observed[task.id]?.since ?? .zero
+            return TaskChange { ($0.id, $0.status) = (task.id, status) }
         }
         run(.changeTasks(ChangeTasks { $0.changes = changes }))
         plan()
@@ -117,6 +116,39 @@ extension World {
         world.update(spec)
         world.settle()
         #expect(world.versions == [2, 1, 1] && world.rollout.batches.map(\.settled) == [.zero])
+    }
+
+    @Test(arguments: [false, true])
+    func `a canary's replacement is monitored for the whole time`(fails: Bool) {
+        var world = World(replicas: 1)
+        world.roll(canary: 1)
+        world.report()
+        world.settle(40)
+        let first = world.running[0]
+        world.set(first.nodeID.high, .drain)
+        #expect(world.settle(within: 60) { $0.running.contains { $0.id != first.id } })
+        world.report()
+        world.settle(45)
+        #expect(world.rollout.state == .monitoring)
+        if fails { world.fail(slot: 1) } else { world.settle(6) }
+        #expect(world.rollout.state == (fails ? .rolledBack : .completed))
+    }
+
+    @Test func `a canary that is scaled away is followed by another`() {
+        var world = World(replicas: 4)
+        world.roll(canary: 1) { $0.parallelism = 0 }
+        let canary = world.running.filter { $0.slot == 1 }.map { task in
+            TaskChange { ($0.id, $0.desired) = (task.id, .remove) }
+        }
+        world.scale(3)
+        world.run(.changeTasks(ChangeTasks { $0.changes = canary }))
+        world.settle()
+        #expect(world.versions.sorted() == [1, 1, 2])
+        world.report()
+        world.settle(49)
+        #expect(world.versions.sorted() == [1, 1, 2])
+        world.settle(2)
+        #expect(world.versions == [2, 2, 2])
     }
 
     @Test func `a batch begins when the last one is confirmed, and the rollout ends when that is monitored`() {
