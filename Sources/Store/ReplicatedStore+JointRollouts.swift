@@ -11,31 +11,19 @@ extension ReplicatedStore {
     mutating func joinRollout(_ id: RolloutID, to changed: [Service], _ at: Circumstances) {
         guard var rollout = rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
         let sources = Set(rollout.steps.map(\.source))
-        var positions: [RolloutPosition] = []
-        for service in changed where !(service.spec?.task).references(following: sources).isEmpty {
-            for var task in tasks(of: service.id) where task.isActive {
-                positions.append(RolloutPosition(task))
-                guard task.nodeID != .none else { continue }
-                for reference in task.spec.references(following: sources) where task.frozen[reference.source] == nil {
-                    task.frozen[reference.source] = rollout.steps[reference.source].map {
-                        SourceVersion($0.source, $0.from)
-                    }
+        let joined = changed.filter { !($0.spec?.task).references(following: sources).isEmpty }.map(\.id)
+        guard !joined.isEmpty else { return }
+        // An old task that has no node yet may still get one, and start before the update replaces it.
+        for var task in joined.flatMap(tasks(of:)) where task.isAlive {
+            for reference in task.spec.references(following: sources) where task.frozen[reference.source] == nil {
+                task.frozen[reference.source] = rollout.steps[reference.source].map {
+                    SourceVersion($0.source, $0.from)
                 }
-                put(task, at)
             }
-            if positions.count <= StoreLimits.rolloutPositions { positions += possiblePositions(of: service) }
+            put(task, at)
         }
-        guard !positions.isEmpty else { return }
-        addBatch(positions.sorted(by: <), to: &rollout, at)
+        addBatch(joined.map(RolloutPosition.init(allOf:)), to: &rollout, at)
         putRollout(rollout, at)
-    }
-
-    private func possiblePositions(of service: Service) -> [RolloutPosition] {
-        guard service.spec?.global == nil else {
-            return nodes.map { node in RolloutPosition { ($0.serviceID, $0.nodeID) = (service.id, node.key) } }
-        }
-        let slots = min(service.spec?.replicated?.replicas ?? 0, UInt64(StoreLimits.rolloutPositions) + 1)
-        return (0..<slots).map { slot in RolloutPosition { ($0.serviceID, $0.slot) = (service.id, slot + 1) } }
     }
 
     /// Lets the old tasks that outlive a joint rollout take later versions in place again.

@@ -56,13 +56,15 @@ import Wire
     }
 
     private static func publish(
-        _ hand: inout Hand, pieces: UInt64, prune: Bool = false, _ id: DeploymentID = deployment
+        _ hand: inout Hand, pieces: UInt64, prune: Bool = false, rollout: RolloutSpec? = nil,
+        _ id: DeploymentID = deployment
     ) -> Outcome {
         let publish = PublishStack {
             $0.deployment = id
             $0.stack = "shop"
             $0.pieces = pieces
             $0.prune = prune
+            $0.rollout = rollout
         }
         return hand.run(.publishStack(publish))
     }
@@ -117,6 +119,24 @@ import Wire
         Self.stage(&hand, secret: "shop_key", sealed: [2])
         #expect(Self.publish(&hand, pieces: 1).failure == nil)
         #expect(try hand.store.findSecret("shop_key").versions.map(\.number) == [1, 2])
+    }
+
+    @Test func `a deploy's version goes to its service's later slots, and not to an old task without a node`() throws {
+        var hand = Hand()
+        Self.stage(&hand, secret: "shop_key", sealed: [1])
+        Self.stage(&hand, secret: "shop_more", sealed: [1])
+        Self.stage(&hand, service: "shop_web", secrets: ["shop_key"])
+        _ = Self.publish(&hand, pieces: 3)
+        var waiting = StoredTask { $0.slot = 1 }
+        let (id, web) = (TaskID(high: 3, low: 3), try hand.store.findService("shop_web"))
+        (waiting.serviceID, waiting.serviceRevision) = (web.id, web.meta?.specRevision ?? .zero)
+        hand.change { ($0.id, $0.create) = (id, waiting) }
+        Self.stage(&hand, secret: "shop_key", sealed: [2])
+        Self.stage(&hand, service: "shop_web", secrets: ["shop_key", "shop_more"])
+        #expect(Self.publish(&hand, pieces: 2, rollout: RolloutSpec { $0.canary = 1 }).failure == nil)
+        #expect(hand.store.versions(for: try #require(hand.store.task(id))).map(\.version) == [1])
+        let added = StoredTask { ($0.serviceID, $0.slot, $0.spec) = (web.id, 7, web.spec?.task) }
+        #expect(hand.store.versions(for: added).map(\.version) == [2])
     }
 
     @Test func `redeploying the same file does not undo a forced update`() throws {

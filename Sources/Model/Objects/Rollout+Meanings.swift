@@ -34,9 +34,15 @@ extension Rollout {
 
     /// The batch that has reached a position; `nil`: none has.
     package func batch(of position: RolloutPosition) -> RolloutBatch? {
+        guard let listed = listed(position) ?? listed(RolloutPosition(allOf: position.serviceID)) else {
+            return reachesAll ? batches.last : nil
+        }
+        return Int(listed.batch) < batches.count ? batches[Int(listed.batch)] : nil
+    }
+
+    private func listed(_ position: RolloutPosition) -> RolloutPosition? {
         let place = place(of: position)
-        guard place < reached.count, !(position < reached[place]) else { return reachesAll ? batches.last : nil }
-        return Int(reached[place].batch) < batches.count ? batches[Int(reached[place].batch)] : nil
+        return place < reached.count && !(position < reached[place]) ? reached[place] : nil
     }
 
     /// The place in `reached` that has or would have the position.
@@ -54,6 +60,12 @@ extension RolloutPosition {
     package init(_ task: StoredTask) {
         self.init()
         (serviceID, slot, nodeID) = (task.serviceID, task.slot, task.boundNode)
+    }
+
+    /// Stands for every position of a service, including those that it gets later.
+    package init(allOf service: ServiceID) {
+        self.init()
+        serviceID = service
     }
 
     /// Orders positions, whatever their batches.

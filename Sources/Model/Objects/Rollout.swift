@@ -124,6 +124,8 @@ public struct RolloutStep: Message {
 }
 
 /// A position of a service that a rollout has reached. `RolloutPosition` in `proto/model.proto`.
+///
+/// One with neither slot nor node stands for all positions of its service.
 @frozen
 public struct RolloutPosition: Message {
     public var serviceID = ServiceID.none

@@ -17,7 +17,8 @@ extension ClusterSimulation {
     /// back, although the leader is killed on the way.
     package func rotateSecrets(seconds: UInt64) throws(Failure) {
         for user in users { user.isEnding = true }
-        let (checks, rotator) = (RotationChecks(self), SimulatedRotator(self))
+        let rotator = SimulatedRotator(self)
+        let checks = RotationChecks(self, rotator)
         rotation = checks
         world.behaviour = checks
         try startCluster("--rollouts --seed \(seed) --seconds \(seconds)")

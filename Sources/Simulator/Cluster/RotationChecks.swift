@@ -4,10 +4,10 @@ import Store
 import Wire
 import Worker
 
-/// The programs and the database of the scenario of rollouts, and the invariants that they can see (O1 to O5).
+/// The programs and the database of the scenario of rollouts, and the invariants that they can see (O1 to O5, O8).
 ///
 /// A content is `NAME SERIAL QUALITY`. The members of a set share a serial. Verification refuses `bad`; a program that
-/// reads `fatal` fails.
+/// reads `fatal` fails. A program's last argument is the serial at which its spec was written.
 final class RotationChecks: ProgramBehaviour {
     private struct Seen {
         var shown: Set<[UInt8]> = []
@@ -18,6 +18,7 @@ final class RotationChecks: ProgramBehaviour {
     static let setMembers = ["cert", "key", "conf"]
 
     private unowned let cluster: ClusterSimulation
+    private let rotator: SimulatedRotator
     /// The newest state that any manager has applied.
     private(set) var store = ReplicatedStore()
     /// The credentials that the hooks have made.
@@ -28,12 +29,16 @@ final class RotationChecks: ProgramBehaviour {
     /// The positions that have shown each content, and how many each rollout allows of a version.
     private var holders: [[UInt8]: Set<String>] = [:]
     private var allowances: [String: [RolloutID: Int]] = [:]
+    /// The contents that a verification has refused.
+    private var refused: Set<[UInt8]> = []
     private var states: [RolloutID: Rollout] = [:]
     private var nextLedgerCheck: UInt64 = 0
     /// How many rollouts have ended in each state.
     private(set) var ends: [String: Int] = [:]
 
-    init(_ cluster: ClusterSimulation) { self.cluster = cluster }
+    init(_ cluster: ClusterSimulation, _ rotator: SimulatedRotator) {
+        (self.cluster, self.rotator) = (cluster, rotator)
+    }
 
     func learnValue(_ held: HeldValue) {
         guard let name = store.secret(held.secretID)?.name, contents[name]?[held.version] == nil else { return }
@@ -51,6 +56,8 @@ final class RotationChecks: ProgramBehaviour {
     private static func words(_ content: [UInt8]?) -> [Substring] {
         String(decoding: content ?? [], as: UTF8.self).split(separator: " ")
     }
+
+    private static func serial(of content: [UInt8]?) -> Int? { words(content).dropFirst().first.flatMap { Int($0) } }
 
     /// The files of the running tasks that the cluster counts on, with those tasks.
     var liveFiles: [(task: StoredTask, files: [String: [UInt8]])] {
@@ -71,11 +78,12 @@ final class RotationChecks: ProgramBehaviour {
     // MARK: - Programs
 
     func filesShown(_ files: [String: [UInt8]], to id: TaskID, on host: SimulatedHost) {
-        let serials = Set(Self.setMembers.compactMap { Self.words(files[$0]).dropFirst().first })
+        let serials = Set(Self.setMembers.compactMap { Self.serial(of: files[$0]) })
         if serials.count > 1 {
             cluster.recordViolation("O3: task \(id) reads a set of the serials \(serials.sorted())")
         }
         guard let task = store.task(id) else { return }
+        checkJointDeploy(task, shown: Self.serial(of: files["conf"]))
         for (name, content) in files where !name.hasSuffix(".previous") && seen[id]?.shown.contains(content) != true {
             holders[content, default: []].insert(task.name)
             if host.programs[id] != nil, mustRefuse(content, of: name, task) {
@@ -86,6 +94,17 @@ final class RotationChecks: ProgramBehaviour {
             }
         }
         seen[id, default: Seen()].shown.formUnion(files.values)
+    }
+
+    private func checkJointDeploy(_ task: StoredTask, shown: Int?) {
+        guard let rollout = try? store.findRollout("conf"), rollout.state.isForward,
+            let step = rollout.steps.first(where: { $0.name == "conf" }),
+            let deployed = Self.serial(of: content(of: step.source, step.to)),
+            rotator.deployed[deployed] == store.service(task.serviceID)?.name,
+            let program = task.spec?.program?.command.last.flatMap({ Int($0) }),
+            (program >= deployed) != (shown == deployed)
+        else { return }
+        cluster.recordViolation("O8: the program \(program) of \(task.name) is shown the set \(shown ?? 0)")
     }
 
     /// Whether a task's verification refuses a content that no rollout has completed.
@@ -105,7 +124,10 @@ final class RotationChecks: ProgramBehaviour {
             return 0
         }
         guard let files = words.last?.hasSuffix("..staged") == true ? staged : host.shown[task] else { return 2 }
-        guard Self.words(files[words[1]]).last != "bad" else { return 1 }
+        guard Self.words(files[words[1]]).last != "bad" else {
+            refused.formUnion(files.values)
+            return 1
+        }
         seen[task, default: Seen()].verified.formUnion(files.values)
         return 0
     }
@@ -160,12 +182,21 @@ final class RotationChecks: ProgramBehaviour {
         let (canary, parallelism) = (Int(rollout.spec?.canary ?? 0), Int(rollout.pace.parallelism ?? 1))
         // An ended rollout has forgotten its batches, and one may have begun in the same turn.
         let batches = rollout.state.hasEnded ? before.map { $0.batches.count } ?? 0 : rollout.batches.count
-        let allowed = (0..<batches).reduce(0) {
+        var allowed = (0..<batches).reduce(0) {
             $0 + ($1 == 0 && canary > 0 ? canary : parallelism == 0 ? 1000 : parallelism)
         }
+        let whole = (rollout.state.hasEnded ? before : rollout)?.reached.count { $0.slot == 0 } ?? 0
+        allowed += whole * SimulatedRotator.mostReplicas
         for step in rollout.steps { allowances["\(step.name)@\(step.to)", default: [:]][rollout.id] = allowed }
         if rollout.batches.dropLast().contains(where: { $0.settled == .zero }) {
             cluster.recordViolation("O1: a batch of \(rollout.name) began before the last one had settled")
+        }
+        let isBeyondCanary = rollout.reachesAll || rollout.reached.count { $0.batch + 1 == batches } > canary
+        let isTried = rollout.steps.contains { step in
+            content(of: step.source, step.to).map { holders[$0] != nil || refused.contains($0) } ?? false
+        }
+        if canary > 0, !rollout.state.hasEnded, isBeyondCanary, !isTried {
+            cluster.recordViolation("O1: \(rollout.name) went beyond its canary, which no task has tried")
         }
     }
 

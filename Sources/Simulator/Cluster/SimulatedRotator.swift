@@ -13,7 +13,14 @@ final class SimulatedRotator {
     /// Whether the rotator chooses further requests by itself.
     var isRestless = false
 
+    /// The service that was deployed together with the set, by the set's serial.
+    private(set) var deployed: [Int: String] = [:]
+
+    static let mostReplicas = 4
+
     private static let services = ["web-a", "first-b", "web-c"]
+    private static let stack = "shop"
+    private static let labels: StringMap = [StackLabel.namespace: stack]
 
     init(_ cluster: ClusterSimulation) { self.cluster = cluster }
 
@@ -56,14 +63,25 @@ final class SimulatedRotator {
 
     func updateSet(_ quality: String, _ spec: RolloutSpec) {
         serial += 1
+        deploy(setPieces(quality), spec)
+    }
+
+    /// Changes the set and a service that reads it in one deploy.
+    private func deploySet(_ quality: String, with service: String, _ spec: RolloutSpec) {
+        serial += 1
+        if !spec.stage { deployed[serial] = service }
+        deploy(setPieces(quality) + [.service(PutService { $0.spec = serviceSpec(service) })], spec, stack: Self.stack)
+    }
+
+    private func deploy(_ pieces: [PieceContent], _ spec: RolloutSpec, stack: String = "") {
         let id = DeploymentID(random: &world.random)
-        let pieces = setPieces(quality).map { piece in
-            Operation.putPiece(PutPiece { ($0.deployment, $0.piece, $0.set) = (id, piece, true) })
+        let last = DeployStack {
+            ($0.deployment, $0.pieces, $0.rollout) = (id, UInt64(pieces.count), spec)
+            ($0.stack, $0.set) = (stack, stack.isEmpty)
         }
         enqueue(
-            pieces + [
-                .deployStack(DeployStack { ($0.deployment, $0.pieces, $0.set, $0.rollout) = (id, 3, true, spec) })
-            ])
+            pieces.map { piece in .putPiece(PutPiece { ($0.deployment, $0.piece, $0.set) = (id, piece, last.set) }) }
+                + [.deployStack(last)])
     }
 
     func steer(_ action: RolloutAction, _ name: String) {
@@ -75,7 +93,7 @@ final class SimulatedRotator {
     private func chooseRequests() {
         let quality = world.pick(["good", "good", "good", "bad", "fatal"])
         let name = world.pick(Self.services)
-        switch world.below(16) {
+        switch world.below(18) {
         case 0...3: updatePassword(quality, randomSpec())
         case 4...6: updateSet(quality, randomSpec())
         case 7...10: steer(world.pick([.pause, .resume, .resume, .abort]), world.pick(["db", "cert"]))
@@ -84,7 +102,9 @@ final class SimulatedRotator {
             enqueue([.replaceSecret(ReplaceSecret { ($0.reference, $0.change) = ("db", change) })])
         case 12: enqueue([.replaceService(ReplaceService { ($0.reference, $0.spec) = (name, serviceSpec(name)) })])
         case 13, 14:
-            enqueue([.replaceService(ReplaceService { ($0.reference, $0.replicas) = (name, 1 + world.below(4)) })])
+            let replicas = 1 + world.below(UInt64(Self.mostReplicas))
+            enqueue([.replaceService(ReplaceService { ($0.reference, $0.replicas) = (name, replicas) })])
+        case 15, 16: deploySet(quality, with: name, randomSpec())
         default:
             let node = world.pick(cluster.workers).host.name
             enqueue([
@@ -123,20 +143,21 @@ final class SimulatedRotator {
     }
 
     private func setPieces(_ quality: String) -> [PieceContent] {
-        ["cert", "key"].map { name in
-            .secret(PutSecret { ($0.spec, $0.value) = (SecretSpec { $0.name = name }, value(name, quality)) })
+        let secrets = ["cert", "key"].map { name in
+            PutSecret {
+                ($0.spec, $0.value) = (SecretSpec { ($0.name, $0.labels) = (name, Self.labels) }, value(name, quality))
+            }
         }
-            + [
-                .config(
-                    PutConfig {
-                        ($0.spec, $0.data) = (ConfigSpec { $0.name = "conf" }, Bytes(utf8: "conf \(serial) \(quality)"))
-                    })
-            ]
+        let config = PutConfig {
+            $0.spec = ConfigSpec { ($0.name, $0.labels) = ("conf", Self.labels) }
+            $0.data = Bytes(utf8: "conf \(serial) \(quality)")
+        }
+        return secrets.map(PieceContent.secret) + [.config(config)]
     }
 
     private func serviceSpec(_ name: String, _ reaction: ((String) -> Reaction?)? = nil) -> ServiceSpec {
         let reaction = reaction ?? randomReaction
-        var program = ProgramSpec { ($0.command, $0.stopGraceMilliseconds) = (["/bin/service"], 1000) }
+        var program = ProgramSpec { ($0.command, $0.stopGraceMilliseconds) = (["/bin/service", "\(serial)"], 1000) }
         program.secrets = ["db", "cert", "key"].map { name in
             SecretReference {
                 ($0.secretName, $0.target, $0.reaction) = (name, FileTarget { $0.name = name }, reaction(name))
@@ -151,7 +172,9 @@ final class SimulatedRotator {
             program.health = HealthCheck { ($0.test, $0.intervalMilliseconds) = (["CMD", "health"], 1000) }
         }
         var spec = ServiceSpec {
-            ($0.name, $0.replicated) = (name, ReplicatedMode { $0.replicas = 2 + world.below(2) })
+            ($0.name, $0.labels, $0.replicated) = (
+                name, Self.labels, ReplicatedMode { $0.replicas = 2 + world.below(2) }
+            )
         }
         spec.task = TaskSpec { ($0.program, $0.restart) = (program, RestartPolicy { $0.delayMilliseconds = 100 }) }
         spec.update = UpdateConfig { ($0.failureAction, $0.monitorMilliseconds) = (.continue, 500) }
