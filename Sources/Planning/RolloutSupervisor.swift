@@ -106,18 +106,21 @@ struct RolloutSupervisor {
                 return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
             } + dirty.map { _ in .dirty }
         let failures = verdicts.compactMap(\.failure)
+        // Only a task can try a version: a batch that has lost all of its tasks does not count as the canary.
+        let tried = reached.filter { $0.place.tasks.contains(where: isWitness) }.map(\.batch.index)
+        let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
         if batches.isTooMany(failures: failures.count, stages), let first = failures.first {
             progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
             progress.message = "task \(first.task) on \(first.node): \(first.reason)"
-        } else if dirty.isEmpty {
-            if isSettled { progress.state = batches.isMonitored(stages) ? .completed : .monitoring }
-        } else if batches.countBusy(stages) == 0 {
-            // Only a task can try a version: a batch that has lost all of its tasks does not count as the canary.
-            let tried = reached.filter { $0.place.tasks.contains(where: isWitness) }.map(\.batch.index)
-            let canary = Int(rollout.spec?.canary ?? 0)
-            if canary == 0 || tried.contains(where: { $0 != rollout.batches.last?.index })
-                || batches.isMonitored(stages)
-            {
+        } else if dirty.isEmpty, isSettled {
+            // A resume is a later attempt than the last batch, and lets the rollout complete untried.
+            if canary > 0, tried.isEmpty, !services.isEmpty, last >= rollout.attempt {
+                (progress.state, progress.message) = (.paused, "no task is left to be the canary")
+            } else {
+                progress.state = batches.isMonitored(stages) ? .completed : .monitoring
+            }
+        } else if !dirty.isEmpty, batches.countBusy(stages) == 0 {
+            if canary == 0 || tried.contains(where: { $0 != last }) || batches.isMonitored(stages) {
                 reachNextBatch(of: dirty, stages, canary: tried.isEmpty ? canary : 0)
             }
         }

@@ -151,6 +151,17 @@ extension World {
         #expect(world.versions == [2, 2, 2])
     }
 
+    @Test func `a rollout whose canary can't be replaced pauses, and completes untried only on request`() {
+        var world = World(replicas: 2)
+        world.roll(canary: 1)
+        world.report()
+        world.scale(0)
+        world.settle(100)
+        #expect(world.rollout.state == .paused && world.store.config(configID)?.completed == 1)
+        world.steer(.resume)
+        #expect(world.rollout.state == .completed)
+    }
+
     @Test func `a batch begins when the last one is confirmed, and the rollout ends when that is monitored`() {
         var world = World(replicas: 5)
         world.roll { $0.parallelism = 2 }
