@@ -9,10 +9,11 @@ enum CompromisedCommand {
         "compromised", "Stage new values for every secret that a node ever held",
         discussion: """
             Stage new values for every secret that a node ever held, even if the node has been removed.
-            The node is drained first, so that it is sent no new value. A secret gets a generated value if its current \
-            one was generated, if it has hooks, or if --generate is given. No task gets the value before "conclave secret \
-            rollout resume". The other secrets, and services with pins, are listed for you; the exit code is then 10. A node that \
-            was a manager could open every secret, and must be demoted first.
+            The node is drained first, so that it is sent no new value. A secret whose current value was generated gets \
+            another of the same kind; any other gets the kind that --generate names or, if it has hooks, a password. No \
+            task gets the value before "conclave secret rollout resume". The other secrets, and services with pins, are \
+            listed for you; the exit code is then 10. A node that was a manager could open every secret, and must be \
+            demoted first.
             """,
         examples: [Example("conclave node compromised w3", "Stage the rollouts")],
         flags: [RolloutFlags.generate, Flags.dryRun] + RolloutFlags.pace,
