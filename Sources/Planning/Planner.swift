@@ -118,9 +118,10 @@ extension Planner {
                 isGlobalDue = true
             case .rollout(let id):
                 // Tasks that are restarted for a version are replaced by their service's update.
-                for step in store.rollouts[id]?.steps ?? [] {
-                    due.formUnion(store.restartingServices(for: step.source))
-                }
+                guard let rollout = store.rollouts[id] else { break }
+                for step in rollout.steps { due.formUnion(store.restartingServices(for: step.source)) }
+                // An update that was deployed with the rollout fails with it.
+                if !rollout.state.isForward { due.formUnion(store.followingServices(of: rollout)) }
             case .cluster, .secret, .config: break
             }
         }

@@ -172,10 +172,13 @@ struct UpdateSupervisor {
 
     // MARK: - Failures
 
-    /// The update's next state, if the share of failed positions among those that it affects exceeds the allowed ratio.
+    /// The update's next state, if the share of failed positions among those that it affects exceeds the allowed ratio,
+    /// or if the files that were deployed with it have gone back.
     private func failureProgress(_ places: [Occupied], _ stages: [Stage], _ batches: Batches) -> UpdateProgress? {
-        let failures = places.compactMap(failureReason)
-        guard let last = failures.last, batches.isTooMany(failures: failures.count, stages) else { return nil }
+        var failures = places.compactMap(failureReason)
+        if !batches.isTooMany(failures: failures.count, stages) { failures = [] }
+        let reversed = config.failureAction == .continue ? nil : view.store.reversedRollout(deployedWith: service)
+        guard let last = failures.last ?? reversed.map({ "the rollback of \($0.name)" }) else { return nil }
         if isRollback { return progress(.rollbackPaused, "rollback paused due to \(last)") }
         guard config.failureAction == .rollback else { return progress(.paused, "update paused due to \(last)") }
         guard service.canRollBack else {

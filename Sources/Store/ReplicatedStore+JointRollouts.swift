@@ -8,22 +8,38 @@ import Wire
 extension ReplicatedStore {
     /// Joins a rollout that this entry has set running to the services that the same entry has created or given a new
     /// task spec: their positions are its first batch, and their old tasks keep their versions until they are replaced.
-    mutating func joinRollout(_ id: RolloutID, to changed: [Service], _ at: Circumstances) {
+    ///
+    /// - Parameter before: the store before the entry. A superseded rollout may have given tasks other versions than
+    ///   the completed ones.
+    mutating func joinRollout(_ id: RolloutID, to named: [ServiceID], after before: Self, _ at: Circumstances) {
         guard var rollout = rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
         let sources = Set(rollout.steps.map(\.source))
-        let joined = changed.filter { !($0.spec?.task).references(following: sources).isEmpty }.map(\.id)
+        let joined = named.filter { id in
+            guard let service = services[id], service.replacesTasks(of: before.services[id]) else { return false }
+            return !(service.spec?.task).references(following: sources).isEmpty
+        }
         guard !joined.isEmpty else { return }
         // An old task that has no node yet may still get one, and start before the update replaces it.
-        for var task in joined.flatMap(tasks(of:)) where task.isAlive {
-            for reference in task.spec.references(following: sources) where task.frozen[reference.source] == nil {
-                task.frozen[reference.source] = rollout.steps[reference.source].map {
-                    SourceVersion($0.source, $0.from)
-                }
+        for old in joined.flatMap(before.tasks(of:)) where old.isAlive {
+            guard var task = tasks[old.id] else { continue }
+            for reference in task.spec.references(following: sources) {
+                guard let object = versioned(reference.source) else { continue }
+                let had = before.version(of: reference, for: old).flatMap { object[version: $0.version] }
+                task.frozen[object.source] = SourceVersion(object.source, had?.number ?? object.completed)
             }
             put(task, at)
         }
         addBatch(joined.map(RolloutPosition.init(allOf:)), to: &rollout, at)
         putRollout(rollout, at)
+    }
+
+    /// The rollout that began in the same entry as a service's current spec, if it has been reversed.
+    package func reversedRollout(deployedWith service: Service) -> Rollout? {
+        (service.spec?.task).references.lazy
+            .compactMap { versioned($0.source)?.standing.flatMap { rollouts[$0.rolloutID] } }
+            .first {
+                [.rollingBack, .rolledBack].contains($0.state) && $0.meta?.specRevision == service.meta?.specRevision
+            }
     }
 
     /// Lets the old tasks that outlive a joint rollout take later versions in place again.

@@ -65,6 +65,7 @@ extension ReplicatedStore {
     private mutating func publishPieces(
         _ deployment: Deployment, _ command: PublishStack, _ at: Circumstances
     ) throws(Failure) -> (rollout: RolloutID, isUnchanged: Bool) {
+        let before = self
         var named: Set<ServiceID> = []
         var targets: [SourceVersion] = []
         // Secrets and configs first: the services name them.
@@ -85,7 +86,6 @@ extension ReplicatedStore {
             if let update, update.isAsked { targets[update.target.source] = update.target }
         }
         let (rollout, isUnchanged) = rollOut(targets, command.rollout, at)
-        let before = services
         for piece in deployment.pieces {
             guard case .service(let service) = piece.content else { continue }
             let id = try naming(piece: "service \(service.spec?.name ?? "")") { () throws(Failure) in
@@ -93,8 +93,7 @@ extension ReplicatedStore {
             }
             named.insert(id)
         }
-        let changed = named.sorted().compactMap { services[$0] }.filter { $0.replacesTasks(of: before[$0.id]) }
-        joinRollout(rollout, to: changed, at)
+        joinRollout(rollout, to: named.sorted(), after: before, at)
         if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
         return (rollout, isUnchanged && command.set)
     }

@@ -20,7 +20,7 @@ extension ReplicatedStore {
         guard reference.pin == 0 else { return SourceVersion(reference.source, reference.pin) }
         guard var due = dueVersion(of: reference.source, for: task) else { return nil }
         if let frozen = task.frozen[reference.source]?.version, frozen != due.version {
-            (due.version, due.previous, due.trial) = (frozen, 0, false)
+            (due.version, due.previous, due.trial, due.returning) = (frozen, 0, false, false)
         }
         return due
     }

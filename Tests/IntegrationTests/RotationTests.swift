@@ -91,14 +91,16 @@ struct RotationTests {
         let cluster = try TestCluster("joint")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"], workers: [])
-        func deploy(expecting word: String, value: String, _ flag: String = "--wait") throws -> Finished {
+        func deploy(expecting word: String, value: String, _ flag: String = "--wait", fails: Bool = true) throws
+            -> Finished
+        {
             // A program that fails has run for a moment, and without a delay the update would go on to the next task.
             let delay = word == value ? "0s" : "1h"
             let stack = """
                 services:
                   w:
                     x-conclave-process: true
-                    command: [sh, -c, "grep -q \(word) /run/secrets/k && exec sleep 1000"]
+                    command: [sh, -c, "grep -q \(word) /run/secrets/k \(fails ? "&&" : ";") exec sleep 1000"]
                     stop_grace_period: 0s
                     deploy: {replicas: 2, update_config: {delay: \(delay), monitor: 3s, failure_action: rollback}}
                     secrets: [{source: k, x-verify: "grep -q \(word) $$CONCLAVE_SECRETS/k"}]
@@ -115,13 +117,17 @@ struct RotationTests {
         let good = try deploy(expecting: "new", value: "new")
         #expect(try good.code == 0 && cluster.ledger("s_k").allSatisfy { $0.hasPrefix("2:") }, "\(good.all)")
 
-        let pids = try cluster.pids()
-        let bad = try deploy(expecting: "newer", value: "wrong")
-        #expect(bad.code == 11, "\(bad.all)")
-        #expect(try eventually { try cluster.ask("service inspect s_w").all.contains("rollback_completed") })
-        let survivors = try cluster.pids()
-        #expect(survivors.count == 2 && survivors.intersection(pids).count == 1, "\(pids) \(survivors)")
+        // A program that does not fail leaves the refusal to its verification.
+        for fails in [true, false] {
+            let pids = try cluster.pids()
+            let bad = try deploy(expecting: "newer", value: "wrong \(fails)", fails: fails)
+            #expect(bad.code == 11, "\(bad.all)")
+            #expect(try eventually { try cluster.ask("service inspect s_w").all.contains("rollback_completed") })
+            let after = try cluster.pids()
+            #expect(after.count == 2 && after.intersection(pids).count == 1, "\(pids) \(after)")
+        }
         // The task that was to be replaced takes the next version in place again.
+        let survivors = try cluster.pids()
         #expect(try cluster.ask("secret update --wait --monitor 0s s_k", input: "new again").code == 0)
         #expect(try cluster.pids() == survivors)
     }

@@ -139,6 +139,20 @@ import Wire
         #expect(hand.store.versions(for: added).map(\.version) == [2])
     }
 
+    @Test func `a deploy that supersedes another leaves that one's tasks their version`() throws {
+        var hand = Hand()
+        func deploy(_ number: UInt8, _ secrets: [String]) {
+            for name in ["shop_key", "shop_more"] { Self.stage(&hand, secret: name, sealed: [number]) }
+            Self.stage(&hand, service: "shop_web", secrets: secrets)
+            #expect(Self.publish(&hand, pieces: 3, rollout: RolloutSpec { $0.canary = 1 }).failure == nil)
+        }
+        deploy(1, ["shop_key"])
+        deploy(2, ["shop_key", "shop_more"])
+        let id = try hand.task(of: "shop_web")
+        deploy(3, ["shop_more"])
+        #expect(hand.store.versions(for: try #require(hand.store.task(id))).map(\.version) == [2, 2])
+    }
+
     @Test func `redeploying the same file does not undo a forced update`() throws {
         var hand = Hand()
         Self.stage(&hand, service: "shop_web")
