@@ -106,15 +106,16 @@ struct RolloutSupervisor {
                 return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
             } + dirty.map { _ in .dirty }
         let failures = verdicts.compactMap(\.failure)
-        // Only a task can try a version: a batch that has lost all of its tasks does not count as the canary.
-        let tried = reached.filter { $0.place.tasks.contains(where: isWitness) }.map(\.batch.index)
+        // Only a task can try a version: a batch whose tasks were all taken away does not count as the canary.
+        let tried = zip(reached, verdicts).filter { $1.failure != nil || $0.place.tasks.contains(where: isWitness) }
+            .map(\.0.batch.index)
         let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
         if batches.isTooMany(failures: failures.count, stages), let first = failures.first {
             progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
             progress.message = "task \(first.task) on \(first.node): \(first.reason)"
         } else if dirty.isEmpty, isSettled {
             // A resume is a later attempt than the last batch, and lets the rollout complete untried.
-            if canary > 0, tried.isEmpty, !services.isEmpty, last >= rollout.attempt {
+            if canary > 0, tried.isEmpty, last >= rollout.attempt, services.contains(where: isFollower) {
                 (progress.state, progress.message) = (.paused, "no task is left to be the canary")
             } else {
                 progress.state = batches.isMonitored(stages) ? .completed : .monitoring
@@ -127,6 +128,11 @@ struct RolloutSupervisor {
         if progress.state != .running, progress.state != .monitoring {
             progress.troubles = Array(failures.prefix(StoreLimits.troubles))
         }
+    }
+
+    /// Whether a service would start tasks that follow the rollout; a removed one may still have stopping tasks.
+    private func isFollower(_ id: ServiceID) -> Bool {
+        !(view.store.service(id)?.spec?.task).references(following: sources).isEmpty
     }
 
     private func isWitness(_ task: StoredTask) -> Bool { task.isPlaced && task.isAlive && view.loss(task) != .gone }

@@ -162,6 +162,23 @@ extension World {
         #expect(world.rollout.state == .completed)
     }
 
+    @Test func `a canary that fails has tried the version, so a rollout that continues does not pause`() {
+        var world = World(replicas: 1)
+        world.roll(canary: 1) { ($0.failureAction, $0.monitorMilliseconds) = (.continue, 1000) }
+        world.fail(slot: 1)
+        world.settle(20)
+        #expect(world.rollout.state == .completed)
+    }
+
+    @Test func `a rollout does not wait for the canary of a removed service`() {
+        var world = World(replicas: 2)
+        world.roll(canary: 1)
+        world.report()
+        world.run(.removeService(RemoveService { $0.id = World.service }))
+        world.settle()
+        #expect(world.rollout.state == .completed)
+    }
+
     @Test func `a batch begins when the last one is confirmed, and the rollout ends when that is monitored`() {
         var world = World(replicas: 5)
         world.roll { $0.parallelism = 2 }
