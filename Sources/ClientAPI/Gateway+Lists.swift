@@ -152,7 +152,7 @@ extension Gateway {
         } row: { rollout in
             var shown = ShownRollout { ($0.rollout, $0.batches) = (rollout, UInt64(rollout.batches.count)) }
             shown.rollout?.batches = []
-            shown.rollout?.reached = []
+            shown.rollout?.forgetPositions()
             if !rollout.state.hasEnded { countTasks(of: rollout, in: &shown, observed) }
             return shown
         }

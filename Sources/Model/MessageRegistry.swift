@@ -71,6 +71,7 @@ public enum MessageRegistry {
         RolloutSpec.self,
         VersionChange.self,
         RolloutStep.self,
+        DeployedVersion.self,
         RolloutPosition.self,
         RolloutBatch.self,
         TaskTrouble.self,

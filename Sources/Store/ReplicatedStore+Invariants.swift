@@ -39,7 +39,7 @@ extension ReplicatedStore {
             for step in rollouts[id]?.steps ?? [] {
                 guard let object = versioned(step.source), object.standing?.rolloutID == id,
                     object.completed == step.from,
-                    object[version: step.to] != nil
+                    ([step.to] + step.deployed.map(\.version)).allSatisfy({ object[version: $0] != nil })
                 else { return "S12: rollout \(id) of \(step.name)" }
             }
         }

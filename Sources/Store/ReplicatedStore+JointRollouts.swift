@@ -29,6 +29,12 @@ extension ReplicatedStore {
             }
             put(task, at)
         }
+        for (place, step) in rollout.steps.enumerated() {
+            let following = Set(serviceIDs(using: step.source)).intersection(joined)
+            let added = following.sorted().map { id in DeployedVersion { ($0.serviceID, $0.version) = (id, step.to) } }
+            let kept = step.deployed.filter { !following.contains($0.serviceID) }
+            rollout.steps[place].setDeployed(added + kept, steps: rollout.steps.count)
+        }
         addBatch(joined.map(RolloutPosition.init(allOf:)), to: &rollout, at)
         putRollout(rollout, at)
     }
@@ -42,12 +48,31 @@ extension ReplicatedStore {
             }
     }
 
+    /// The deploys that go on although their rollout is superseded. One whose update has failed is given up, so that
+    /// the newer versions can reach its old tasks.
+    func lastingDeploys(of rollout: Rollout) -> [Source: [DeployedVersion]] {
+        guard rollout.state.isForward else { return [:] }
+        return rollout.steps.reduce(into: [:]) { lasting, step in
+            lasting[step.source] = step.deployed.filter { deployed in
+                guard let service = services[deployed.serviceID] else { return false }
+                return [nil, .updating, .completed].contains(service.updateStatus?.state)
+            }
+        }
+    }
+
     /// Lets the old tasks that outlive a joint rollout take later versions in place again.
-    mutating func thawTasks(of rollout: Rollout, _ at: Circumstances) {
-        for var task in followers(of: rollout) where !task.frozen.isEmpty && !task.spec.restartsOnChange {
+    mutating func thawTasks(of rollout: Rollout, except lasting: Set<ServiceID> = [], _ at: Circumstances) {
+        for var task in followers(of: rollout)
+        where !task.frozen.isEmpty && !task.spec.restartsOnChange && !lasting.contains(task.serviceID) {
             for step in rollout.steps { task.frozen[step.source] = nil }
             put(task, at)
         }
+    }
+}
+
+extension RolloutStep {
+    mutating func setDeployed(_ versions: [DeployedVersion], steps: Int) {
+        deployed = Array(versions.prefix(StoreLimits.deployedVersions / steps))
     }
 }
 

@@ -111,7 +111,8 @@ extension ReplicatedStore {
     }
 
     mutating func beginRollout(to targets: [SourceVersion], _ spec: RolloutSpec, _ at: Circumstances) -> RolloutID {
-        let targets = targets + supersedeRollouts(of: targets, at)
+        let (along, deployed) = supersedeRollouts(of: targets, at)
+        let targets = targets + along
         var rollout = Rollout {
             ($0.id, $0.actor, $0.spec, $0.attempt) = (Self.rolloutID(at), at.actor, spec, at.index)
         }
@@ -121,6 +122,7 @@ extension ReplicatedStore {
                     ($0.source, $0.name, $0.from, $0.to) = (
                         object.source, object.name, object.completed, target.version
                     )
+                    $0.setDeployed(deployed[object.source] ?? [], steps: targets.count)
                 }
             }
         }
@@ -153,10 +155,14 @@ extension ReplicatedStore {
 
     /// Ends the rollouts that `targets` take over. One that every task has taken counts as completed.
     ///
-    /// - Returns: the other members of their sets, which go along, so that no set is taken apart.
-    private mutating func supersedeRollouts(of targets: [SourceVersion], _ at: Circumstances) -> [SourceVersion] {
+    /// - Returns: the other members of their sets, which go along, so that no set is taken apart; and the versions
+    ///   that services keep until the new rollout reaches them.
+    private mutating func supersedeRollouts(of targets: [SourceVersion], _ at: Circumstances)
+        -> (along: [SourceVersion], deployed: [Source: [DeployedVersion]])
+    {
         var taken = Set(targets.map(\.source))
         var along: [SourceVersion] = []
+        var deployed: [Source: [DeployedVersion]] = [:]
         for target in targets {
             guard var old = versioned(target.source).flatMap({ activeRollout(of: $0) }) else { continue }
             if old.state == .monitoring {
@@ -165,12 +171,15 @@ extension ReplicatedStore {
                 for step in old.steps where taken.count < StoreLimits.pieces && taken.insert(step.source).inserted {
                     along.append(SourceVersion(step.source, old.state.isForward ? step.to : step.from))
                 }
+                let lasting = lastingDeploys(of: old)
+                deployed.merge(lasting) { $1 }
                 (old.state, old.message) = (.superseded, "rollout \(Self.rolloutID(at)) took over")
+                thawTasks(of: old, except: Set(lasting.values.joined().map(\.serviceID)), at)
                 abandonVersions(of: old, at)
             }
             putRollout(old, at)
         }
-        return along
+        return (along, deployed)
     }
 
     /// Asks for the credentials that are missing or, if none is, lets the tasks be reached.
@@ -256,12 +265,12 @@ extension ReplicatedStore {
 
     mutating func reverseRollout(_ rollout: inout Rollout, _ reason: String, _ at: Circumstances) {
         (rollout.state, rollout.message, rollout.attempt) = (.rollingBack, reason.abridged, at.index)
+        thawTasks(of: rollout, at)
         abandonVersions(of: rollout, at)
     }
 
     /// The credentials of a rollout's new versions outlive it by the overlap, like any that tasks have used.
     private mutating func abandonVersions(of rollout: Rollout, _ at: Circumstances) {
-        thawTasks(of: rollout, at)
         let end = at.time.adding(milliseconds: rollout.batches.isEmpty ? 0 : rollout.spec?.overlapMilliseconds ?? 0)
         for step in rollout.steps {
             amend(step.source) { object in
@@ -297,7 +306,10 @@ extension ReplicatedStore {
     mutating func putRollout(_ rollout: Rollout, _ at: Circumstances) {
         var rollout = rollout
         let old = rollouts[rollout.id]
-        if rollout.state.hasEnded { (rollout.batches, rollout.reached) = ([], []) }
+        if rollout.state.hasEnded {
+            rollout.batches = []
+            rollout.forgetPositions()
+        }
         put(rollout, at)
         let isAsBefore =
             rollout.state == .monitoring

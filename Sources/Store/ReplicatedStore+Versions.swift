@@ -52,6 +52,8 @@ extension ReplicatedStore {
             guard step.to != step.from else { return due }
             due.previous = rollout.spec?.overlapMilliseconds ?? 0 > 0 ? step.from : 0
             due.trial = task.spec.files.contains { $0.source == source && $0.reaction?.verify.isEmpty == false }
+        } else if let deployed = rollout.steps[source]?.version(deployedWith: task.serviceID) {
+            due.version = deployed
         }
         return due
     }
@@ -188,7 +190,9 @@ extension ReplicatedStore {
         let keep = object.keep == 0 ? StoreLimits.versionsKept : Int(object.keep)
         guard object.versions.count > keep else { return }
         var needed = pinnedVersions(of: object.source).union([spared, object.completed])
-        needed.insert(activeRollout(of: object)?.steps[object.source]?.to ?? 0)
+        if let step = activeRollout(of: object)?.steps[object.source] {
+            needed.formUnion([step.to] + step.deployed.map(\.version))
+        }
         if let standing = object.standing, keep > 1 || standing.overlapEnd != .zero { needed.insert(standing.previous) }
         let surplus = object.versions.count - keep
         object.versions = object.versions.enumerated().filter { place, version in

@@ -136,13 +136,13 @@ struct Hand {
     }
 
     /// A task in a service's first slot, assigned to the first node.
-    mutating func task(of name: String) throws -> TaskID {
+    mutating func task(of name: String, slot: UInt64 = 1) throws -> TaskID {
         let service = try store.findService(name)
-        let id = TaskID(high: 3, low: 3)
+        let id = TaskID(high: 3, low: 2 + slot)
         change { change in
             let task = StoredTask {
                 $0.serviceID = service.id
-                $0.slot = 1
+                $0.slot = slot
                 $0.serviceRevision = service.meta?.specRevision ?? .zero
             }
             change.id = id

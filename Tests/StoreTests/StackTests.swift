@@ -139,18 +139,45 @@ import Wire
         #expect(hand.store.versions(for: added).map(\.version) == [2])
     }
 
+    /// Deploys both secrets with the value `number`, and the service if `secrets` are given.
+    private static func deploy(_ hand: inout Hand, _ number: UInt8, web secrets: [String]? = nil) {
+        for name in ["shop_key", "shop_more"] { stage(&hand, secret: name, sealed: [number]) }
+        if let secrets { stage(&hand, service: "shop_web", secrets: secrets) }
+        #expect(publish(&hand, pieces: secrets == nil ? 2 : 3, rollout: RolloutSpec { $0.canary = 1 }).failure == nil)
+    }
+
+    /// A task of the first deploy, and one of a second that has changed the service together with its secrets.
+    private static func beginJointDeploy(_ hand: inout Hand) throws -> [TaskID] {
+        deploy(&hand, 1, web: ["shop_key"])
+        let old = try hand.task(of: "shop_web")
+        deploy(&hand, 2, web: ["shop_key", "shop_more"])
+        return [old, try hand.task(of: "shop_web", slot: 2)]
+    }
+
+    private static func versions(of tasks: [TaskID], _ hand: Hand) -> [[UInt64]] {
+        tasks.compactMap { hand.store.task($0) }.map { hand.store.versions(for: $0).map(\.version) }
+    }
+
     @Test func `a deploy that supersedes another leaves that one's tasks their version`() throws {
         var hand = Hand()
-        func deploy(_ number: UInt8, _ secrets: [String]) {
-            for name in ["shop_key", "shop_more"] { Self.stage(&hand, secret: name, sealed: [number]) }
-            Self.stage(&hand, service: "shop_web", secrets: secrets)
-            #expect(Self.publish(&hand, pieces: 3, rollout: RolloutSpec { $0.canary = 1 }).failure == nil)
+        let tasks = try Self.beginJointDeploy(&hand)
+        Self.deploy(&hand, 3, web: ["shop_more"])
+        #expect(Self.versions(of: tasks, hand) == [[1], [2, 2]])
+    }
+
+    @Test func `newer files leave a deploy's old and new tasks their versions until a batch reaches them`() throws {
+        var hand = Hand()
+        let tasks = try Self.beginJointDeploy(&hand)
+        // More versions than are kept.
+        for number: UInt8 in 3...30 {
+            Self.deploy(&hand, number)
+            try #require(Self.versions(of: tasks, hand) == [[1], [2, 2]])
         }
-        deploy(1, ["shop_key"])
-        deploy(2, ["shop_key", "shop_more"])
-        let id = try hand.task(of: "shop_web")
-        deploy(3, ["shop_more"])
-        #expect(hand.store.versions(for: try #require(hand.store.task(id))).map(\.version) == [2, 2])
+        #expect(hand.store.secret(named: "shop_key")?[version: 2] != nil)
+        let rollout = try hand.store.findRollout("shop_key")
+        hand.run(.steerRollout(SteerRollout { ($0.id, $0.action) = (rollout.id, .abort) }))
+        #expect(Self.versions(of: tasks, hand) == [[1], [1, 1]])
+        #expect(hand.store.task(tasks[0])?.frozen.isEmpty == true)
     }
 
     @Test func `redeploying the same file does not undo a forced update`() throws {

@@ -32,6 +32,12 @@ extension Rollout {
 
     package var pace: UpdateConfig { spec?.pace ?? UpdateConfig() }
 
+    /// Drops the lists that grow with the cluster.
+    package mutating func forgetPositions() {
+        reached = []
+        for place in steps.indices { steps[place].deployed = [] }
+    }
+
     /// The batch that has reached a position; `nil`: none has.
     package func batch(of position: RolloutPosition) -> RolloutBatch? {
         guard let listed = listed(position) ?? listed(RolloutPosition(allOf: position.serviceID)) else {
@@ -53,6 +59,12 @@ extension Rollout {
             if reached[middle] < position { low = middle + 1 } else { high = middle }
         }
         return low
+    }
+}
+
+extension RolloutStep {
+    package func version(deployedWith service: ServiceID) -> UInt64? {
+        deployed.first { $0.serviceID == service }?.version
     }
 }
 

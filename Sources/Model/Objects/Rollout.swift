@@ -107,6 +107,8 @@ public struct RolloutStep: Message {
     /// The completed version.
     public var from: UInt64 = 0
     public var to: UInt64 = 0
+    /// Empty once the rollout has ended.
+    public var deployed: [DeployedVersion] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -119,6 +121,26 @@ public struct RolloutStep: Message {
         try coder.string(3, "name", &name)
         try coder.uint64(4, "from", &from)
         try coder.uint64(5, "to", &to)
+        try coder.messages(6, "deployed", &deployed)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// The version that was deployed together with a service's spec, by this rollout or by one that it superseded.
+/// `DeployedVersion` in `proto/model.proto`.
+@frozen
+public struct DeployedVersion: Message {
+    public var serviceID = ServiceID.none
+    public var version: UInt64 = 0
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "service_id", &serviceID)
+        try coder.uint64(2, "version", &version)
         try coder.unknown(&unknown)
     }
 }

@@ -49,6 +49,8 @@ package enum StoreLimits {
     package static let troubles = 16
     /// Positions that a rollout lists, which must fit in one record; all further ones form its last batch.
     package static let rolloutPositions = 32_768
+    /// `DeployedVersion`s in the same record, shared evenly by the rollout's steps.
+    package static let deployedVersions = 16_384
     /// Ranges of versions in an `Exposure`; and exposures beyond which those of a removed node are forgotten.
     package static let exposedRanges = 16
     package static let exposures = 1 << 20

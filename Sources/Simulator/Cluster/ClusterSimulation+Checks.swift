@@ -40,6 +40,7 @@ extension ClusterSimulation {
                 checkDeliveries(by: leading, member.store, node)
             }
         }
+        rotation?.checkJointDeploys()
         if let leading = daemon.leading { rotation?.checkLedger(leading.dispatcher.held) }
         if let driver = daemon.agent, let id = daemon.inspectedNode { checkAgentDriver(driver, id, node) }
     }

@@ -32,6 +32,10 @@ final class RotationChecks: ProgramBehaviour {
     /// The contents that a verification has refused.
     private var refused: Set<[UInt8]> = []
     private var states: [RolloutID: Rollout] = [:]
+    /// The serial of each service's last deploy with the set, while the set's rollouts have gone forward since.
+    private var deploys: [String: Int] = [:]
+    /// A leader shows its own tasks an entry's effects in the turn that applies it, before `store` has that entry.
+    private var unjudged: [(task: TaskID, shown: Int)] = []
     private var nextLedgerCheck: UInt64 = 0
     /// How many rollouts have ended in each state.
     private(set) var ends: [String: Int] = [:]
@@ -83,7 +87,7 @@ final class RotationChecks: ProgramBehaviour {
             cluster.recordViolation("O3: task \(id) reads a set of the serials \(serials.sorted())")
         }
         guard let task = store.task(id) else { return }
-        checkJointDeploy(task, shown: Self.serial(of: files["conf"]))
+        unjudged.append((id, Self.serial(of: files["conf"]) ?? 0))
         for (name, content) in files where !name.hasSuffix(".previous") && seen[id]?.shown.contains(content) != true {
             holders[content, default: []].insert(task.name)
             if host.programs[id] != nil, mustRefuse(content, of: name, task) {
@@ -96,15 +100,23 @@ final class RotationChecks: ProgramBehaviour {
         seen[id, default: Seen()].shown.formUnion(files.values)
     }
 
-    private func checkJointDeploy(_ task: StoredTask, shown: Int?) {
+    func checkJointDeploys() {
+        for (id, shown) in unjudged {
+            guard let task = store.task(id), let deployed = store.service(task.serviceID).flatMap({ deploys[$0.name] }),
+                let program = task.spec?.program?.command.last.flatMap({ Int($0) }),
+                (program >= deployed) != (shown >= deployed)
+            else { continue }
+            cluster.recordViolation("O8: the program \(program) of \(task.name) is shown the set \(shown)")
+        }
+        unjudged = []
+    }
+
+    private func followDeploys() {
         guard let rollout = try? store.findRollout("conf"), rollout.state.isForward,
-            let step = rollout.steps.first(where: { $0.name == "conf" }),
-            let deployed = Self.serial(of: content(of: step.source, step.to)),
-            rotator.deployed[deployed] == store.service(task.serviceID)?.name,
-            let program = task.spec?.program?.command.last.flatMap({ Int($0) }),
-            (program >= deployed) != (shown == deployed)
-        else { return }
-        cluster.recordViolation("O8: the program \(program) of \(task.name) is shown the set \(shown ?? 0)")
+            let step = rollout.steps.first(where: { $0.name == "conf" })
+        else { return deploys = [:] }
+        guard let serial = Self.serial(of: content(of: step.source, step.to)) else { return }
+        if let service = rotator.deployed[serial] { deploys[service] = serial }
     }
 
     /// Whether a task's verification refuses a content that no rollout has completed.
@@ -166,6 +178,7 @@ final class RotationChecks: ProgramBehaviour {
             if rollout.state == .rolledBack { checkRolledBack(rollout) }
             states[id] = rollout
         }
+        followDeploys()
         for (name, versions) in contents {
             for (version, content) in versions {
                 let (count, allowed) = (

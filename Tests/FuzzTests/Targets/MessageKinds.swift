@@ -66,6 +66,6 @@ extension MessageKind {
         .of(RolloutBatch.self), .of(RolloutList.self), .of(RolloutPosition.self), .of(RolloutProgress.self),
         .of(RolloutSpec.self), .of(RolloutStep.self), .of(ShownRollout.self), .of(SourceVersion.self),
         .of(Standing.self), .of(SteerRollout.self), .of(TaskTrouble.self), .of(UpdateConfigData.self),
-        .of(VersionChange.self), .of(VersionRange.self),
+        .of(VersionChange.self), .of(VersionRange.self), .of(DeployedVersion.self),
     ]
 }
