@@ -75,7 +75,7 @@ struct RolloutSupervisor {
     var dirtyPlaces: [Place] {
         var (verifying, swapping, restarting, starting) = ([Place](), [Place](), [Place](), [Place]())
         for place in places where rollout.batch(of: place.position) == nil {
-            guard let task = place.tasks.first(where: { $0.isPlaced && view.runs($0) }) else {
+            guard let task = place.tasks.first(where: { $0.isPlaced && isSound($0) }) else {
                 if place.tasks.contains(where: \.isPlaced) { starting.append(place) }
                 continue
             }
@@ -89,6 +89,12 @@ struct RolloutSupervisor {
             }
         }
         return verifying + swapping + restarting + starting
+    }
+
+    /// Whether a task runs and its end would count against a version; see `isCasualty`.
+    private func isSound(_ task: StoredTask) -> Bool {
+        let proven = view.status(task).since.adding(milliseconds: RestartPolicy().effectiveWindowMilliseconds)
+        return view.runs(task) && (task.failures == 0 || proven <= view.time)
     }
 
     // MARK: - Forward

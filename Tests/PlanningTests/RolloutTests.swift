@@ -134,6 +134,16 @@ extension World {
         #expect(world.rollout.state == (fails ? .rolledBack : .completed))
     }
 
+    @Test(arguments: [(0, [1, 2, 1]), (60, [2, 1, 1])] as [(Int, [UInt64])])
+    func `a task that has just failed is not the canary while another is sound`(steps: Int, versions: [UInt64]) {
+        var world = World(replicas: 3)
+        world.fail(slot: 1)
+        #expect(world.settle(within: 100) { $0.running.count == 3 })
+        world.settle(steps)
+        world.roll(canary: 1)
+        #expect(world.versions == versions)
+    }
+
     @Test func `a canary that is scaled away is followed by another`() {
         var world = World(replicas: 4)
         world.roll(canary: 1) { $0.parallelism = 0 }
