@@ -221,9 +221,9 @@ struct RolloutSupervisor {
 
     private mutating func superviseRollback() {
         let verdicts = places.map { judgeLiveTasks(of: $0) }
-        // A task that is stopping is sent nothing, and may have the new version until it ends.
+        // A task that is stopping is sent nothing, and may have the new version, or a superseded one, until it ends.
         let isStopping = places.lazy.flatMap(\.tasks).contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
-        guard !verdicts.contains(where: \.isBehind), !isStopping || rollout.batches.isEmpty else { return }
+        guard !verdicts.contains(where: \.isBehind), !isStopping else { return }
         progress.state = .rolledBack
         progress.troubles = verdicts.compactMap(\.failure).prefix(StoreLimits.troubles).map { trouble in
             var trouble = trouble

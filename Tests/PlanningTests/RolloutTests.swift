@@ -229,6 +229,19 @@ extension World {
         #expect(world.rollout.state == .rolledBack && world.rollout.troubles.map(\.task) == ["web.2"])
     }
 
+    @Test func `a rollback that reached nobody waits for a stopping task with a superseded version`() {
+        var world = World(replicas: 2)
+        world.roll { $0.parallelism = 1 }
+        world.scale(0)
+        world.plan()
+        let change = VersionChange { $0.rollout = RolloutSpec { $0.stage = true } }
+        world.run(.updateConfig(UpdateConfigData { ($0.id, $0.data, $0.change) = (configID, [3], change) }))
+        world.steer(.abort)
+        #expect(world.rollout.state == .rollingBack)
+        world.settle()
+        #expect(world.rollout.state == .rolledBack)
+    }
+
     @Test func `failures within the ratio are named, and do not stop the rollout`() {
         var world = World(replicas: 4)
         world.roll { ($0.maxFailureRatio, $0.monitorMilliseconds) = (0.25, 0) }
