@@ -112,9 +112,9 @@ struct RolloutSupervisor {
                 return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
             } + dirty.map { _ in .dirty }
         let failures = verdicts.compactMap(\.failure)
-        // Only a task can try a version: a batch whose tasks were all taken away does not count as the canary.
-        let tried = zip(reached, verdicts).filter { $1.failure != nil || $0.place.tasks.contains(where: isWitness) }
-            .map(\.0.batch.index)
+        // A batch whose tasks were all taken away, or could not start, does not count as the canary.
+        let tried = reached.filter { one in one.place.tasks.contains { isWitness($0, of: one.batch) } }
+            .map(\.batch.index)
         let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
         if batches.isTooMany(failures: failures.count, stages), let first = failures.first {
             progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
@@ -141,7 +141,11 @@ struct RolloutSupervisor {
         !(view.store.service(id)?.spec?.task).references(following: sources).isEmpty
     }
 
-    private func isWitness(_ task: StoredTask) -> Bool { task.isPlaced && task.isAlive && view.loss(task) != .gone }
+    /// Whether a task tries its batch's versions, or has ended while it did.
+    private func isWitness(_ task: StoredTask, of batch: RolloutBatch) -> Bool {
+        if task.isAlive { return task.isPlaced && view.loss(task) != .gone }
+        return task.status?.started != .zero && isCasualty(task, of: batch)
+    }
 
     private mutating func reachNextBatch(of dirty: [Place], _ stages: [Batches.Stage], canary: Int) {
         progress.state = .running

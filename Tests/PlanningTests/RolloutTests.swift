@@ -161,6 +161,18 @@ extension World {
         #expect(world.versions == [2, 2, 2])
     }
 
+    @Test func `a canary that never started is followed by another, although its failure is allowed`() {
+        var world = World(replicas: 4)
+        world.roll(canary: 1) { ($0.parallelism, $0.maxFailureRatio, $0.monitorMilliseconds) = (0, 0.5, 100) }
+        let status = TaskStatus { ($0.state, $0.since, $0.error) = (.rejected, world.now, "the disk is full") }
+        let canary = world.running.filter { $0.slot == 1 }.map { task in
+            TaskChange { ($0.id, $0.status) = (task.id, status) }
+        }
+        world.run(.changeTasks(ChangeTasks { $0.changes = canary }))
+        world.settle(20)
+        #expect(world.versions == [2, 1, 1])
+    }
+
     @Test func `a rollout whose canary can't be replaced pauses, and completes untried only on request`() {
         var world = World(replicas: 2)
         world.roll(canary: 1)
