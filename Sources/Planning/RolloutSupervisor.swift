@@ -112,16 +112,18 @@ struct RolloutSupervisor {
                 return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
             } + dirty.map { _ in .dirty }
         let failures = verdicts.compactMap(\.failure)
-        // A batch whose tasks were all taken away, or could not start, does not count as the canary.
-        let tried = reached.filter { one in one.place.tasks.contains { isWitness($0, of: one.batch) } }
-            .map(\.batch.index)
+        // Only a live task vouches for a version: one that has failed may never have seen it.
+        let tried = zip(reached, verdicts).filter { $1.failure == nil && $0.place.tasks.contains(where: isWitness) }
+            .map(\.0.batch.index)
         let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
         if batches.isTooMany(failures: failures.count, stages), let first = failures.first {
             progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
             progress.message = "task \(first.task) on \(first.node): \(first.reason)"
         } else if dirty.isEmpty, isSettled {
             // A resume is a later attempt than the last batch, and lets the rollout complete untried.
-            if canary > 0, tried.isEmpty, last >= rollout.attempt, services.contains(where: isFollower) {
+            if canary > 0, tried.isEmpty, failures.isEmpty, last >= rollout.attempt,
+                services.contains(where: isFollower)
+            {
                 (progress.state, progress.message) = (.paused, "no task is left to be the canary")
             } else {
                 progress.state = batches.isMonitored(stages) ? .completed : .monitoring
@@ -141,11 +143,7 @@ struct RolloutSupervisor {
         !(view.store.service(id)?.spec?.task).references(following: sources).isEmpty
     }
 
-    /// Whether a task tries its batch's versions, or has ended while it did.
-    private func isWitness(_ task: StoredTask, of batch: RolloutBatch) -> Bool {
-        if task.isAlive { return task.isPlaced && view.loss(task) != .gone }
-        return task.status?.started != .zero && isCasualty(task, of: batch)
-    }
+    private func isWitness(_ task: StoredTask) -> Bool { task.isPlaced && task.isAlive && view.loss(task) != .gone }
 
     private mutating func reachNextBatch(of dirty: [Place], _ stages: [Batches.Stage], canary: Int) {
         progress.state = .running

@@ -161,10 +161,12 @@ extension World {
         #expect(world.versions == [2, 2, 2])
     }
 
-    @Test func `a canary that never started is followed by another, although its failure is allowed`() {
+    @Test(arguments: [TaskState.rejected, .failed])
+    func `a canary that ends is followed by another, although its failure is allowed`(state: TaskState) {
         var world = World(replicas: 4)
         world.roll(canary: 1) { ($0.parallelism, $0.maxFailureRatio, $0.monitorMilliseconds) = (0, 0.5, 100) }
-        let status = TaskStatus { ($0.state, $0.since, $0.error) = (.rejected, world.now, "the disk is full") }
+        var status = TaskStatus { ($0.state, $0.since, $0.error) = (state, world.now, "its host is out of order") }
+        if state == .failed { status.started = world.now }
         let canary = world.running.filter { $0.slot == 1 }.map { task in
             TaskChange { ($0.id, $0.status) = (task.id, status) }
         }
@@ -184,7 +186,7 @@ extension World {
         #expect(world.rollout.state == .completed)
     }
 
-    @Test func `a canary that fails has tried the version, so a rollout that continues does not pause`() {
+    @Test func `a rollout that continues after failures does not pause for a failed canary`() {
         var world = World(replicas: 1)
         world.roll(canary: 1) { ($0.failureAction, $0.monitorMilliseconds) = (.continue, 1000) }
         world.fail(slot: 1)
