@@ -151,8 +151,7 @@ extension Gateway {
             }
         } row: { rollout in
             var shown = ShownRollout { ($0.rollout, $0.batches) = (rollout, UInt64(rollout.batches.count)) }
-            shown.rollout?.batches = []
-            shown.rollout?.forgetPositions()
+            shown.rollout?.forgetBatches()
             if !rollout.state.hasEnded { countTasks(of: rollout, in: &shown, observed) }
             return shown
         }

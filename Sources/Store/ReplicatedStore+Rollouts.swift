@@ -306,10 +306,7 @@ extension ReplicatedStore {
     mutating func putRollout(_ rollout: Rollout, _ at: Circumstances) {
         var rollout = rollout
         let old = rollouts[rollout.id]
-        if rollout.state.hasEnded {
-            rollout.batches = []
-            rollout.forgetPositions()
-        }
+        if rollout.state.hasEnded { rollout.forgetBatches() }
         put(rollout, at)
         let isAsBefore =
             rollout.state == .monitoring

@@ -135,7 +135,7 @@ struct Hand {
         return run(.removeService(command))
     }
 
-    /// A task in a service's first slot, assigned to the first node.
+    /// A task in a service's slot, assigned to the first node.
     mutating func task(of name: String, slot: UInt64 = 1) throws -> TaskID {
         let service = try store.findService(name)
         let id = TaskID(high: 3, low: 2 + slot)

@@ -33,8 +33,8 @@ extension Rollout {
     package var pace: UpdateConfig { spec?.pace ?? UpdateConfig() }
 
     /// Drops the lists that grow with the cluster.
-    package mutating func forgetPositions() {
-        reached = []
+    package mutating func forgetBatches() {
+        (batches, reached) = ([], [])
         for place in steps.indices { steps[place].deployed = [] }
     }
 
