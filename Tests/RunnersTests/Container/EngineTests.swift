@@ -369,6 +369,16 @@ struct EngineTests {
         for task in [long, short, killed] { #expect(node.finish(task) == []) }
     }
 
+    /// A killed process keeps its ID until it is reaped, and then any other process may get it.
+    @Test func `a crashed Docker starts again although its containerd's process ID is in use`() throws {
+        RealEngines.kill("docker")
+        let record = "\(RealEngines.folder("docker"))/exec/containerd/containerd.pid"
+        try #require(exists(record))
+        try SmallFile.replace(record, Array("\(getpid())".utf8))
+        RealEngines.again("docker")
+        #expect(try ContainerNode(socket: RealEngines.socket("docker")).runner.unavailable == nil)
+    }
+
     @Test(arguments: RealEngines.kinds)
     func `a named network is made when it is needed and removed with its last user`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
