@@ -28,7 +28,7 @@ func tests(_ name: String, _ arrows: String...) -> Target {
 let data = [
     "Raft": ["Transcripts", "Vectors"], "Compose": ["Stacks"], "WireTools": ["Golden", "Captures"],
     "Fuzz": ["Cases", "Oracle", "README.md"], "Storage": ["Vectors"], "Noise": ["Vectors"], "Runners": ["Vectors"],
-    "Wire": ["Vectors/Conformance", "Vectors/Protobuf"],
+    "Wire": ["Vectors/Conformance", "Vectors/Protobuf"], "Integration": ["Releases"],
 ]
 
 func program(_ name: String, _ arrows: String..., path: String? = nil) -> Target {
