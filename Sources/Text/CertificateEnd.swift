@@ -1,3 +1,5 @@
+import Bytes
+
 /// Finds when an X.509 certificate ends (RFC 5280 §4.1), and reads nothing else of it.
 package enum CertificateEnd {
     private static let opening = Array("BEGIN CERTIFICATE-----".utf8)
@@ -6,8 +8,11 @@ package enum CertificateEnd {
 
     /// The end of the first certificate in PEM text, or of one in DER, in nanoseconds since 1970; `nil`: there is none.
     ///
-    /// `content` may hold a private key too, so only a certificate's own text is copied.
-    package static func find(in content: some RandomAccessCollection<UInt8>) -> Int64? {
+    /// `content` may hold a private key too, so only a certificate's own text is copied. Every value is searched, and
+    /// unspecialised code would take longer for that than for all the rest of a write.
+    @_specialize(where Content == UnsafeRawBufferPointer)
+    @_specialize(where Content == Bytes)
+    package static func find<Content: RandomAccessCollection<UInt8>>(in content: Content) -> Int64? {
         if let end = read(der: content) { return end }
         let first = opening[0]
         guard let start = content.indices.first(where: { content[$0] == first && content[$0...].starts(with: opening) })
