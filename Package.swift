@@ -46,6 +46,7 @@ let package = Package(
     products: [
         .executable(name: "conclave", targets: ["conclave"]),
         .executable(name: "conclaved", targets: ["conclaved"]),
+        .executable(name: "conclave-web", targets: ["conclave-web"]),
         // For clients, and for programs beside this package: the messages and their codec.
         .library(name: "ConclaveMessages", targets: ["Raft", "Model", "Wire", "Bytes"]),
         // For programs that use a cluster; `Sources/Client/README.md` has one.
@@ -57,6 +58,7 @@ let package = Package(
         library("CZlib", pkgConfig: "zlib", debian: "zlib1g-dev"),
         library("CUV", pkgConfig: "libuv", debian: "libuv1-dev"),
         library("CYAML", pkgConfig: "yaml-0.1", debian: "libyaml-dev"),
+        library("CMicroHTTP", pkgConfig: "libmicrohttpd", debian: "libmicrohttpd-dev"),
         .target(name: "CLinux", cSettings: [.define("_GNU_SOURCE")]),
 
         module("Bytes"),
@@ -67,13 +69,14 @@ let package = Package(
         module("Text", "Bytes"),
         module("HTTP", "Bytes"),
         module("DockerJSON", "Model", "Text", "Wire", "Bytes"),
+        module("Figures", "DockerJSON", "Model"),
         module("Noise", "Primitives", "Bytes"),
         module("Identity", "Model", "Primitives", "Wire", "Bytes"),
         module("Sealing", "Noise", "Primitives", "Model", "Wire", "Bytes"),
         module("Link", "Identity", "Noise", "Model", "Primitives", "Wire", "Bytes"),
         module("Raft", "Model", "Wire", "Bytes"),
         module("Segments", "Model", "Primitives", "Compression", "Wire", "Bytes"),
-        module("Store", "Model", "Text", "Wire", "Bytes"),
+        module("Store", "Model", "Primitives", "Text", "Wire", "Bytes"),
         module(
             "Storage", "Store", "Segments", "Raft", "Sealing", "Model", "Primitives", "Compression", "Wire", "Bytes"),
         module("Planning", "Store", "Model", "Wire", "Bytes"),
@@ -82,13 +85,15 @@ let package = Package(
         module("ClientAPI", "Store", "Model", "Wire", "Bytes"),
         module("Relaying", "Store", "Model", "Wire", "Bytes"),
         module("Custody", "Store", "Raft", "Identity", "Sealing", "Text", "Model", "Primitives", "Wire", "Bytes"),
-        module("Logging", "Bytes"),
+        module("Logging", "Text"),
+        module("Chronicle", "Store", "Logging", "Text", "Model", "Wire", "Bytes"),
         module("CommandLine", "Text"),
         module("Seams", "Model", "Primitives", "Wire", "Bytes"),
         module("Channels", "Seams", "Link", "Identity", "Sealing", "Logging", "Model", "Primitives", "Wire", "Bytes"),
         module("NodeAgent", "Seams", "Worker", "Model", "Wire", "Bytes"),
         module(
-            "Managing", "Channels", "Custody", "Relaying", "ClientAPI", "Planning", "Dispatching", "Storage", "Store",
+            "Managing", "Chronicle", "Channels", "Custody", "Relaying", "ClientAPI", "Planning", "Dispatching",
+            "Storage", "Store",
             "Segments", "Raft", "Link", "Identity", "Sealing", "Seams", "Logging", "Text", "Model", "Primitives",
             "Wire", "Bytes"),
         module(
@@ -111,12 +116,23 @@ let package = Package(
             exclude: ["Helper"], swiftSettings: strict, plugins: ["EmbedHelper"]),
         .plugin(name: "EmbedHelper", capability: .buildTool(), path: "Tools/Plugins/EmbedHelper"),
         module("Compose", "Model", "Text", "Wire", "Bytes", "CYAML"),
+        module("Diagnosis", "Text"),
+        module("Provisioning", "Diagnosis", "Compose", "Text"),
         program(
-            "conclaved", "Managing", "NodeAgent", "Node", "Storage", "Segments", "Linux", "Runners", "CommandLine",
+            "conclaved", "Diagnosis", "Managing", "NodeAgent", "Node", "Storage", "Segments", "Linux", "Runners",
+            "CommandLine",
             "Logging", "Seams", "Text", "Model", "Primitives", "Wire", "Bytes"),
         program(
-            "conclave", "Client", "Storage", "Store", "Linux", "CommandLine", "DockerJSON", "Text", "Compose", "Seams",
+            "conclave", "Chronicle", "Provisioning", "Diagnosis", "Runners", "Client", "Storage", "Store", "Linux",
+            "CommandLine", "DockerJSON", "Text", "Compose", "Seams",
             "Primitives", "Model", "Wire", "Bytes"),
+        .executableTarget(
+            name: "conclave-web",
+            dependencies: [
+                "Client", "Figures", "DockerJSON", "CommandLine", "Linux", "Seams", "Text", "Primitives", "Model",
+                "Wire",
+                "Bytes", "CMicroHTTP",
+            ], resources: ["html", "css", "js"].map { .embedInCode("Page/page.\($0)") }, swiftSettings: strict),
 
         program("arrows", path: "Tools/Programs/arrows"),
         program("wire", "WireTools", "CommandLine", "Wire", "Bytes", path: "Tools/Programs/wire"),
@@ -186,12 +202,19 @@ let package = Package(
         tests("HTTP", "HTTP", "Bytes"),
         tests("DockerJSON", "DockerJSON", "Text", "Model", "Wire", "Bytes"),
         tests("Logging", "Logging", "Bytes"),
+        tests("Chronicle", "TestSupport", "Chronicle", "Store", "Logging", "Model", "Wire", "Bytes"),
+        tests("Diagnosis", "Diagnosis"),
+        tests("Provisioning", "Provisioning", "Diagnosis", "Compose"),
+        tests("Figures", "Figures", "Model", "Wire"),
+        tests("conclave-web", "conclave-web", "Figures", "Text", "Model", "Wire"),
         tests("CommandLine", "CommandLine"),
         tests("Compose", "TestSupport", "Compose", "WireTools", "Model", "Wire", "Bytes"),
         tests(
             "conclave", "TestSupport", "Client", "DockerJSON", "conclave", "Linux", "CommandLine", "Text", "Model",
             "Wire", "Bytes"),
-        tests("conclaved", "Managing", "NodeAgent", "conclaved", "Node", "Storage", "CommandLine", "Primitives"),
+        tests(
+            "conclaved", "Logging", "Managing", "NodeAgent", "conclaved", "Node", "Storage", "CommandLine", "Primitives"
+        ),
         tests("Linux", "TestSupport", "Linux", "Seams", "Model", "Wire", "Bytes"),
         tests(
             "Runners", "TestSupport", "Runners", "Linux", "Seams", "DockerJSON", "HTTP", "Text", "Primitives", "Model",
@@ -211,11 +234,13 @@ let package = Package(
             "Sealing", "Seams", "Segments", "Store", "Simulator", "Disks", "Node", "Wire", "Bytes"),
         tests("Simulation", "TestSupport", "Simulator", "Raft", "Store", "Dispatching", "Model", "Wire", "Bytes"),
         tests(
-            "Fuzz", "TestSupport", "Conformance", "Adversaries", "ClientAPI", "Planning", "Dispatching", "Worker",
+            "Fuzz", "TestSupport", "Chronicle", "CommandLine", "Diagnosis", "Provisioning", "Conformance",
+            "Adversaries", "ClientAPI", "Planning", "Dispatching", "Worker",
             "Disks", "Link", "Identity", "Sealing", "Noise", "Raft", "Segments", "Store", "Storage", "Compose", "Text",
             "Primitives", "Compression", "Model", "Wire", "Bytes"),
         tests(
-            "Integration", "TestSupport", "client-example", "NetworkHosts", "WireTools", "Node", "Managing", "Storage",
+            "Integration", "TestSupport", "CommandLine", "client-example", "NetworkHosts", "WireTools", "Node",
+            "Managing", "Storage",
             "Store", "Segments", "Link", "Identity", "Sealing", "Primitives", "Linux", "Seams", "Model", "Wire",
             "Bytes"),
     ]

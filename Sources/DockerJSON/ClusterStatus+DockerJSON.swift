@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Text
 
@@ -22,6 +23,7 @@ extension ClusterStatus {
                         "Lag": JSON(lag(of: member)), "Full": .bool(member.full),
                         "Recovering": .bool(member.recovering), "Purged": JSON(member.purged.rawValue),
                         "HasKeys": .bool(member.hasKeys), "Need": .string(member.need),
+                        "Level": JSON(member.level), "Version": .string(member.version),
                     ]
                 }),
             "SurvivableFailures": JSON(hasLeadingMember ? max(0, survivableFailures) : 0), "LogBytes": JSON(logBytes),
@@ -31,7 +33,7 @@ extension ClusterStatus {
             "RecoveringThrough": JSON(recoveringThrough.rawValue), "Full": .bool(full),
             "Backups": (backups ?? BackupRecord()).dockerJSON, "Careful": careful.dockerJSON,
             "Keys": (keys ?? KeyStatus()).dockerJSON, "Warnings": warnings.dockerJSON, "Locked": .bool(locked),
-            "Swarm": swarmInfo,
+            "Level": JSON(level), "Audit": (audit ?? AuditHead()).dockerJSON, "Swarm": swarmInfo,
         ]
     }
 
@@ -51,9 +53,7 @@ extension ClusterStatus {
     /// How many voters may fail before the cluster stops accepting changes; negative: it has stopped already.
     package var survivableFailures: Int {
         let voters = members.filter(\.voter)
-        // A voter that is recovering or has a full disk stores nothing that the others could count on.
-        let sound = voters.filter { ($0.reachable || $0.leader) && !$0.recovering && !$0.full }
-        return sound.count - (voters.count / 2 + 1)
+        return voters.count(where: \.isSound) - (voters.count / 2 + 1)
     }
 
     /// How many entries of the leader's log `member` lacks; 0 without a leader.
@@ -82,4 +82,18 @@ extension BackupRecord {
             "FailedAt": failed.dockerJSON, "Failure": .string(failure),
         ]
     }
+}
+
+extension AuditHead {
+    package var dockerJSON: JSON {
+        [
+            "First": JSON(first), "Last": JSON(last), "Hash": .string(Hex.text(hash)), "Oldest": oldest.dockerJSON,
+            "Bytes": JSON(bytes), "Days": JSON(days),
+        ]
+    }
+}
+
+extension MemberStatus {
+    /// Whether the others can count on this member: one that is recovering or has a full disk stores nothing.
+    package var isSound: Bool { (reachable || leader) && !recovering && !full }
 }

@@ -15,18 +15,8 @@ extension ClusterEvent {
     package var shownTime: String { Moments.timestamp(Int64(clamping: time.rawValue)) }
 
     /// The object's ID; empty for the cluster itself.
-    package var shownID: String {
-        guard id.count == 16 else { return "" }
-        return unsafe id.withUnsafeBytes { unsafe SecretID(bytes: $0) }.description
-    }
+    package var shownID: String { id.shownID }
 
     /// `uid:0@m1` for a process on a manager's host.
-    package var shownActor: String {
-        guard let actor else { return "cluster" }
-        switch actor.kind {
-        case .local: return "uid:\(actor.uid)@\(actor.host)"
-        case .cluster: return "cluster"
-        default: return actor.name.isEmpty ? actor.host : "\(actor.name)@\(actor.host)"
-        }
-    }
+    package var shownActor: String { actor?.shown ?? "cluster" }
 }

@@ -40,3 +40,14 @@ extension String {
         return String(scalars)
     }
 }
+
+extension String {
+    /// The reason why a task, a check or a hook failed, without the output that follows how its program ended. That
+    /// output may quote a secret, so only administrators see it (V1).
+    package var withoutProgramOutput: String {
+        let parts = split(separator: ":", omittingEmptySubsequences: false)
+        let endings: Set<Substring> = ["exit", "signal", "took"]
+        let last = parts.firstIndex { !endings.isDisjoint(with: $0.split(separator: " ")) }
+        return parts[...(last ?? parts.count - 1)].joined(separator: ":")
+    }
+}

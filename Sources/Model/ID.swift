@@ -125,3 +125,15 @@ public typealias Handle = ID<HandleKind>
 public typealias DeploymentID = ID<DeploymentKind>
 /// The start of a list's page: an object's ID or, for named objects, a reference's number counted from 1.
 public typealias PageID = ID<PageKind>
+
+extension ID {
+    /// The ID's 16 bytes, for a field that holds IDs of several kinds.
+    package var bytes: Bytes { unsafe withUnsafeBytes { unsafe Bytes($0) } }
+}
+
+extension Bytes {
+    /// The text of the ID that these bytes are; empty unless they are 16.
+    package var shownID: String {
+        count == SecretID.byteCount ? unsafe withUnsafeBytes { unsafe SecretID(bytes: $0) }.description : ""
+    }
+}

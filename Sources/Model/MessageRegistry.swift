@@ -90,5 +90,12 @@ public enum MessageRegistry {
         PlannedObject.self,
         PlannedTask.self,
         ChangePreview.self,
+        AuditRecord.self,
+        AuditHead.self,
+        ReadAudit.self,
+        AuditPage.self,
+        NodeCounts.self,
+        RaiseLevel.self,
+        RecordExec.self,
     ]
 }

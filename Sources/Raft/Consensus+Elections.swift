@@ -235,6 +235,9 @@ extension Consensus {
         handOverIfCaughtUp(&effects)
     }
 
+    /// Whether this member leads, and another voter could take over.
+    package var hasSuccessor: Bool { role == .leader && bestVoter() != nil }
+
     /// The other voter that has most of the log, among those that are responsive and may campaign. Voters with disk
     /// space are preferred.
     func bestVoter(withRoom needsRoom: Bool = false) -> MemberID? {

@@ -27,7 +27,7 @@ extension Consensus {
         /// snapshot.
         package var maxKeptBytes = 256 << 20
         /// The highest `minLevel` that this member applies.
-        package var level = StoreLimits.level
+        package var level = FeatureLevel.own
         /// How far a learner may be behind when it is made a voter, in entries.
         package var promotionLag: UInt64 = 512
         /// The same in bytes: a learner that is sent more at once may not answer in time.

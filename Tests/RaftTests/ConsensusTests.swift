@@ -285,8 +285,8 @@ import Testing
 @Test func `an entry of a higher level stops the member before it is applied`() {
     var cluster = Cluster(1)
     cluster.elect(1)
-    cluster.step(1, .propose(Offer(context: 1, minLevel: StoreLimits.level + 1, body: [1])))
-    #expect(cluster.effects(1).contains(.halt(.level(Index(2), needs: StoreLimits.level + 1))))
+    cluster.step(1, .propose(Offer(context: 1, minLevel: FeatureLevel.own + 1, body: [1])))
+    #expect(cluster.effects(1).contains(.halt(.level(Index(2), needs: FeatureLevel.own + 1))))
     #expect(cluster[1].isHalted)
     #expect(cluster.texts(1).isEmpty)
 }

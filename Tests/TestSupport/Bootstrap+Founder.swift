@@ -7,6 +7,7 @@ extension Bootstrap {
     package static var founder: Bootstrap {
         let cluster = Cluster {
             $0.id = ClusterID(high: 1, low: 1)
+            $0.level = FeatureLevel.own
             $0.keyringCommitment = Bytes([UInt8](repeating: 7, count: 32))
         }
         let node = Node {
@@ -18,5 +19,12 @@ extension Bootstrap {
             $0.cluster = cluster
             $0.node = node
         }
+    }
+
+    /// The same command as the version before wrote it.
+    package static var formerFounder: Bootstrap {
+        var bootstrap = founder
+        bootstrap.cluster?.level = FeatureLevel.previous
+        return bootstrap
     }
 }

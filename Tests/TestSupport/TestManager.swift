@@ -17,6 +17,8 @@ package final class TestManager: ManagerView {
     package var caughtUp: Set<MemberID> = []
     package var links: [NodeID: ChannelID] = [:]
     package var claimedAddresses: [NodeID: String] = [:]
+    /// A node without an entry offers this version's level.
+    package var levels: [NodeID: UInt32] = [:]
     package var skews: [NodeID: Int64] = [:]
     /// Channels that are open and empty need no entry.
     package var backlogs: [ChannelID: Backlog] = [:]
@@ -41,6 +43,7 @@ package final class TestManager: ManagerView {
 
     package func isCaughtUp(_ member: MemberID) -> Bool { caughtUp.contains(member) }
     package func link(to node: NodeID) -> ChannelID? { links[node] }
+    package func offeredLevel(of node: NodeID) -> UInt32? { isReachable(node) ? levels[node] ?? FeatureLevel.own : nil }
     package func claimedAddress(of node: NodeID) -> String? { claimedAddresses[node] }
     package func clockSkew(of node: NodeID) -> Int64? { skews[node] }
     package func heldBytes(of stream: StreamAddress) -> Int { held[stream] ?? 0 }

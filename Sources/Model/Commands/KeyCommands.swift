@@ -112,6 +112,8 @@ public struct ChangeCluster: Message {
     public var seenUnlockEpoch: UInt32 = 0
     /// Records that this manager is unlocked by its peers; refused if the policy or its row forbids that.
     public var unlocked = NodeID.none
+    /// Up to 3,660; 0: unchanged. Ignored below level 4.
+    public var auditDays: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -128,6 +130,7 @@ public struct ChangeCluster: Message {
         try coder.enumerations(7, "rotate", &rotate)
         try coder.uint32(8, "seen_unlock_epoch", &seenUnlockEpoch)
         try coder.bytes(9, "unlocked", &unlocked)
+        try coder.uint32(10, "audit_days", &auditDays)
         try coder.unknown(&unknown)
     }
 }

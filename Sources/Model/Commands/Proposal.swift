@@ -66,6 +66,8 @@ public indirect enum Command: OneOf {
     case updateConfig(UpdateConfigData)
     case steerRollout(SteerRollout)
     case hookResult(HookResult)
+    case raiseLevel(RaiseLevel)
+    case recordExec(RecordExec)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -143,6 +145,12 @@ public indirect enum Command: OneOf {
         }
         try coder.message(72, "hook_result", &value, Self.hookResult) {
             if case .hookResult(let message) = $0 { message } else { nil }
+        }
+        try coder.message(73, "raise_level", &value, Self.raiseLevel) {
+            if case .raiseLevel(let message) = $0 { message } else { nil }
+        }
+        try coder.message(74, "record_exec", &value, Self.recordExec) {
+            if case .recordExec(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -56,6 +56,7 @@ public indirect enum Answer: OneOf {
     case events(EventList)
     case rollouts(RolloutList)
     case preview(ChangePreview)
+    case audit(AuditPage)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -91,6 +92,9 @@ public indirect enum Answer: OneOf {
         }
         try coder.message(26, "preview", &value, Self.preview) {
             if case .preview(let message) = $0 { message } else { nil }
+        }
+        try coder.message(27, "audit", &value, Self.audit) {
+            if case .audit(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -164,6 +168,10 @@ public struct MemberStatus: Message {
     public var hasKeys = false
     /// Without a leader: why the member can't be reached, and what would help.
     public var need = ""
+    /// The highest feature level that the member offers; 0: not known.
+    public var level: UInt32 = 0
+    /// The version that the member's node last reported.
+    public var version = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -184,6 +192,8 @@ public struct MemberStatus: Message {
         try coder.uint64(11, "purged", &purged)
         try coder.bool(12, "has_keys", &hasKeys)
         try coder.string(13, "need", &need)
+        try coder.uint32(14, "level", &level)
+        try coder.string(15, "version", &version)
         try coder.unknown(&unknown)
     }
 }
@@ -232,6 +242,12 @@ public struct ClusterStatus: Message {
     public var locked = false
     /// Secrets and configs in use that have expired, or will soon.
     public var expiring: UInt64 = 0
+    /// The feature level that the cluster works at; 0: not known.
+    public var level: UInt32 = 0
+    /// Absent below level 4.
+    public var audit: AuditHead?
+    /// Only in the answer to a local request.
+    public var counts: NodeCounts?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -269,6 +285,9 @@ public struct ClusterStatus: Message {
         try coder.strings(28, "warnings", &warnings)
         try coder.bool(29, "locked", &locked)
         try coder.uint64(30, "expiring", &expiring)
+        try coder.uint32(31, "level", &level)
+        try coder.message(32, "audit", &audit)
+        try coder.message(33, "counts", &counts)
         try coder.unknown(&unknown)
     }
 }

@@ -41,7 +41,7 @@ extension Reply {
             for case .rollouts(let page)? in more { list.rollouts += page.rollouts }
             if operation?.namesObjects != true { list.rollouts.sort { $0.begun > $1.begun } }
             result = .rollouts(list)
-        case .status?, .token?, .joined?, .events?, .preview?, nil: break
+        case .status?, .token?, .joined?, .events?, .preview?, .audit?, nil: break
         }
     }
 }

@@ -74,6 +74,7 @@ public indirect enum Operation: OneOf {
     case listRollouts(ListObjects)
     case changeRollout(ChangeRollout)
     case previewChange(PreviewChange)
+    case readAudit(ReadAudit)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -175,6 +176,9 @@ public indirect enum Operation: OneOf {
         }
         try coder.message(74, "preview_change", &value, Self.previewChange) {
             if case .previewChange(let message) = $0 { message } else { nil }
+        }
+        try coder.message(76, "read_audit", &value, Self.readAudit) {
+            if case .readAudit(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -108,4 +108,10 @@ extension Failure {
     /// The daemon's reply does not match the request.
     package static let unexpected = Failure(
         .integrity, "the daemon sent an unexpected answer", try: "compare the versions with: conclave version")
+
+    package static func unknownOutcome(why: String) -> Failure {
+        Failure(
+            .unknownOutcome, "it is not known whether this was done", why: why,
+            try: "check the current state before you retry")
+    }
 }

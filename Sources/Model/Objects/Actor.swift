@@ -45,3 +45,14 @@ public struct Actor: Message {
         try coder.unknown(&unknown)
     }
 }
+
+extension Actor {
+    /// `uid:0@m1` for a process on a manager's host. Audit records hold this text, so it must never change.
+    package var shown: String {
+        switch kind {
+        case .local: "uid:\(uid)@\(host)"
+        case .cluster, .unspecified: "cluster"
+        default: name.isEmpty ? host : "\(name)@\(host)"
+        }
+    }
+}

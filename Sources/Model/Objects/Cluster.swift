@@ -17,6 +17,8 @@ public struct ClusterSpec: Message {
     public var certificateSeconds: UInt64 = 0
     /// Entries between two snapshots.
     public var snapshotEntries: UInt64 = 0
+    /// How long the records of the audit trail are kept; 0: 90 days.
+    public var auditDays: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -32,6 +34,7 @@ public struct ClusterSpec: Message {
         try coder.uint32(6, "election_ticks", &electionTicks)
         try coder.uint64(7, "certificate_seconds", &certificateSeconds)
         try coder.uint64(8, "snapshot_entries", &snapshotEntries)
+        try coder.uint32(9, "audit_days", &auditDays)
         try coder.unknown(&unknown)
     }
 }
@@ -139,7 +142,7 @@ public struct Cluster: Message {
     public var linkEpoch: UInt32 = 0
     /// The highest member ID ever given.
     public var lastMember = MemberID.none
-    /// The lowest level of any member.
+    /// The feature level that the cluster works at; it never falls.
     public var level: UInt32 = 0
     /// Stands for the keys in `keyState` and for `lock`; a new manager must acknowledge it; 32 bytes.
     public var keyringCommitment = Bytes()

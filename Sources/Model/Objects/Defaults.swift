@@ -7,6 +7,7 @@ extension ClusterSpec {
     package var effectiveCertificateSeconds: UInt64 { certificateSeconds.orDefault(7 * 86_400) }
     /// Ended tasks that a position keeps.
     package var effectiveTaskHistory: Int { Int(clamping: taskHistory.orDefault(5)) }
+    package var effectiveAuditDays: UInt32 { auditDays.orDefault(90) }
 }
 
 extension ProgramSpec {

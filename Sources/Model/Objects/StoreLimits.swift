@@ -1,10 +1,5 @@
 /// The bounds of the store, each with its reason. The name and value bounds are Docker Swarm's.
 package enum StoreLimits {
-    /// The level that this member understands: entries with a higher `min_level` are not applied.
-    ///
-    /// Level 2 renews certificates and turns keys; a member of level 1 would apply such entries differently. Level
-    /// 3 has rollouts.
-    package static let level: UInt32 = 3
     /// Bytes of a secret's or config's name.
     package static let nameBytes = 64
     /// Bytes of a service's name: a DNS label.
@@ -96,6 +91,9 @@ package enum StoreLimits {
     package static let stagedNanoseconds: UInt64 = 600_000_000_000
     /// The number of changes that a watcher may fall behind before it must list again.
     package static let watchedChanges = 16_384
+    /// The audit trail, which is part of every snapshot: about 400,000 records. Beyond it the oldest are dropped early.
+    package static let auditBytes = 32 << 20
+    package static let auditDays: ClosedRange<UInt32> = 1...3660
     /// One record of a saved store: twice the largest entry, and room to spare.
     package static let recordBytes = 4 << 20
     /// Small records are put together into pieces of about this size.

@@ -35,8 +35,11 @@ public struct NodeIdentity: Message {
     public var ownsAddress = false
     public var unknown = UnknownFields()
 
-    /// The format that this version writes; a greater one is refused.
+    /// The format that a node begins with, which the version before can read too.
     public static let currentVersion: UInt32 = 2
+    /// The format of a manager whose cluster has reached level 4, so that older versions refuse its directory instead of
+    /// taking its snapshots for damaged. A greater one is refused.
+    public static let newestVersion: UInt32 = 3
 
     @inlinable
     public init() {}

@@ -16,6 +16,8 @@ public struct TaskNote: Message {
     public var isHealthy = false
     /// The files whose change the task may not have been told of.
     public var unnotified: [SourceVersion] = []
+    /// The ID of the host's boot in which the task was begun; empty: not known.
+    public var boot = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -30,6 +32,7 @@ public struct TaskNote: Message {
         try coder.uint32(5, "gid", &gid)
         try coder.bool(6, "is_healthy", &isHealthy)
         try coder.messages(7, "unnotified", &unnotified)
+        try coder.string(8, "boot", &boot)
         try coder.unknown(&unknown)
     }
 }
