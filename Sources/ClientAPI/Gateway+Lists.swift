@@ -22,7 +22,7 @@ extension Gateway {
         case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .changeNode, .deleteNode,
             .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig, .putService, .replaceService,
             .deleteService, .putPiece, .deployStack, .watchEvents, .createBackup, .restoreCluster, .noteBackup,
-            .changeCluster, .getUnlockKey, .unlockNode, .replaceConfig, .changeRollout, .previewChange, nil:
+            .readAudit, .changeCluster, .getUnlockKey, .unlockNode, .replaceConfig, .changeRollout, .previewChange, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
         reply.index = store.index

@@ -47,7 +47,7 @@ package struct Gateway {
         switch request.operation {
         case .getStatus(let status): status.local ? .here : .leader
         case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .unlockNode, nil: .here
-        case .watchEvents, .createBackup: .anyManager
+        case .watchEvents, .createBackup, .readAudit: .anyManager
         case .getJoinToken(let token): token.isChange ? .leader : .anyManager
         case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .listRollouts:
             request.stale ? .anyManager : .leader
@@ -55,22 +55,6 @@ package struct Gateway {
             .putService, .replaceService, .deleteService, .putPiece, .deployStack, .noteBackup, .changeCluster,
             .getUnlockKey, .replaceConfig, .changeRollout, .previewChange:
             .leader
-        }
-    }
-}
-
-extension Request {
-    /// Whether the request changes something: a client that gets no answer to it does not know the current state.
-    package var isChange: Bool {
-        switch operation {
-        case .getStatus, .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup,
-            .getUnlockKey, .unlockNode, .listRollouts, .previewChange, nil:
-            false
-        case .getJoinToken(let token): token.isChange
-        case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .changeNode, .deleteNode, .putSecret,
-            .replaceSecret, .deleteSecret, .putConfig, .deleteConfig, .putService, .replaceService, .deleteService,
-            .putPiece, .deployStack, .noteBackup, .changeCluster, .replaceConfig, .changeRollout:
-            true
         }
     }
 }
@@ -152,7 +136,9 @@ extension Gateway {
             return Planned(command: .publishStack(command))
         case .changeNode(let change): return try plan(change)
         case .noteBackup(let note): return Planned(command: .noteBackup(note))
-        case .changeCluster(let change): return Planned(command: .changeCluster(change))
+        case .changeCluster(let change):
+            if change.auditDays != 0 { try store.checkHasAudit() }
+            return Planned(command: .changeCluster(change))
         case .deleteNode(let delete):
             var command = RemoveNode()
             command.id = try store.findNode(delete.reference).id
@@ -160,7 +146,7 @@ extension Gateway {
             return Planned(command: .removeNode(command))
         case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .listNodes, .listSecrets,
             .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup, .restoreCluster, .getUnlockKey,
-            .unlockNode, .listRollouts, nil:
+            .unlockNode, .listRollouts, .readAudit, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
     }

@@ -87,10 +87,4 @@ extension Failure {
         if !missing.isEmpty { failure.why = (why.isEmpty ? "" : why + " ") + "Not reachable: \(missing)" }
         return failure
     }
-
-    static func unknownOutcome(why: String) -> Failure {
-        Failure(
-            .unknownOutcome, "it is not known whether this was done", why: why,
-            try: "check the current state before you retry")
-    }
 }

@@ -100,6 +100,8 @@ package struct RequestBook {
     var generator: any RandomNumberGenerator
     /// The effects of the current event.
     var effects: [Effect] = []
+    /// The requests of this manager's own clients, and those of them that failed for lack of a leader, time or room.
+    package private(set) var counts: (asked: UInt64, unserved: UInt64) = (0, 0)
     private var lastNumber: Number = 0
     private var isStopped = false
 
@@ -141,11 +143,11 @@ extension RequestBook {
     ) {
         lastNumber += 1
         var asked = OpenRequest(number: lastNumber, request: request, replyTo: stream)
+        if case .client = origin { counts.asked += 1 } else { asked.isForwarded = true }
         if let refusal = refusal(of: request, by: origin) { return failRequest(asked, refusal) }
         switch origin {
         case .client(let uid, let gid): completeClientRequest(&asked, uid: uid, gid: gid, view)
         case .manager(let node), .worker(let node):
-            asked.isForwarded = true
             asked.request.via = node
             asked.deadline = view.now + Self.forwardedTimeout
             // A manager that has just joined lacks the keys for the digest.
@@ -169,11 +171,7 @@ extension RequestBook {
     private mutating func completeClientRequest(
         _ asked: inout OpenRequest, uid: UInt32, gid: UInt32, _ view: some RequestView
     ) {
-        let (store, identity) = (view.store, view.identity)
-        var actor = Actor()
-        (actor.kind, actor.uid, actor.gid) = (.local, uid, gid)
-        actor.host = store.node(identity.nodeID).map(store.shownName) ?? identity.name
-        asked.request.actor = actor
+        asked.request.actor = view.actor(uid: uid, gid: gid)
         asked.request.via = .none
         asked.request.page = asked.request.isChange ? .none : .first
         // With an ID a change is executed once, also when this manager has to ask a second leader.
@@ -182,7 +180,7 @@ extension RequestBook {
         // A client that has seen no index is making its first attempt. Index 0 would look older than the store's
         // memory.
         asked.isKnownOwn = asked.request.known == .zero
-        if asked.isKnownOwn { asked.request.known = store.index }
+        if asked.isKnownOwn { asked.request.known = view.store.index }
         asked.deadline = view.now + asked.request.effectiveTimeout
     }
 
@@ -331,6 +329,13 @@ extension RequestBook {
             effects.append(.showUnlockKey(to: asked.replyTo))
         case _ where view.backlog(of: asked.replyTo.channel)?.isCongested == true:
             keepWaiting(asked, because: .managerIsBusy)
+        case .readAudit(let read):
+            do throws(Failure) {
+                let page = try view.store.readAudit(read)
+                answerRequest(asked, Reply { ($0.index, $0.result) = (view.store.index, .audit(page)) })
+            } catch {
+                failRequest(asked, error)
+            }
         default:
             do throws(Failure) {
                 let page = try Gateway(view.store).readList(asked.request, view.observations, asked: asked.asker(view))
@@ -365,7 +370,7 @@ extension RequestBook {
 
     mutating func answerRequest(_ asked: OpenRequest, _ reply: Reply) {
         let bytes = reply.encodedSize
-        guard bytes > Limits.messageBytes else { return effects.append(.reply(reply, to: asked.replyTo, isLast: true)) }
+        guard bytes > Limits.messageBytes else { return sendLastReply(asked, reply) }
         failRequest(
             asked,
             Failure(
@@ -374,7 +379,16 @@ extension RequestBook {
     }
 
     mutating func failRequest(_ asked: OpenRequest, _ failure: Failure) {
-        effects.append(.reply(Reply(failure: failure), to: asked.replyTo, isLast: true))
+        sendLastReply(asked, Reply(failure: failure))
+    }
+
+    private mutating func sendLastReply(_ asked: OpenRequest, _ reply: Reply) {
+        if let code = reply.failure?.code, !asked.isForwarded,
+            [.unavailable, .timedOut, .unknownOutcome].contains(code)
+        {
+            counts.unserved += 1
+        }
+        effects.append(.reply(reply, to: asked.replyTo, isLast: true))
     }
 
     /// Takes a request out of the book. The caller answers it, hands it over, or puts it back with `keepRequest`.

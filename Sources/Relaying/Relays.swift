@@ -38,6 +38,8 @@ package struct Relays {
         case finishStream(StreamAddress)
         /// Wipes a message that is not passed on.
         case discard(FramedMessage)
+        /// At the leader: puts an `exec` on record.
+        case recordExec(RecordExec, by: Actor?)
         /// Asks for `turnEnded`, once this turn's messages have been queued.
         case awaitEndOfTurn
         case wakeAt(Moment)
@@ -160,6 +162,12 @@ extension Relays {
         case .exec(var start):
             (start.taskID, session) = try Self.runningTask(start.task, view)
             pending[asker]?.opening = .exec(start)
+            if view.store.level >= FeatureLevel.audit {
+                // A path can be padded at its beginning, so its end is kept.
+                let program = String(decoding: (start.command.first ?? "").utf8.suffix(256), as: UTF8.self)
+                effects.append(
+                    .recordExec(RecordExec { ($0.taskID, $0.program) = (start.taskID, program) }, by: start.actor))
+            }
         case .usage(var start):
             (start.taskID, session) = try Self.runningTask(start.task, view)
             pending[asker]?.opening = .usage(start)

@@ -12,6 +12,9 @@ extension ReplicatedStore {
             pieces.addPortion(portion)
             while let piece = try pieces.nextPiece() {
                 do throws(StoreError) { try loader.loadPortion(piece.content) } catch {
+                    if case .saved(.format(let format)) = error {
+                        throw .newer(file: reader.name, version: .init(clamping: format))
+                    }
                     throw .corrupt(file: reader.name, offset: 0)
                 }
             }

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 
 /// The kind of an object, as reported to watchers.
@@ -10,6 +11,18 @@ package enum ObjectKind: UInt8, Sendable {
     case service = 5
     case task = 6
     case rollout = 7
+
+    package var word: String {
+        switch self {
+        case .cluster: "cluster"
+        case .node: "node"
+        case .secret: "secret"
+        case .config: "config"
+        case .service: "service"
+        case .task: "task"
+        case .rollout: "rollout"
+        }
+    }
 }
 
 /// One change made by an entry. To act on it, look up the object's current state.
@@ -34,12 +47,33 @@ package struct Change: Equatable, Sendable {
             case .rollout: .rollout
             }
         }
+
+        /// The object's ID; empty for the cluster.
+        package var id: Bytes {
+            switch self {
+            case .cluster: Bytes()
+            case .node(let id): id.bytes
+            case .secret(let id): id.bytes
+            case .config(let id): id.bytes
+            case .service(let id): id.bytes
+            case .task(let id): id.bytes
+            case .rollout(let id): id.bytes
+            }
+        }
     }
 
     package enum Action: UInt8, Sendable {
         case created = 1
         case updated = 2
         case removed = 3
+
+        package var word: String {
+            switch self {
+            case .created: "create"
+            case .updated: "update"
+            case .removed: "remove"
+            }
+        }
     }
 
     package var index: Index
@@ -53,6 +87,8 @@ package struct Change: Equatable, Sendable {
     package var name = ""
     /// The state of a node, task or rollout.
     package var state = ""
+    /// Whether the object had another state before, or did not exist.
+    package var isNewState = false
     /// A node's new claims about itself; at most `StoreLimits.claimsBytes`.
     package var claims = ""
     package var time = Timestamp.zero
@@ -65,4 +101,6 @@ package struct Applied: Equatable, Sendable {
     /// The answer to the request; for a request that was executed before, the original answer.
     package var outcome: Outcome
     package var changes: [Change] = []
+    /// What the entry adds to the audit trail; below level 4, what it would add. Without sequence numbers and hashes.
+    package var deeds: [AuditRecord] = []
 }

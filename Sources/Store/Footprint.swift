@@ -87,7 +87,7 @@ extension ReplicatedStore {
     }
 
     /// The approximate size of a snapshot, in bytes.
-    package var savedBytes: Int { weight + indexes.footprint.stored }
+    package var savedBytes: Int { weight + indexes.footprint.stored + audit.bytes }
 
     /// Refuses a change that adds `bytes` beyond the entry's bound; one that adds nothing always passes.
     func checkFootprint(adding bytes: Int, for object: @autoclosure () -> String, _ at: Circumstances) throws(Failure) {

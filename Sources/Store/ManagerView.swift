@@ -33,6 +33,8 @@ package protocol ManagerView {
     func link(to node: NodeID) -> ChannelID?
     /// The address that a node named when its open link began; `nil`: none that could be dialled.
     func claimedAddress(of node: NodeID) -> String?
+    /// The highest feature level that a node offers on its open link, or this manager itself; `nil`: there is no link.
+    func offeredLevel(of node: NodeID) -> UInt32?
     /// The seconds by which a node's clock is ahead of this manager's; `nil`: it is not known to be wrong.
     func clockSkew(of node: NodeID) -> Int64?
     /// The unsent data of a channel; `nil`: it is closed.
@@ -64,6 +66,14 @@ extension ManagerView {
         let known = identity.managers.isEmpty || isLed ? store.managerAddresses : identity.managers
         return known.filter { !isReachable($0.nodeID) }.map { "\($0.shownName) (\($0.address))" }.joined(
             separator: ", ")
+    }
+
+    /// The actor for a client of this manager's control socket.
+    package func actor(uid: UInt32, gid: UInt32) -> Actor {
+        var actor = Actor()
+        (actor.kind, actor.uid, actor.gid) = (.local, uid, gid)
+        actor.host = store.node(identity.nodeID).map(store.shownName) ?? identity.name
+        return actor
     }
 
     /// Whether the cluster would end with this manager.

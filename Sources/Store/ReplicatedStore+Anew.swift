@@ -91,6 +91,7 @@ extension ReplicatedStore {
             row.meta = old.meta
         }
         put(row, at, spec: true)
+        appendToAudit([AuditRecord("cluster.recreate", at, detail: "on \(manager.name)")])
         var hash = RollingHash(stateHash)
         hash.fold(index.rawValue)
         stateHash = hash.value

@@ -13,8 +13,8 @@ extension ReplicatedStore {
     package mutating func apply(_ entry: Entry) throws(StoreError) -> Applied {
         precondition(entry.index == index.next, "S1: entry \(entry.index) applied after \(index)")
         precondition(entry.term >= term, "S1: entry of term \(entry.term) applied after one of term \(term)")
-        guard entry.minLevel <= StoreLimits.level else {
-            throw .level(entry.index, needs: entry.minLevel, has: StoreLimits.level)
+        guard entry.minLevel <= FeatureLevel.own else {
+            throw .level(entry.index, needs: entry.minLevel, has: FeatureLevel.own)
         }
         var applied: Applied
         switch entry.kind {
@@ -62,6 +62,8 @@ extension ReplicatedStore {
         for change in applied.changes {
             hash.fold(UInt64(change.object.kind.rawValue) << 8 | UInt64(change.action.rawValue))
         }
+        // Managers compare this hash with every heartbeat, so each of them vouches for the trail's head.
+        if level >= FeatureLevel.audit, !applied.deeds.isEmpty { hash.fold(audit.hash) }
         stateHash = hash.value
     }
 
@@ -86,7 +88,9 @@ extension ReplicatedStore {
             outcome.failure = error.bounded
         }
         if proposal.request != .none { rememberRequest(proposal, outcome, entry.index) }
-        return Applied(index: entry.index, outcome: outcome)
+        let deeds = deeds(of: command, outcome, at)
+        appendToAudit(deeds)
+        return Applied(index: entry.index, outcome: outcome, deeds: deeds)
     }
 
     /// The answer to a request that was executed before, or that may have been; `nil`: it is to be executed (S5).
@@ -175,12 +179,23 @@ extension ReplicatedStore {
         case .renewNode(let command): return try renewNode(command, at)
         case .turnKeys(let command): return try turnKeys(command, at)
         case .changeCluster(let command): return try changeCluster(command, at)
+        case .raiseLevel(let command): return try raiseLevel(command, at)
+        case .recordExec: return Outcome { $0.revision = at.index }
         }
+    }
+
+    private mutating func raiseLevel(_ command: RaiseLevel, _ at: Circumstances) throws(Failure) -> Outcome {
+        guard var cluster, command.level > level, command.level <= FeatureLevel.own else {
+            throw Failure(.conflict, "the cluster can't go from level \(level) to level \(command.level)")
+        }
+        cluster.level = command.level
+        put(cluster, at, spec: false)
+        return Self.successOutcome(cluster.id, at)
     }
 
     static func successOutcome<Kind>(_ id: ID<Kind>, _ at: Circumstances) -> Outcome {
         var outcome = Outcome()
-        outcome.id = unsafe id.withUnsafeBytes { unsafe Bytes($0) }
+        outcome.id = id.bytes
         outcome.revision = at.index
         return outcome
     }

@@ -149,6 +149,9 @@ extension ReplicatedStore {
         }
         if command.unlocked != .none { return try recordUnlock(of: command.unlocked, at) }
         var spec = cluster.spec ?? ClusterSpec()
+        var command = command
+        // A leader of level 3 passes on this field without knowing it, and so does not apply it.
+        if level < FeatureLevel.audit { command.auditDays = 0 }
         try spec.applyChange(command)
         let before = cluster.lock ?? LockPolicy()
         var lock = before
@@ -217,6 +220,13 @@ extension ClusterSpec {
         if change.taskHistory != 0 {
             guard change.taskHistory <= 100 else { throw Failure(.invalid, "the task history limit is at most 100") }
             taskHistory = change.taskHistory
+        }
+        if change.auditDays != 0 {
+            guard StoreLimits.auditDays.contains(change.auditDays) else {
+                throw Failure(
+                    .invalid, "audit records can be kept for at most \(StoreLimits.auditDays.upperBound) days")
+            }
+            auditDays = change.auditDays
         }
     }
 }

@@ -32,6 +32,7 @@ package struct ReplicatedStore: Sendable {
     /// Stacks whose pieces wait to be published.
     var deployments = Shelf<DeploymentID, Deployment>()
     var requests: RequestMemory
+    var audit = AuditTrail()
 
     // MARK: Derived
 
@@ -45,6 +46,14 @@ package struct ReplicatedStore: Sendable {
 
     /// The cluster's key state, without a copy of the rest of the cluster.
     package var keyState: KeyState? { cluster?.keyState }
+
+    /// The feature level that the cluster works at. The versions before never raised it, whatever they wrote.
+    package var level: UInt32 { max(cluster?.level ?? 0, FeatureLevel.previous) }
+
+    /// Why a node that offers this level can't be a manager; `nil`: it can.
+    package func lackOfLevel(_ offered: UInt32) -> String? {
+        offered >= level ? nil : "its version has feature level \(offered), and the cluster works at level \(level)"
+    }
 
     package init() { self.init(remembering: StoreLimits.requests) }
 
@@ -73,6 +82,7 @@ extension ReplicatedStore {
         indexes.replace(old, object)
         nodes[object.id] = object
         var look = Self.look(object)
+        look.isNewState = old?.status?.state != object.status?.state
         if let known = old?.description, let claims = object.description?.claims(against: known) {
             look.claims = claims.joined(separator: "; ").prefix(bytes: StoreLimits.claimsBytes)
         }
@@ -106,7 +116,9 @@ extension ReplicatedStore {
         object.meta = Self.meta(old?.meta, at, spec: false)
         indexes.replace(old, object)
         rollouts[object.id] = object
-        recordChange(.rollout(object.id), old == nil ? .created : .updated, at, Self.look(object))
+        var look = Self.look(object)
+        look.isNewState = old?.state != object.state
+        recordChange(.rollout(object.id), old == nil ? .created : .updated, at, look)
     }
 
     /// Each `shelve` stores the object and updates the indexes, without a new revision or news for the watchers.
@@ -146,7 +158,9 @@ extension ReplicatedStore {
         object.meta = Self.meta(old?.meta, at, spec: old == nil)
         indexes.replace(old, object)
         tasks[object.id] = object
-        recordChange(.task(object.id), old == nil ? .created : .updated, at, Self.look(object))
+        var look = Self.look(object)
+        look.isNewState = old?.state != object.state
+        recordChange(.task(object.id), old == nil ? .created : .updated, at, look)
     }
 
     mutating func put(_ object: Cluster, _ at: Circumstances, spec: Bool) {
@@ -196,6 +210,7 @@ extension ReplicatedStore {
     private struct Look {
         var name = ""
         var state = ""
+        var isNewState = false
         var claims = ""
         var node = NodeID.none
         var service = ServiceID.none
@@ -229,7 +244,7 @@ extension ReplicatedStore {
         changes.append(
             Change(
                 index: at.index, object: object, action: action, node: look.node, service: look.service,
-                name: look.name, state: look.state, claims: look.claims,
+                name: look.name, state: look.state, isNewState: look.isNewState, claims: look.claims,
                 time: at.time, actor: at.actor))
     }
 

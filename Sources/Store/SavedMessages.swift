@@ -62,6 +62,35 @@ package struct SavedStaged: Message {
     }
 }
 
+/// Consecutive records of the audit trail, all of one day. `AuditChunk` in `proto/store.proto`.
+package struct AuditChunk: Message {
+    /// The sequence number of the first record, and the number of records.
+    var first: UInt64 = 0
+    var count: UInt64 = 0
+    /// The hash of the record before the first, and that of the last.
+    var previous = Bytes()
+    var hash = Bytes()
+    /// The time of the first record, and the latest time of any.
+    var begun = Timestamp.zero
+    var latest = Timestamp.zero
+    /// An encoded `AuditPage`, whose records have no `previous`.
+    var records = Bytes()
+    var unknown = UnknownFields()
+
+    package init() {}
+
+    package mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.uint64(1, "first", &first)
+        try coder.uint64(2, "count", &count)
+        try coder.bytes(3, "previous", &previous)
+        try coder.bytes(4, "hash", &hash)
+        try coder.uint64(5, "begun", &begun)
+        try coder.uint64(6, "latest", &latest)
+        try coder.bytes(7, "records", &records)
+        try coder.unknown(&unknown)
+    }
+}
+
 /// The last record of a saved store. `StoreEnd` in `proto/store.proto`.
 package struct StoreEnd: Message {
     /// Records before this one.
@@ -98,9 +127,11 @@ enum SavedKind: UInt32 {
     case configData = 12
     case rollout = 13
     case exposure = 14
+    case audit = 15
 
     /// The kinds of objects in the order of the stream; the other kinds belong to the record before them.
     static let order: [SavedKind] = [
-        .head, .cluster, .node, .secret, .config, .service, .task, .rollout, .exposure, .requests, .staged, .end,
+        .head, .cluster, .node, .secret, .config, .service, .task, .rollout, .exposure, .requests, .staged, .audit,
+        .end,
     ]
 }

@@ -19,7 +19,8 @@ package struct SavedPiece: Equatable, Sendable {
 /// backups, so an unloadable stream must fail while those still exist.
 package struct SavedStore: Sendable {
     private enum Step {
-        case head, cluster, nodes, secrets, configs, services, tasks, rollouts, exposures, requests, staged, end, done
+        case head, cluster, nodes, secrets, configs, services, tasks, rollouts, exposures, requests, staged, audit
+        case end, done
     }
 
     private var step = Step.head
@@ -37,6 +38,7 @@ package struct SavedStore: Sendable {
     private let requests: RequestMemory
     /// Pieces of deployments that are still to come.
     private var staged: ArraySlice<(id: DeploymentID, begun: Timestamp, piece: Deployment.Piece)>
+    private var audit: ArraySlice<AuditChunk>
     private var requestOffset = 0
     /// Envelopes of the last record that are still to come.
     private var sealed: ArraySlice<Bytes> = []
@@ -69,6 +71,7 @@ package struct SavedStore: Sendable {
         rollouts = store.rollouts.makeIterator()
         exposures = store.exposures.makeIterator()
         requests = store.requests.saved
+        audit = store.audit.chunks[...]
         staged =
             store.deployments.flatMap { (id, deployment) in
                 deployment.pieces.map { (id, deployment.begun, $0) }
@@ -188,6 +191,12 @@ package struct SavedStore: Sendable {
         case .staged:
             if let next = staged.popFirst() {
                 try addStagedPiece(next.piece, of: next.id, begun: next.begun)
+            } else {
+                step = .audit
+            }
+        case .audit:
+            if let chunk = audit.popFirst() {
+                try addRecord(.audit, chunk.encoded(), of: "the audit trail")
             } else {
                 step = .end
             }

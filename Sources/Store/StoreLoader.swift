@@ -127,6 +127,10 @@ package struct StoreLoader: Sendable {
         case .staged:
             staged = try decode(SavedStaged.self, body)
             if staged?.sealed != true { try keep(Bytes()) }
+        case .audit:
+            guard store.audit.appendLoaded(try decode(AuditChunk.self, body)) else {
+                throw .saved(.inconsistent("S13"))
+            }
         case .end: try loadEnd(decode(StoreEnd.self, body))
         }
         records += 1

@@ -26,6 +26,7 @@ final class RelayBench {
     private(set) var closed: Set<StreamAddress> = []
     private(set) var finished: Set<StreamAddress> = []
     private(set) var discarded: [FramedMessage] = []
+    private(set) var execs: [(exec: RecordExec, actor: Actor?)] = []
     private(set) var alarm: Moment?
     private var sent: [StreamAddress: [FramedMessage]] = [:]
     /// The bulk channel beside each control channel.
@@ -133,6 +134,7 @@ extension RelayBench {
             manager.held[stream] = nil
         case .finishStream(let stream): finished.insert(stream)
         case .discard(let message): discarded.append(message)
+        case .recordExec(let exec, let actor): execs.append((exec, actor))
         case .awaitEndOfTurn: break
         case .wakeAt(let moment): alarm = min(alarm ?? moment, moment)
         }

@@ -141,8 +141,8 @@ import Wire
 
     @Test func `a newer entry and an unknown command stop the member`() {
         var hand = Hand()
-        let entry = Entry(term: Term(1), index: Index(2), minLevel: StoreLimits.level + 1)
-        #expect(throws: StoreError.level(Index(2), needs: entry.minLevel, has: StoreLimits.level)) {
+        let entry = Entry(term: Term(1), index: Index(2), minLevel: FeatureLevel.own + 1)
+        #expect(throws: StoreError.level(Index(2), needs: entry.minLevel, has: FeatureLevel.own)) {
             try hand.store.apply(entry)
         }
         #expect(throws: StoreError.undecodable(Index(2), nil)) {
