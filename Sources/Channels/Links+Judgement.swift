@@ -20,7 +20,7 @@ extension Links {
             $0.maxFrame = UInt32(Limits.frameBytes)
             $0.window = UInt32(Limits.initialCredit)
             $0.time = environment.time.wallClock
-            $0.level = StoreLimits.level
+            $0.level = offeredLevel
             $0.address = identity.address
         }
     }

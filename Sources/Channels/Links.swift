@@ -33,6 +33,11 @@ package final class Links: LinkAuthority {
     package weak var events: (any LinksEvents)?
     private let holder: KeyHolder
     var identity: NodeIdentity { holder.identity }
+    /// The highest feature level that this node offers while it is a manager.
+    package var heldLevel = FeatureLevel.own
+    package var offeredLevel: UInt32 { identity.member == .none ? FeatureLevel.own : heldLevel }
+    /// The joiners whose handshake failed, nearly always for their token.
+    package private(set) var strangeTokens: UInt64 = 0
     package var localKey: AgreementKey { holder.nodeKey }
     /// The newest open channel to each node; its bulk connection, if there is one, is beside it.
     package private(set) var peers: [NodeID: Peer] = [:]
@@ -284,6 +289,10 @@ package final class Links: LinkAuthority {
         let sentence: String
         if let goodbye = peer.goodbye {
             sentence = "the peer closed the link: \(goodbye.message)"
+        } else if peer.hello?.purpose == .join, peer.enrol == nil, peer.failure == .refused || peer.failure == .damaged
+        {
+            strangeTokens += 1
+            sentence = "a join token was refused: it is not one of this cluster"
         } else if let failure = peer.failure, failure != .cut {
             // Every manager that catches up meets such peers; at a leader they are from another cluster's log.
             if failure == .tableBehind, events?.heardLeader != identity.nodeID { return }

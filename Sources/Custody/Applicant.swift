@@ -20,7 +20,7 @@ package struct Applicant {
         var enrol = wish
         enrol.key = nodeKey.publicKey.bytes
         enrol.incarnation = Incarnation(random: &generator)
-        enrol.level = StoreLimits.level
+        enrol.level = FeatureLevel.own
         enrol.sign(by: token)
         self.enrol = enrol
     }

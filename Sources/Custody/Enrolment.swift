@@ -104,6 +104,9 @@ package struct Enrolment {
         }
         try Self.checkLimits(of: token, arrival, view)
         let row = try makeRow(for: arrival.enrol, with: token)
+        if token.role == .manager, let why = view.store.lackOfLevel(arrival.enrol.level) {
+            throw Failure(.conflict, "this node can't join as a manager", why: why, try: "upgrade this node first")
+        }
         if row.role == .manager { try Self.checkAddressIsFree(row.address, view) }
         try Self.checkLoopback(of: row, arrival, view)
         let joiner = Joiner(row: row, token: token.handle, source: arrival.source)

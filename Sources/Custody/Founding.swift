@@ -44,7 +44,7 @@ package enum Founding {
     /// The founder's first command, made from its identity and keyring, with two fresh tokens.
     package static func bootstrap(
         _ keys: ManagerKeys, availability: Availability, spec: ClusterSpec = ClusterSpec(),
-        from generator: inout SecureGenerator
+        level: UInt32 = FeatureLevel.own, from generator: inout SecureGenerator
     ) throws(Failure) -> Bootstrap {
         guard let clusterKeys = keys.cluster else { throw Failure(.integrity, "the founder has no cluster keys") }
         let (identity, keyring) = (keys.identity, keys.holder.keyring)
@@ -56,6 +56,7 @@ package enum Founding {
             $0.taskHistory = UInt32(spec.effectiveTaskHistory)
             $0.leaseMilliseconds = spec.effectiveLease.milliseconds
             $0.certificateSeconds = spec.effectiveCertificateSeconds
+            $0.auditDays = spec.auditDays
         }
         cluster.rootKey = identity.rootKey
         (cluster.rootEpoch, cluster.certificateEpoch, cluster.payloadEpoch, cluster.linkEpoch) = (1, 1, 1, 1)
@@ -63,7 +64,7 @@ package enum Founding {
             try keys.makeToken(.worker, in: cluster, from: &generator),
             try keys.makeToken(.manager, in: cluster, from: &generator),
         ]
-        (cluster.lastMember, cluster.level, cluster.lock) = (identity.member, StoreLimits.level, keyring.lock)
+        (cluster.lastMember, cluster.level, cluster.lock) = (identity.member, level, keyring.lock)
         cluster.keyState = KeyState { ($0.keys, $0.lastEpoch) = (clusterKeys.names, 1) }
         // A later manager's first log key rests on its disk unlocked until the cluster's keys arrive.
         if keyring.lock?.autolock == true { cluster.keyState?.purge = Index(1) }

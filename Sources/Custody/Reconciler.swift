@@ -16,6 +16,7 @@ import Wire
 /// | the members of consensus  | the managers' rows                                  |
 /// | the keys that were sent   | the keys that each manager has confirmed on its link |
 /// | a learner's approval      | the keys that it has confirmed                      |
+/// | the cluster's level       | the lowest level that a manager offers              |
 ///
 /// So a refused proposal or a lost message needs no handling of its own: the difference is still there at the next
 /// tick (C1). The reconciler remembers only what is under way, and exists for one term.
@@ -30,6 +31,7 @@ package struct Reconciler {
         /// Removes the row of a manager that another one has replaced.
         case replacedRow(NodeID, address: String)
         case approval(NodeID)
+        case level
     }
 
     package enum Event {
@@ -66,6 +68,7 @@ package struct Reconciler {
     static let refusalPause = Duration.milliseconds(500)
 
     private var isBootstrapping = false
+    private var isRaisingLevel = false
     /// The row with which the next tick begins: a large table takes several ticks.
     private var cursor = NodeID.none
     /// Nodes whose status is being committed.
@@ -93,7 +96,7 @@ package struct Reconciler {
             guard view.store.cluster != nil else { return reconcileBootstrap(view) }
             let rows = view.store.nextNodes(from: &cursor)
             return reconcileStatuses(of: rows, view) + reconcileAddresses(of: rows, view) + reconcileMembers(view)
-                + reconcileKeys(view)
+                + reconcileKeys(view) + reconcileLevel(view)
         case .keysChanged:
             keysDue = [:]
             return reconcileKeys(view)
@@ -123,6 +126,9 @@ package struct Reconciler {
             if isRefused { pausedUntil = view.now + Self.refusalPause }
             // A session may have changed while its last state was being committed.
             return [.unfence(nodes)] + reconcileStatuses(of: nodes.compactMap(view.store.node), view)
+        case .level:
+            isRaisingLevel = false
+            if isRefused { pausedUntil = view.now + Self.refusalPause }
         case .members, .ownAddress, .replacedRow: isChangingMembers = false
         case .address(let node):
             readdressing.remove(node)
@@ -139,6 +145,16 @@ package struct Reconciler {
         guard view.identity.founder, !isBootstrapping, view.now >= pausedUntil else { return [] }
         isBootstrapping = true
         return [.bootstrap]
+    }
+
+    /// A manager that is away offers no level: it may come back with the version before.
+    private mutating func reconcileLevel(_ view: some ManagerView) -> [Effect] {
+        guard view.store.level < FeatureLevel.own, !isRaisingLevel, view.now >= pausedUntil,
+            let lowest = view.store.memberRows.map({ view.offeredLevel(of: $0.id) ?? 0 }).min(),
+            lowest > view.store.level
+        else { return [] }
+        isRaisingLevel = true
+        return [.propose(.raiseLevel(RaiseLevel { $0.level = lowest }), as: .level)]
     }
 
     private mutating func reconcileAddresses(of rows: [Node], _ view: some ManagerView) -> [Effect] {

@@ -89,6 +89,8 @@ package struct Renewals {
             asked[node] = (view.now, true)
             return renewReceived(renew, row, proven, cluster, keys, view)
         case .linked(let node, let serial):
+            // The handshake has shown the node this clock, which may be set before the next scan.
+            if view.clockSkew(of: node) != nil { skewed.insert(node) }
             guard let row = view.store.node(node), underWay[node] == nil else { return [] }
             return confirmCertificate(serial, of: row)
         case .probed(let node, let error):
@@ -248,6 +250,11 @@ extension Renewals {
         (command.previous, command.end) = (held, cluster.certificateEnd(from: view.wallClock))
         underWay[row.id] = command
         guard row.role == .worker, row.spec?.role == .manager else { return [.propose(command)] }
+        if let why = view.offeredLevel(of: row.id).flatMap(view.store.lackOfLevel) {
+            command.refusedPromotion = why
+            underWay[row.id] = command
+            return [.propose(command)]
+        }
         // A manager that can't be dialled would be missing when the others need it to elect a leader.
         guard let address = SocketAddress(row.address) else {
             return step(.probed(row.id, error: "that is not an address"), keys: keys, view)

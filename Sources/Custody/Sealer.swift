@@ -45,7 +45,7 @@ package struct Sealer: Sendable {
 
     /// Only those who could open the value can test a guess against its digest, and no two secrets share one.
     private func digest(of value: SecretBox, _ secret: SecretID) -> Bytes {
-        let id = unsafe secret.withUnsafeBytes { unsafe Bytes($0) }
+        let id = secret.bytes
         let digestKey = key.lend { BLAKE2b.derive(from: $0, input: id, personal: "cncl-same-key") }
         let whole = unsafe value.borrow { unsafe BLAKE2b.digest($0, key: digestKey, personal: "cncl-same") }
         return Bytes(Array(whole.bytes.prefix(16)))

@@ -108,7 +108,7 @@ private final class TroubledCluster {
         for correction in pending.corrections {
             switch correction {
             case .members, .ownAddress, .address, .replacedRow: memberChanges += 1
-            case .bootstrap, .statuses, .approval: break
+            case .bootstrap, .statuses, .approval, .level: break
             }
         }
         #expect(memberChanges <= 1)

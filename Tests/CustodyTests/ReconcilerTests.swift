@@ -364,3 +364,28 @@ struct ReconcilerAddressTests {
         #expect(manager.store.node(moving.id)?.address == absent.address && bench.tick().corrections.isEmpty)
     }
 }
+
+struct LevelTests {
+    @Test func `the level rises once every manager is linked and offers it`() {
+        let bench = ReconcilerBench(.formerFounder)
+        let (manager, other) = (bench.manager, bench.manager.addNode(2, .manager))
+        func isRaised() -> Bool { bench.tick().corrections.contains(.level) }
+        #expect(!isRaised())
+        (manager.links[other.id], manager.levels[other.id]) = (7, FeatureLevel.previous)
+        #expect(!isRaised())
+        (manager.levels[other.id], manager.levels[manager.addNode(3).id]) = (
+            FeatureLevel.own + 1, FeatureLevel.previous
+        )
+        bench.grant(bench.tick())
+        #expect(manager.store.level == FeatureLevel.own && !isRaised())
+    }
+
+    @Test func `a node of the version before joins an upgraded cluster only as a worker`() throws {
+        let bench = try EnrolmentBench()
+        func failure(_ role: Role) throws -> Failure? {
+            bench.finish(bench.arrive(try bench.applicant(role)) { $0.level = FeatureLevel.previous }).failure
+        }
+        #expect(try failure(.manager)?.advice == "upgrade this node first")
+        #expect(try failure(.worker) == nil)
+    }
+}

@@ -190,6 +190,13 @@ struct RenewalsTests {
         #expect(try bench.listedCertificate(of: node).role == .worker && bench.scan().isEmpty)
     }
 
+    @Test func `a node of the version before stays a worker, and its row says why`() {
+        bench.manager.levels[bench.row(node).id] = FeatureLevel.previous
+        bench.setRole(.manager, of: node)
+        bench.renew(node)
+        #expect(bench.row(node).member == .none && bench.row(node).refusedPromotion.contains("feature level 3"))
+    }
+
     @Test func `a demoted manager drops its log keys and the cluster's keys with its certificate`() throws {
         let second = try bench.join(.manager)
         second.holder.change { $0.cluster = bench.keys.cluster }
@@ -210,6 +217,14 @@ struct RenewalsTests {
     }
 
     // MARK: Clocks
+
+    @Test func `a node that saw a wrong clock in its handshake is told the time again, however soon that is set`() {
+        manager.skews[node.id] = 86_400
+        _ = bench.step(.linked(node.id, with: bench.row(node).serial))
+        manager.skews = [:]
+        let told = bench.scan().map { if case .ask(node.id, let due) = $0 { due.time } else { Timestamp.zero } }
+        #expect(told == [manager.wallClock])
+    }
 
     @Test func `a leader whose clock a majority contradicts issues nothing and hands over`() throws {
         let others = [try bench.join(.manager), try bench.join(.manager)]

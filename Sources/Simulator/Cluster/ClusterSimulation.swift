@@ -84,6 +84,7 @@ package final class ClusterSimulation {
             workers.append(SimulatedNode(world.makeHost("w\(place + 1)"), snapshotEntries: snapshotEntries))
         }
         nodes = managers + workers
+        if world.pick([false, true]) { for manager in managers { manager.isOutdated = true } }
         for number in 1...3 { users.append(SimulatedUser(self, number)) }
         for number in 4...6 { readers.append(SimulatedReader(self, number)) }
         // Two managers are replaced at once where that leaves a majority.

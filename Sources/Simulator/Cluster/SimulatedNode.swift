@@ -31,6 +31,8 @@ final class SimulatedNode: SimulatedLife {
 
     /// The daemon's `--peer` options.
     var peers: [(manager: String, address: String)] = []
+    /// Whether the next daemon offers only the level of the version before; the restart after it is its upgrade.
+    var isOutdated = false
     /// The node's identity and keyring when it was last seen running, and so on its disk.
     var keys: KeyHolder?
 
@@ -61,6 +63,8 @@ final class SimulatedNode: SimulatedLife {
             listen: .tcp(host: host.address, port: 7377), advertise: "", socket: Self.socket, socketGroup: nil,
             stateDirectory: Self.state, name: host.name)
         settings.peers = peers
+        if isOutdated { settings.heldLevel = FeatureLevel.previous }
+        isOutdated = false
         let options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
         let daemon = Daemon(
             settings: settings, environment: process, logger: logger, version: "simulated",
