@@ -1,4 +1,6 @@
 import Glibc
+import Synchronization
+import Text
 
 /// The severity of a log line.
 package enum LogLevel: String, CaseIterable, Comparable, Sendable {
@@ -6,23 +8,60 @@ package enum LogLevel: String, CaseIterable, Comparable, Sendable {
 
     package static func < (left: LogLevel, right: LogLevel) -> Bool { left.rank < right.rank }
     private var rank: Int { Self.allCases.firstIndex(of: self) ?? 0 }
+
+    /// The severity as syslog numbers it.
+    var priority: Int {
+        switch self {
+        case .debug: 7
+        case .info: 6
+        case .warning: 4
+        case .error: 3
+        }
+    }
 }
 
-/// Writes the cluster's events as lines of text: time, level, sentence, then fields.
+/// The form in which lines are written.
+package enum LogFormat: String, CaseIterable, Sendable {
+    /// Time, level, sentence, then fields.
+    case text
+    /// One object on each line: `time`, `level`, `message`, then the fields.
+    case json
+    /// An entry of systemd's journal, in its native protocol; a field `name` becomes `CONCLAVE_NAME`.
+    case journal
+}
+
+/// Writes the cluster's events, one line for each.
 ///
 ///     2026-11-24T00:00:00.000Z info     member 3 leads term 8  member=3 term=8
 ///
 /// Sentences and fields are strings that the caller built; a secret can appear only as its length. Control characters
-/// are escaped, so that text from a peer can't forge a line.
-package struct Logger: Sendable {
+/// are escaped, so that text from a peer can't forge a line. Level and format may change while the logger is in use.
+package final class Logger: Sendable {
+    /// Takes one line, without its newline.
     package typealias Sink = @Sendable (String) -> Void
 
-    package var level: LogLevel
-    private let sink: Sink
+    /// One event, as a core returns it. Empty fields are left out.
+    package struct Line: Sendable {
+        package let level: LogLevel
+        package let text: String
+        package let fields: [(name: String, value: String)]
 
-    package init(level: LogLevel = .info, sink: @escaping Sink = Logger.standardError) {
-        self.level = level
-        self.sink = sink
+        package init(_ level: LogLevel, _ text: String, _ fields: [(String, String)] = []) {
+            (self.level, self.text, self.fields) = (level, text, fields.filter { !$0.1.isEmpty })
+        }
+    }
+
+    private let settings: Mutex<(level: LogLevel, format: LogFormat, sink: Sink)>
+
+    package init(level: LogLevel = .info, format: LogFormat = .text, sink: @escaping Sink = Logger.standardError) {
+        settings = Mutex((level, format, sink))
+    }
+
+    package var level: LogLevel { settings.withLock { $0.level } }
+    package var format: LogFormat { settings.withLock { $0.format } }
+
+    package func reconfigure(level: LogLevel, format: LogFormat, sink: @escaping Sink = Logger.standardError) {
+        settings.withLock { $0 = (level, format, sink) }
     }
 
     package func debug(_ text: @autoclosure () -> String, _ fields: KeyValuePairs<String, String> = [:]) {
@@ -41,15 +80,36 @@ package struct Logger: Sendable {
         writeLine(.error, text, fields)
     }
 
+    package func write(_ line: Line) {
+        let (level, format, sink) = settings.withLock { $0 }
+        guard line.level >= level else { return }
+        switch format {
+        case .text:
+            let word = line.level.rawValue
+            sink(
+                "\(Self.currentTimestamp()) \(word)\(String(repeating: " ", count: 9 - word.count))\(Self.sentence(line))"
+            )
+        case .json:
+            let head = [("time", Self.currentTimestamp()), ("level", line.level.rawValue), ("message", line.text)]
+            var object = JSONObject()
+            for (name, value) in head + line.fields { object[name] = .string(value) }
+            sink(JSON.object(object).text)
+        case .journal:
+            let head = ["MESSAGE=\(Self.sentence(line))", "PRIORITY=\(line.level.priority)"]
+            let fields = line.fields.map {
+                "CONCLAVE_\($0.name.uppercased())=\(Self.escaped($0.value, quotesSpaces: false))"
+            }
+            sink((head + fields).joined(separator: "\n"))
+        }
+    }
+
     private func writeLine(_ level: LogLevel, _ text: () -> String, _ fields: KeyValuePairs<String, String>) {
-        guard level >= self.level else { return }
-        var line = Self.currentTimestamp()
-        line += " \(level.rawValue)"
-        line += String(repeating: " ", count: max(1, 9 - level.rawValue.utf8.count))
-        line += Self.escaped(text(), quotesSpaces: false)
-        if !fields.isEmpty { line += " " }
-        for (name, value) in fields { line += " \(name)=\(Self.escaped(value, quotesSpaces: true))" }
-        sink(line)
+        if level >= self.level { write(Line(level, text(), fields.map { ($0.key, $0.value) })) }
+    }
+
+    private static func sentence(_ line: Line) -> String {
+        let fields = line.fields.map { " \($0.name)=\(escaped($0.value, quotesSpaces: true))" }
+        return escaped(line.text, quotesSpaces: false) + (fields.isEmpty ? "" : " " + fields.joined())
     }
 
     /// One line in one write, so that lines of several processes do not mix.

@@ -8,9 +8,8 @@ import Testing
     private final class Lines: Sendable {
         private let lines = Mutex<[String]>([])
         var all: [String] { lines.withLock { $0 } }
-        func logger(_ level: LogLevel = .debug) -> Logger {
-            Logger(level: level) { line in self.lines.withLock { $0.append(line) } }
-        }
+        var sink: Logger.Sink { { line in self.lines.withLock { $0.append(line) } } }
+        func logger(_ level: LogLevel = .debug) -> Logger { Logger(level: level, sink: sink) }
     }
 
     @Test func `a line is time, level, sentence and fields`() {
@@ -45,5 +44,21 @@ import Testing
             "got \(secret)",
             ["value": String(describing: secret), "dump": "\(Mirror(reflecting: secret).children.count)"])
         #expect(!lines.all[0].contains("canary") && lines.all[0].contains("20 bytes"))
+    }
+
+    @Test func `a line can be JSON or an entry of the journal, from one moment to the next`() {
+        let lines = Lines()
+        let logger = lines.logger()
+        for format in [LogFormat.json, .journal] {
+            logger.reconfigure(level: .warning, format: format, sink: lines.sink)
+            logger.info("left out")
+            logger.warning("down\nPRIORITY=0", ["why": "a \"b\"\nX=1", "empty": ""])
+        }
+        #expect(lines.all.count == 2)
+        #expect(lines.all[0].hasSuffix(#"Z","level":"warning","message":"down\nPRIORITY=0","why":"a \"b\"\nX=1"}"#))
+        #expect(
+            lines.all[1].split(separator: "\n") == [
+                #"MESSAGE=down\nPRIORITY=0  why="a \"b\"\nX=1""#, "PRIORITY=4", #"CONCLAVE_WHY=a "b"\nX=1"#,
+            ])
     }
 }
