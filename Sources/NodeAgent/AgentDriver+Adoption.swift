@@ -39,12 +39,14 @@ extension AgentDriver {
             launches[task.id] = launch
             let isStale = (try? environment.files.status(unwrittenMark(of: task.id))) != nil
             if isStale { unwritten.insert(task.id) }
+            let isOfEarlierBoot = !note.boot.isEmpty && note.boot != plan.options.boot
             adopting[task.id] = { event in
                 adopted[place] = AdoptedTask(
                     task: task, found: note.isOver ? .over : event.map(AdoptedTask.Found.program) ?? .unknown,
                     shown: note.shown,
                     isHealthy: note.isHealthy)
                 adopted[place]?.unnotified = isStale ? task.spec.files.map(\.source) : note.unnotified.map(\.source)
+                adopted[place]?.isOfEarlierBoot = isOfEarlierBoot
                 left -= 1
                 if left == 0 { done(adopted.compactMap(\.self)) }
             }

@@ -117,6 +117,7 @@ extension AgentDriver {
         _ task: StoredTask, _ files: [PublishedFile], _ credentials: SecretBox?, as user: UserTable.User
     ) {
         var note = TaskNote()
+        note.boot = plan.options.boot
         note.task = task
         note.uid = user.uid
         note.gid = user.gid

@@ -16,6 +16,8 @@ package final class AgentDriver {
         /// Paths that are hidden from every task, in addition to the two directories above.
         package var maskedPaths: [String] = []
         package var users = TaskUsers()
+        /// The ID of the host's present boot; empty: not known.
+        package var boot = ""
 
         package init(stateDirectory: String, runDirectory: String) {
             self.stateDirectory = stateDirectory

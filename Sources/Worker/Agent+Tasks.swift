@@ -16,6 +16,7 @@ extension Agent {
         var held = HeldTask(adopted.task)
         held.files.recall(adopted.shown, unnotified: adopted.unnotified)
         held.needsWrite = !held.files.sources.isEmpty
+        held.isOfEarlierBoot = adopted.isOfEarlierBoot
         order.append(id)
         switch adopted.found {
         case .unknown:
@@ -160,6 +161,9 @@ extension Agent {
         tasks[id]?.status.exitCode = code
         if held.isStopping {
             setTaskState(id, .shutdown, "shutdown")
+        } else if held.isOfEarlierBoot, !(0..<128).contains(code) {
+            // The program did not exit by itself. As after a lost node, its successor starts without a delay.
+            setTaskState(id, .shutdown, "the node's host was restarted")
         } else if let complaint = held.complaint {
             tasks[id]?.status.error = complaint
             setTaskState(id, .failed, "started")

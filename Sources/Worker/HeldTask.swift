@@ -26,6 +26,8 @@ package struct HeldTask: Sendable {
     /// The last values that were replaced, if commands run in the task: a program may quote the one that it still uses.
     package private(set) var formerValues: [SecretBox] = []
     package internal(set) var files: TaskLedger
+    /// Whether the host has booted since the task was begun.
+    var isOfEarlierBoot = false
     /// The number of the last change of the files.
     var generation: UInt64 = 0
     /// The change of the files that is under way.
@@ -161,6 +163,8 @@ package struct AdoptedTask: Sendable {
     package var isHealthy: Bool
     /// The files whose change the task may not have been told of.
     package var unnotified: [Source] = []
+    /// Whether the host has booted since the task was begun.
+    package var isOfEarlierBoot = false
 
     package init(task: StoredTask, found: Found, shown: [HeldVersion], isHealthy: Bool = false) {
         self.task = task

@@ -851,3 +851,16 @@ func `a task whose start was cut short by the daemon stopping has not failed`(no
     for case .register(let sent) in bench.step(.connected) { status = sent.tasks.first?.status }
     #expect(status?.state == told && status?.error == (told == .failed ? "no trace" : ""))
 }
+
+@Test(arguments: [
+    (true, -1, TaskState.shutdown), (true, 143, .shutdown), (true, 1, .failed), (true, 0, .complete),
+    (false, -1, .failed),
+])
+func `a task that ended with its host has not failed`(hasBooted: Bool, code: Int32, state: TaskState) {
+    var bench = Bench()
+    var adopted = AdoptedTask(task: bench.task(1), found: .program(.started(pid: 7)), shown: [])
+    adopted.isOfEarlierBoot = hasBooted
+    bench.activate(adopted: [adopted])
+    _ = bench.step(.runner(adopted.task.id, .program(.ended(code: code, reason: ""))))
+    #expect(bench.agent.task(adopted.task.id)?.status.state == state)
+}
