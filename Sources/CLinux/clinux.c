@@ -12,6 +12,7 @@
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,11 +20,13 @@
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/wait.h>
@@ -136,6 +139,19 @@ int cl_unix_connect(const char *path) {
     if (fd < 0) return -errno;
     if (connect(fd, (struct sockaddr *)&address, sizeof address) != 0) return fail(fd);
     return fd;
+}
+
+int cl_unix_send(const char *path, const void *bytes, size_t count) {
+    struct sockaddr_un address;
+    int code = unix_address(path, &address);
+    if (code) return code;
+    if (path[0] == '@') address.sun_path[0] = 0;
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0) return -errno;
+    socklen_t size = offsetof(struct sockaddr_un, sun_path) + strlen(path);
+    if (sendto(fd, bytes, count, MSG_NOSIGNAL, (struct sockaddr *)&address, size) < 0) return fail(fd);
+    close(fd);
+    return 0;
 }
 
 int cl_accept(int fd) {
@@ -544,6 +560,69 @@ int cl_leave_no_traces(void) {
     if (setenv("LD_BIND_NOW", "1", 1) != 0 || setenv("SWIFT_BACKTRACE", "enable=no", 0) != 0) return -errno;
     execv(path, arguments);
     return -errno;
+}
+
+char *const *cl_environment(void) { return environ; }
+
+static int write_text(const char *path, const char *text) {
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    if (fd < 0) return -errno;
+    if (write(fd, text, strlen(text)) < 0) return fail(fd);
+    close(fd);
+    return 0;
+}
+
+static int enter_own_mounts(void) {
+    unsigned uid = geteuid(), gid = getegid();
+    if (unshare(CLONE_NEWNS | (uid == 0 ? 0 : CLONE_NEWUSER)) != 0) return -errno;
+    if (uid != 0) {
+        char users[32], groups[32];
+        snprintf(users, sizeof users, "%u %u 1", uid, uid);
+        snprintf(groups, sizeof groups, "%u %u 1", gid, gid);
+        int code = write_text("/proc/self/setgroups", "deny");
+        if (code == 0) code = write_text("/proc/self/uid_map", users);
+        if (code == 0) code = write_text("/proc/self/gid_map", groups);
+        if (code) return code;
+    }
+    return mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0 ? 0 : -errno;
+}
+
+// An entry that can't be shown again is left out: most programs need none of them.
+static void show_again(int folder, const char *name) {
+    char source[PATH_MAX] = {0}, target[PATH_MAX];
+    struct stat status;
+    snprintf(target, sizeof target, "/run/%s", name);
+    if (fstatat(folder, name, &status, AT_SYMLINK_NOFOLLOW) != 0) return;
+    if (S_ISLNK(status.st_mode)) {
+        if (readlinkat(folder, name, source, sizeof source - 1) > 0) (void)!symlink(source, target);
+        return;
+    }
+    if ((S_ISDIR(status.st_mode) ? mkdir(target, 0700) : mknod(target, S_IFREG, 0)) != 0) return;
+    snprintf(source, sizeof source, "/proc/self/fd/%d/%s", folder, name);
+    if (mount(source, target, NULL, MS_BIND | MS_REC, NULL) != 0) remove(target);
+}
+
+int cl_enter_own_run(void) {
+    int code = enter_own_mounts();
+    if (code) return code;
+    DIR *old = opendir("/run");
+    if (old == NULL) return -errno;
+    if (mount("conclave", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755") != 0) code = -errno;
+    for (struct dirent *entry; code == 0 && (entry = readdir(old)) != NULL;) {
+        const char *name = entry->d_name;
+        if (name[0] != '.' && strcmp(name, "secrets") != 0 && strcmp(name, "configs") != 0) show_again(dirfd(old), name);
+    }
+    closedir(old);
+    return code;
+}
+
+int cl_bind_read_only(const char *source, const char *target) {
+    struct statvfs facts;
+    if (mkdir(target, 0755) != 0 || mount(source, target, NULL, MS_BIND, NULL) != 0 || statvfs(target, &facts) != 0) {
+        return -errno;
+    }
+    unsigned long kept = facts.f_flag & (MS_NOSUID | MS_NODEV | MS_NOEXEC);
+    return mount(NULL, target, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | kept, NULL) == 0 ? 0 : -errno;
 }
 
 int cl_harden(void) {

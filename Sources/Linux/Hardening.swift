@@ -17,15 +17,3 @@ package func hardenProcess() throws(SystemError) {
     let code = cl_harden()
     guard code == 0 else { throw SystemError("harden the process", code: code) }
 }
-
-/// The arguments after the program's name, regardless of any preloaded libraries.
-package func programArguments() -> [String] {
-    guard let all = unsafe cl_arguments() else { return [] }
-    var words: [String] = []
-    var place = 1
-    while let word = unsafe all[place] {
-        words.append(unsafe String(cString: word))
-        place += 1
-    }
-    return words
-}

@@ -29,6 +29,14 @@ extension Loop: Network {
     package func listen(
         _ address: SocketAddress, _ options: ListenOptions, accepted: @escaping (any Connection) -> Void
     ) throws(SystemError) -> any Listener {
+        let socket = try Self.openListeningSocket(address, options)
+        return try LoopListener(self, socket.descriptor, socket.address, accepted)
+    }
+
+    /// A listening socket, which the caller owns, and its address with the port that was assigned.
+    package static func openListeningSocket(
+        _ address: SocketAddress, _ options: ListenOptions
+    ) throws(SystemError) -> (descriptor: Descriptor, address: SocketAddress) {
         switch address {
         case .tcp(let host, let port):
             let found = Self.resolve(host)
@@ -37,7 +45,7 @@ extension Loop: Network {
             }
             let descriptor = unsafe cl_tcp_listen(number, port)
             guard descriptor >= 0 else { throw SystemError("listen on", address.description, code: descriptor) }
-            return try LoopListener(self, descriptor, Self.socketAddress(descriptor, peer: false), accepted)
+            return (descriptor, Self.socketAddress(descriptor, peer: false))
         case .unix(let path):
             let descriptor = Self.bind(path)
             guard descriptor >= 0 else { throw SystemError("listen on", address.description, code: descriptor) }
@@ -51,7 +59,7 @@ extension Loop: Network {
                 Glibc.close(descriptor)
                 throw SystemError("set the mode of", path, code: code)
             }
-            return try LoopListener(self, descriptor, address, accepted)
+            return (descriptor, address)
         }
     }
 
@@ -61,8 +69,9 @@ extension Loop: Network {
         guard descriptor == -EADDRINUSE else { return descriptor }
         let probe = unsafe cl_unix_connect(path)
         if probe >= 0 { Glibc.close(probe) }
-        // A socket file that refuses connections has no listener.
+        // A socket file that refuses connections has no listener. Any other file refuses them too.
         guard probe == -ECONNREFUSED else { return descriptor }
+        guard (try? LinuxFiles().status(path))?.kind == .socket else { return -EEXIST }
         unsafe unlink(path)
         return unsafe cl_unix_listen(path)
     }

@@ -79,6 +79,15 @@ extension Loop: Processes {
         return (ends[0], ends[1])
     }
 
+    /// Opens two connected sockets, both close-on-exec; the caller owns both.
+    package func openSocketPair() throws(SystemError) -> (near: Descriptor, far: Descriptor) {
+        var ends: [Int32] = [0, 0]
+        guard unsafe socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
+            throw SystemError("open a pair of sockets", code: errno)
+        }
+        return (ends[0], ends[1])
+    }
+
     package func openFile(_ path: String, append: Bool) throws(SystemError) -> Descriptor {
         let flags = append ? O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC : O_RDONLY | O_CLOEXEC
         let descriptor = unsafe Glibc.open(path, flags, 0o600)

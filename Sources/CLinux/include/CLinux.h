@@ -13,6 +13,8 @@ int cl_tcp_listen(const char *ip, uint16_t port);
 int cl_tcp_connect(const char *ip, uint16_t port);
 int cl_unix_listen(const char *path);
 int cl_unix_connect(const char *path);
+// Sends one datagram without waiting. A path that begins with @ is in the abstract namespace.
+int cl_unix_send(const char *path, const void *bytes, size_t count);
 int cl_accept(int fd);
 int cl_socket_error(int fd);
 int cl_socket_name(int fd, bool peer, char *ip, size_t size, uint16_t *port);
@@ -84,6 +86,13 @@ int cl_leave_no_traces(void);
 
 // The arguments of the process, its own name first, up to a null pointer.
 char *const *cl_arguments(void);
+// The variables of the process, up to a null pointer.
+char *const *cl_environment(void);
+// Enters a mount namespace in which /run is a new folder with the old one's entries, except `secrets` and `configs`.
+// Anybody but root gets a user namespace too, so the process must have one thread.
+int cl_enter_own_run(void);
+// Shows the folder `source` at the new folder `target`, read-only.
+int cl_bind_read_only(const char *source, const char *target);
 // Core files off, not dumpable, SIGPIPE ignored, umask 077, limits for descriptors and locked memory raised.
 int cl_harden(void);
 // Names a thread; at most 15 bytes.
