@@ -3,6 +3,7 @@ import Custody
 import Dispatching
 import Logging
 import Model
+import Raft
 import Seams
 import Store
 import Wire
@@ -33,7 +34,8 @@ extension Leading {
         var generator = environment.makeGenerator()
         do throws(Failure) {
             var bootstrap = try Founding.bootstrap(
-                manager.keys, availability: manager.foundingAvailability, spec: manager.foundingSpec, from: &generator)
+                manager.keys, availability: manager.foundingAvailability, spec: manager.foundingSpec,
+                level: manager.links.offeredLevel, from: &generator)
             bootstrap.cluster?.spec?.snapshotEntries = manager.sizes.snapshotEntries
             bootstrap.cluster?.spec?.tickMilliseconds = Member.tick.milliseconds
             proposeCommand(.bootstrap(bootstrap)) { $0.concludeCorrection(.bootstrap, $1) }
@@ -56,7 +58,7 @@ extension Leading {
     private func concludeCorrection(_ correction: Reconciler.Correction, _ failure: Failure?) {
         let logger = manager.logger
         switch (correction, failure) {
-        case (.members(let change), nil): logger.info("members changed: \([change])")
+        case (.members(let change), nil): logger.info("members changed: \(describe(change))")
         case (.members, let failure?): logger.debug("members not changed: \(failure.message)")
         case (.replacedRow(let node, let address), nil):
             logger.warning(
@@ -70,5 +72,14 @@ extension Leading {
         default: break
         }
         stepReconciler(.concluded(correction, failure))
+    }
+
+    private func describe(_ change: MemberChange) -> String {
+        func name(_ member: MemberID) -> String { manager.store.node(of: member)?.name ?? "member \(member)" }
+        return switch change {
+        case .addLearner(let member): "\(name(member)) is a learner"
+        case .makeVoter(let member): "\(name(member)) is a voter"
+        case .remove(let member): "\(name(member)) was removed"
+        }
     }
 }

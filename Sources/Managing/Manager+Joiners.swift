@@ -1,4 +1,5 @@
 import Channels
+import Chronicle
 import Custody
 import Glibc
 import Model
@@ -21,6 +22,9 @@ extension Manager {
         case .propose(let proposal):
             member.proposeEntry(proposal) { [weak self] in self?.stepEnrolment(.applied($0), peer) }
         case .answer(let answer):
+            if let failure = answer.failure, failure.code != .notLeader {
+                stepNarrator(.joinRefused(address: peer.address, why: failure.message))
+            }
             let body = answer.failure == nil ? answer.encodedForWiping() : answer.encoded()
             peer.sendFrame(.enrolAnswer, flags: [.end, .response], body)
             environment.time.after(.seconds(2)) { peer.closeChannel() }

@@ -1,6 +1,10 @@
 import Channels
+import Logging
 import Model
 import Relaying
+import Seams
+import Store
+import Wire
 
 // MARK: - Streams through this manager
 
@@ -8,6 +12,11 @@ extension Manager {
     package func openRelay(_ opening: StreamOpening, on stream: UInt32, from port: Port) {
         guard port.isOpen else { return }
         registerPort(port)
+        var opening = opening
+        if case .exec(var start) = opening, port.sender == .client {
+            start.actor = actor(uid: port.credentials?.uid ?? 0, gid: port.credentials?.gid ?? 0)
+            opening = .exec(start)
+        }
         stepRelays(.opened(opening, on: port.streamAddress(stream), byClient: port.sender == .client))
     }
 
@@ -34,6 +43,15 @@ extension Manager {
         case .finishStream(let stream):
             if heldBytes(of: stream) == 0 { ports[stream.channel]?.closeStream(stream.stream) }
         case .discard(let message): message.wipeSecret()
+        case .recordExec(let exec, let actor):
+            // The program does not wait for its record: an operator needs `exec` most when the disks are full.
+            let proposal = Proposal(.recordExec(exec), for: Request { $0.actor = actor }, at: wallClock)
+            member.proposeEntry(proposal) { [logger] result in
+                guard let failure = result.failure else { return }
+                logger.warning(
+                    "an exec may be missing from the audit trail",
+                    ["task": exec.taskID.description, "by": actor?.shown ?? "", "why": failure.message])
+            }
         case .awaitEndOfTurn: relayAlarm.awaitEndOfTurn()
         case .wakeAt(let moment): relayAlarm.wakeAt(moment)
         }

@@ -1,5 +1,7 @@
 import Bytes
 import Channels
+import Chronicle
+import ClientAPI
 import Custody
 import Dispatching
 import Identity
@@ -63,6 +65,11 @@ extension Manager {
         if problems.count > Self.mostWarnings {
             warnings.append("\(problems.count - Self.mostWarnings) more nodes have problems: conclave node ls")
         }
+        if let audit = store.auditHead, audit.bytes > StoreLimits.auditBytes / 100 * 99 {
+            warnings.append(
+                "the audit trail is full, so its oldest records are dropped before \(audit.days) days are over: export them with conclave audit"
+            )
+        }
         if store.cluster?.lock?.unseen == true {
             warnings.append("the managers are not locked until somebody has seen the key: conclave swarm unlock-key")
         } else if store.cluster?.lock?.previousKey.isEmpty == false {
@@ -109,6 +116,11 @@ extension Manager {
         status.leader = consensus.leader
         status.certificateEnd = Timestamp(seconds: identity.certificateBody.notAfter)
         if status.members.isEmpty, consensus.leader == .none { status.members = leaderlessMembers }
+        // Filled in here and not by the leader, which may run the version before.
+        for (place, member) in status.members.enumerated() {
+            status.members[place].level = offeredLevel(of: member.nodeID) ?? 0
+            status.members[place].version = store.node(member.nodeID)?.description?.version ?? ""
+        }
         status.address = identity.address
         status.version = version
         status.logBytes = member.logBytes
@@ -118,6 +130,17 @@ extension Manager {
         status.warnings += purge.delay(at: now).map { [$0] } ?? []
         status.backups = store.cluster?.backups
         status.careful += environment.caution.notices(of: identity.name, store)
+        (status.level, status.audit) = (store.cluster == nil ? 0 : store.level, store.auditHead)
         return status
+    }
+
+    /// What this manager's cores have counted.
+    package var counts: NodeCounts {
+        var counts = narrator.counts
+        counts.hearsLeader = isLed
+        counts.joinsRefused += links.strangeTokens
+        (counts.requests, counts.requestsUnserved) = requests.counts
+        (counts.logWrites, counts.logWriteMilliseconds) = (member.writes.count, member.writes.time.milliseconds)
+        return counts
     }
 }

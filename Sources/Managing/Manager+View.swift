@@ -32,6 +32,11 @@ extension Manager: RequestView {
         return peer.claimedAddress
     }
 
+    package func offeredLevel(of node: NodeID) -> UInt32? {
+        if node == identity.nodeID { return links.offeredLevel }
+        return links.peers[node].flatMap { $0.isOpen ? $0.parameters.level : nil }
+    }
+
     package func clockSkew(of node: NodeID) -> Int64? { links.clockSkew(of: node) }
 
     package func backlog(of channel: ChannelID) -> Backlog? {

@@ -1,5 +1,6 @@
 import Bytes
 import Channels
+import Chronicle
 import ClientAPI
 import Custody
 import Identity
@@ -20,6 +21,8 @@ package protocol ManagerHost: AnyObject {
     func rememberManagers(_ managers: [ManagerAddress])
     /// Changes the keyring, on disk first and then in the holder. `done` is not called once the manager has lost its role.
     func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void)
+    /// The cluster works at a level that the version before can't read.
+    func levelRaised()
     /// Ends the process, which can't continue.
     func haltProcess(_ failure: Failure)
 }
@@ -52,6 +55,7 @@ package final class Manager {
     var watchers = EventWatchers()
     var enrolment: Enrolment
     var purge: Purge
+    private(set) var narrator: Narrator
     var isPurgeDelayLogged = false
     private var dialler = ManagerDialler()
 
@@ -89,6 +93,8 @@ package final class Manager {
 
     /// How often the leader's duties are checked against the state, and waiting requests are retried.
     private static let tickInterval = Duration.milliseconds(100)
+    /// Short enough to leave the node most of its lease for the restart.
+    private static let handoverLimit = Duration.seconds(1)
 
     /// Recovers the member from the state directory.
     ///
@@ -119,6 +125,7 @@ package final class Manager {
             environment: environment, logger: logger, identity: LogIdentity(identity), keys: LogKeys(keyring),
             stateDirectory: stateDirectory, founding: knowsOthers ? nil : Configuration(voters: [identity.member]),
             hasBegun: identity.hasLog, segmentBytes: sizes.segmentBytes)
+        narrator = Narrator(after: member.consensus.last, at: environment.time.now)
         member.events = self
         schedule = backups.map { BackupSchedule(self, $0) }
     }
@@ -128,6 +135,29 @@ package final class Manager {
         if isLastManager { member.campaign() }
         tickCores()
         schedule?.startSchedule()
+    }
+
+    /// Replaces the schedule of backups; `nil`: there is none from now on.
+    package func scheduleBackups(_ plan: BackupPlan?) {
+        guard !isStopped else { return }
+        schedule?.stopSchedule()
+        schedule = plan.map { BackupSchedule(self, $0) }
+        schedule?.startSchedule()
+    }
+
+    /// Lets another manager lead before this one stops, which spares the cluster an election's timeout.
+    ///
+    /// - Parameter done: called once another leads, or none can, and after `handoverLimit` at the latest.
+    package func handOver(_ done: @escaping () -> Void) {
+        guard member.consensus.hasSuccessor else { return done() }
+        logger.info("handing over leadership: this manager is stopping")
+        member.transferLeadership(to: nil)
+        awaitSuccessor(until: now + Self.handoverLimit, done)
+    }
+
+    private func awaitSuccessor(until deadline: Moment, _ done: @escaping () -> Void) {
+        guard [.none, identity.member].contains(member.leader), now < deadline else { return done() }
+        environment.time.after(.milliseconds(10)) { [self] in awaitSuccessor(until: deadline, done) }
     }
 
     /// - Parameter done: called when the log's thread has finished.
@@ -160,6 +190,15 @@ package final class Manager {
         leadIfReady()
         leading?.tickDuties()
         stepRequests(.tick)
+        let consensus = member.consensus
+        let silent = consensus.members.filter {
+            consensus.isLeader && $0.id != consensus.id && $0.silence >= consensus.settings.electionTicks
+        }
+        stepNarrator(.tick(silent: silent.compactMap { store.nodeID(of: $0.id) }))
+    }
+
+    func stepNarrator(_ event: Narrator.Event) {
+        for line in narrator.step(event, self) { logger.write(line) }
     }
 
     /// The leader's duties begin once an entry of its term is committed and applied: then the store is up to date.
@@ -254,6 +293,8 @@ extension Manager: MemberEvents {
             hasNodeChanged = true
         }
         if hasNodeChanged { rememberManagers() }
+        if store.level > FeatureLevel.previous { host?.levelRaised() }
+        stepNarrator(.applied(applied))
         leading?.storeChanged(applied.changes)
         purgeAlarm.awaitEndOfTurn()
         leadIfReady()
@@ -261,6 +302,7 @@ extension Manager: MemberEvents {
     }
 
     package func storeRestored() {
+        if store.level > FeatureLevel.previous { host?.levelRaised() }
         links.recheckAll()
         rememberManagers()
         stepWatchers(.storeChanged)

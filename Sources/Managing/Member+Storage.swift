@@ -40,7 +40,7 @@ extension Member {
     // MARK: - The log
 
     private func writeBatch(_ batch: LogBatch) {
-        let writer = writer
+        let (writer, begun) = (writer, environment.time.now)
         writing.submit(
             { () -> (error: LogError?, bytes: UInt64, wantsSpare: Bool) in
                 do throws(LogError) {
@@ -56,6 +56,7 @@ extension Member {
                 switch result.error {
                 case nil:
                     logBytes = result.bytes
+                    writes = (writes.count + 1, writes.time + (environment.time.now - begun))
                     // After this batch is acknowledged, before the next one is written.
                     if result.wantsSpare, !persistence.isFull { growSpare() }
                     stepStorage(.written)

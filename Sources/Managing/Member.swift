@@ -71,6 +71,8 @@ package final class Member {
     var hashes: [(index: Index, hash: UInt64)] = []
     /// The log's size on disk after the last write, in whole segments.
     var logBytes: UInt64 = 0
+    /// The batches that were written to the log, and the time that they took.
+    var writes: (count: UInt64, time: Duration) = (0, .zero)
 
     /// How often consensus ticks.
     static let tick = Persistence.tick
@@ -208,7 +210,8 @@ extension Member {
         let context = nextContext
         nextContext += 1
         proposed[context] = done
-        let offer = Offer(context: context, minLevel: StoreLimits.level, body: body, sealed: sealed)
+        let offer = Offer(
+            context: context, minLevel: max(store.level, proposal.command?.level ?? 0), body: body, sealed: sealed)
         step(.propose(offer))
     }
 

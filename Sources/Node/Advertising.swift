@@ -12,6 +12,8 @@ struct Advertising {
         var address: String
         /// A warning for the user; empty: nothing is doubtful.
         var warning = ""
+        /// Whether the host is a name without a dot, which no interface with an address has.
+        var mayBeInterface = false
     }
 
     /// Where the daemon listens; `0.0.0.0` or `::` for every address.
@@ -61,7 +63,9 @@ struct Advertising {
             throw Failure(
                 .invalid, "an address has at most \(StoreLimits.addressBytes) bytes", try: "--advertise-addr host:port")
         }
-        return Choice(address: "\(address)", warning: address.isLoopback ? "" : addressWarning(host, port))
+        guard !address.isLoopback else { return Choice(address: "\(address)") }
+        let isBareName = IPAddress(endpoint: host) == nil && !host.contains(".")
+        return Choice(address: "\(address)", warning: addressWarning(host, port), mayBeInterface: isBareName)
     }
 
     /// Warns of an address that the daemon may not serve: correct behind a forwarded port, and otherwise a mistake.

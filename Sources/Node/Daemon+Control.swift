@@ -10,7 +10,11 @@ import Wire
 // MARK: - The control socket
 
 extension Daemon {
-    func acceptClient(_ connection: any Connection) {
+    /// The monitor socket's users are not administrators, and must not use up the daemon's descriptors or memory.
+    static let mostMonitors = 16
+
+    func acceptClient(_ connection: any Connection, isMonitor: Bool) {
+        guard !isMonitor || monitors.count < Self.mostMonitors else { return connection.abort() }
         let parameters = LinkParameters {
             $0.version = 1
             $0.maxFrame = UInt32(Limits.frameBytes)
@@ -19,13 +23,15 @@ extension Daemon {
         }
         let peer = Peer(control: connection, environment: environment, parameters: parameters)
         clients[peer.number] = peer
+        if isMonitor { monitors.insert(peer.number) }
         peer.onMessage = { [weak self, weak peer] message in
             guard let self, let peer else { return }
-            FrameRouter(daemon: self, manager: currentManager).routeFrame(message, from: peer)
+            FrameRouter(daemon: self, isMonitor: isMonitor, manager: currentManager).routeFrame(message, from: peer)
         }
         peer.onClosed = { [weak self, weak peer] in
             guard let self, let peer else { return }
             clients[peer.number] = nil
+            monitors.remove(peer.number)
             restoring?.senderClosed(peer)
             currentManager?.portClosed(peer)
         }
@@ -73,13 +79,14 @@ extension Daemon {
     package var isLocked: Bool { if case .locked = phase { true } else { false } }
 
     private func localStatus() -> ClusterStatus {
-        var status = ClusterStatus()
+        var status = ClusterStatus { $0.name = settings.name }
         if case .inside(let node) = phase {
-            status.nodeID = node.identity.nodeID
+            (status.nodeID, status.name) = (node.identity.nodeID, node.identity.name)
             status.clusterID = node.identity.clusterID
             status.role = node.manager == nil ? .worker : .manager
             status.state = node.agentStatus
             status.address = node.identity.address
+            status.counts = node.counts
             status.certificateEnd = Timestamp(seconds: node.identity.certificateBody.notAfter)
             status.warnings = node.overdueCertificate.map { [$0] } ?? node.clockWarnings
             status.warnings += node.promotionFailure.map { ["this node can't be a manager yet: \($0)"] } ?? []
@@ -93,6 +100,7 @@ extension Daemon {
                 locked.identity.nodeID, locked.identity.clusterID, .manager
             )
             (status.address, status.state, status.locked) = (locked.identity.address, locked.state, true)
+            status.name = locked.identity.name
         } else if case .entering = phase {
             status.state = joining == nil ? "being restored from a backup" : "joining a swarm"
             if let row = joining?.awaitedRow, row != .none {
@@ -101,7 +109,6 @@ extension Daemon {
         } else if case .leaving = phase {
             status.state = "leaving its swarm; its tasks are being stopped"
         }
-        status.name = settings.name
         status.version = version
         status.memoryLocked = SecretArena.shared.isLocked
         return status

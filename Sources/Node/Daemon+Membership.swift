@@ -85,8 +85,16 @@ extension Daemon {
     }
 
     /// The identity with the node's present address. The node names it on each link, and the leader commits it.
+    ///
+    /// - Throws: `unavailable` while the disk can't be written, or the advertised interface has no address.
     func readdressed(_ identity: NodeIdentity) throws(Failure) -> NodeIdentity {
         guard let flagged = newAddress(for: identity), flagged.address != identity.address else { return identity }
+        // Before an interface is up, its name would be taken for a host name, and announced to the cluster.
+        if flagged.mayBeInterface, identity.ownsAddress, !isOwnAddress(identity.address) {
+            throw Failure(
+                .unavailable, "the network interface \(settings.advertise) has no address yet",
+                try: "again once it has one; if it is a host name, advertise the full name with its domain")
+        }
         var moved = identity
         (moved.address, moved.ownsAddress) = (flagged.address, isOwnAddress(flagged.address))
         if let own = moved.managers.firstIndex(where: { $0.nodeID == identity.nodeID }) {
@@ -313,7 +321,7 @@ extension Daemon {
 
     private func stopAndDiscard(_ node: LocalNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         phase = .leaving
-        node.leaveCluster { [weak self] in
+        node.stopWithTasks { [weak self] in
             guard let self else { return }
             phase = .outside
             do throws(SystemError) {

@@ -28,9 +28,12 @@ package final class Daemon {
     let version: String
     let state: StateDirectory
     var phase = Phase.outside
-    private var control: (any Listener)?
+    /// The control socket, and the monitor socket if there is one.
+    private var sockets: [any Listener] = []
     var port: (any Listener)?
     var clients: [UInt64: Peer] = [:]
+    /// The clients that came through the monitor socket.
+    var monitors: Set<UInt64> = []
     var joining: Joining?
     /// The restore that a client has begun.
     var restoring: Restoring?
@@ -72,14 +75,9 @@ package final class Daemon {
                 .unspecified, "can't listen on \(settings.listen)", why: "\(error)",
                 try: "--listen with another address")
         }
-        do throws(SystemError) {
-            let options = ListenOptions(mode: settings.socketGroup == nil ? 0o600 : 0o660, group: settings.socketGroup)
-            control = try environment.network.listen(.unix(path: settings.socket), options) { [weak self] connection in
-                self?.acceptClient(connection)
-            }
-        } catch {
-            throw Failure(
-                .unspecified, "can't listen on \(settings.socket)", why: "\(error)", try: "--socket with another path")
+        try listen(on: settings.socket, group: settings.socketGroup, isMonitor: false)
+        if !settings.monitorSocket.isEmpty {
+            try listen(on: settings.monitorSocket, group: settings.monitorGroup, isMonitor: true)
         }
         if let (identity, keyring) = loaded {
             try resumeNode(identity, keyring)
@@ -94,15 +92,42 @@ package final class Daemon {
             ["address": port.map { "\($0.address)" } ?? "", "socket": settings.socket, "name": settings.name])
     }
 
-    /// Stops in good order; tasks keep running.
-    package func stopDaemon(_ done: @escaping () -> Void) {
-        control?.close()
+    private func listen(on path: String, group: UInt32?, isMonitor: Bool) throws(Failure) {
+        do throws(SystemError) {
+            let options = ListenOptions(mode: group == nil ? 0o600 : 0o660, group: group)
+            let socket = try environment.network.listen(.unix(path: path), options) { [weak self] connection in
+                self?.acceptClient(connection, isMonitor: isMonitor)
+            }
+            sockets.append(socket)
+        } catch {
+            throw Failure(
+                .unspecified, "can't listen on \(path)", why: "\(error)",
+                try: "--\(isMonitor ? "monitor-socket" : "socket") with another path")
+        }
+    }
+
+    /// Replaces the schedule of backups of a running node. A node that starts later gets its own from `parts`.
+    package func scheduleBackups(_ plan: BackupPlan?) {
+        node?.parts.backups = plan
+        currentManager?.scheduleBackups(plan)
+    }
+
+    /// Stops in good order: a leader hands over first.
+    ///
+    /// - Parameter endsTasks: whether the node's tasks are stopped and wiped; otherwise they keep running.
+    package func stopDaemon(endsTasks: Bool = false, _ done: @escaping () -> Void) {
+        guard let manager = currentManager else { return stopAtOnce(endsTasks, done) }
+        manager.handOver { [self] in stopAtOnce(endsTasks, done) }
+    }
+
+    private func stopAtOnce(_ endsTasks: Bool, _ done: @escaping () -> Void) {
+        for socket in sockets { socket.close() }
         port?.close()
         for number in clients.keys.sorted() { clients[number]?.closeChannel() }
         if case .locked(let locked) = phase { locked.stopAsking() }
         guard case .inside(let node) = phase else { return done() }
         phase = .leaving
-        node.stopNode(done)
+        if endsTasks { node.stopWithTasks(done) } else { node.stopNode(done) }
     }
 
     /// This daemon's node; `nil` outside of a cluster.
@@ -140,6 +165,7 @@ package final class Daemon {
         let node = try LocalNode(
             makeParts(), identity: identity, keyring: keyring, state: state, peerAddresses: settings.peers, fatal: fatal
         )
+        node.links.heldLevel = settings.heldLevel
         phase = .inside(node)
         node.startNode()
         logger.info(

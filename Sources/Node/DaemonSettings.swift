@@ -13,6 +13,11 @@ package struct DaemonSettings: Sendable {
     package var peers: [(manager: String, address: String)] = []
     /// A file whose content unlocks this manager; empty: none.
     package var unlockFile = ""
+    /// A second socket, which serves only what `Request.isForMonitors` allows; empty: none.
+    package var monitorSocket = ""
+    package var monitorGroup: UInt32?
+    /// The highest feature level that this node offers as a manager.
+    package var heldLevel = FeatureLevel.own
 
     package init(
         listen: SocketAddress, advertise: String, socket: String, socketGroup: UInt32?, stateDirectory: String,

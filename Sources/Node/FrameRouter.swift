@@ -13,6 +13,8 @@ import Worker
 struct FrameRouter {
     /// Set for the clients of the control socket.
     var daemon: Daemon?
+    /// Whether the client came through the monitor socket.
+    var isMonitor = false
     /// `nil` at a worker, and outside of a cluster.
     var manager: Manager?
     /// The node's agent, if the frame comes from the manager of its session.
@@ -22,6 +24,11 @@ struct FrameRouter {
 
     func routeFrame(_ frame: FramedMessage, from port: Port) {
         guard frame.type.isAllowed(from: port.sender) else { return refuseFrame(frame, from: port) }
+        if isMonitor, frame.type != .request {
+            frame.wipeSecret()
+            if frame.type.isOpening { port.failStream(.notForMonitors, stream: frame.stream) }
+            return
+        }
         func toAgent() -> AgentDriver? { agent(frame, port) }
         switch frame.type {
         // `Peer` and `Multiplexer` have handled these; only a guest's channel carries the two answers.
@@ -83,6 +90,8 @@ struct FrameRouter {
     private func routeRequest(_ frame: FramedMessage, from port: Port) {
         // The frame may hold a value or a token in the clear.
         switch (try? Request.decode(wiping: frame.body), daemon) {
+        case (let request?, _) where isMonitor && !request.isForMonitors:
+            port.sendReply(Reply(failure: .notForMonitors), stream: frame.stream)
         case (let request?, let daemon?): daemon.receiveRequest(request, on: frame.stream, from: port)
         case (let request?, nil): manager?.receiveRequest(request, on: frame.stream, from: port)
         case (nil, _?): port.failStream(.malformedRequest, stream: frame.stream)
@@ -116,4 +125,6 @@ struct FrameRouter {
 
 extension Failure {
     fileprivate static let malformedRequest = Failure(.invalid, "the request is malformed")
+    fileprivate static let notForMonitors = Failure(
+        .denied, "the monitor socket only shows the cluster's state", try: "the control socket")
 }

@@ -44,7 +44,8 @@ package struct NodeParts {
 
 /// A running node of a cluster: its links, its agent, and its manager if it is one.
 final class LocalNode {
-    let parts: NodeParts
+    var parts: NodeParts
+    private let started: Timestamp
     let state: StateDirectory
     let holder: KeyHolder
     let writer: StateWriter
@@ -82,6 +83,7 @@ final class LocalNode {
         peerAddresses: [(manager: String, address: String)] = [], fatal: @escaping (Failure) -> Void
     ) throws(Failure) {
         self.parts = parts
+        started = parts.environment.time.wallClock
         self.state = state
         self.peerAddresses = peerAddresses
         onFatal = fatal
@@ -173,8 +175,8 @@ final class LocalNode {
         if case .stopping = roleChange { roleChange = .stopping(then: finish) } else { finish() }
     }
 
-    /// The node leaves the cluster: its tasks are stopped and wiped, then it stops.
-    func leaveCluster(_ done: @escaping () -> Void) {
+    /// Stops and wipes the node's tasks, then stops the node, as when it leaves its cluster.
+    func stopWithTasks(_ done: @escaping () -> Void) {
         isLeaving = true
         guard let agent else { return stopNode(done) }
         agent.leaveCluster { [self] in stopNode(done) }
@@ -199,6 +201,14 @@ final class LocalNode {
 
     var leaderContact: Arrival.Contact {
         hasSession && manager?.isLed != false ? .made : .missing(why: whyLeaderless, isCutOff: !dialFailures.isEmpty)
+    }
+
+    var counts: NodeCounts {
+        var counts = manager?.counts ?? NodeCounts()
+        (counts.started, counts.hasSession) = (started, hasSession)
+        counts.tasks = UInt64(inspectedAgent?.agent.liveTasks.count ?? 0)
+        counts.diskFreeBytes = parts.environment.files.space(of: state.path)?.free ?? 0
+        return counts
     }
 
     var agentStatus: String { (agent?.status ?? "") + (hasSession ? "" : "; \(whyLeaderless)") }
@@ -283,6 +293,12 @@ extension LocalNode: LinksEvents {
 
 extension LocalNode: ManagerHost {
     func haltProcess(_ failure: Failure) { onFatal(failure) }
+
+    func levelRaised() {
+        guard identity.version < NodeIdentity.newestVersion else { return }
+        holder.identity.version = NodeIdentity.newestVersion
+        writer.saveIdentity()
+    }
 
     var addressBook: AddressBook {
         AddressBook(overrides: peerAddresses) { [links] in links.failedAddresses[$0] }

@@ -175,13 +175,13 @@ final class StateDirectory {
         let found = try readBothCopies("identity")
         for content in found.compactMap(\.content) {
             guard var identity = try? NodeIdentity.decode(content) else { continue }
-            guard identity.version <= NodeIdentity.currentVersion else {
+            guard identity.version <= NodeIdentity.newestVersion else {
                 // Every version keeps the checksum in the same field.
                 guard identity.summed == content else { continue }
                 throw SystemError("read", path, code: ENOTSUP, detail: "it was written by a newer version")
             }
             guard identity.version == 1 || identity.summed == content else { continue }
-            (identity.version, identity.sum) = (NodeIdentity.currentVersion, 0)
+            (identity.version, identity.sum) = (max(identity.version, NodeIdentity.currentVersion), 0)
             // If the disk is full or read-only, a later start does the repair.
             for half in found where half.content != content {
                 try? files.replace(half.path, with: content, mode: 0o600)
@@ -271,7 +271,8 @@ final class StateDirectory {
 
     /// The failure to report when the node's state can't be written.
     static func unwritable(_ error: some Error) -> Failure {
-        Failure(.unspecified, "the node's state can't be written", why: "\(error)")
+        Failure(
+            .unavailable, "the node's state can't be written", why: "\(error)", try: "fix the disk, or free some space")
     }
 
     /// Synchronises small files, their copies and the folder itself.
