@@ -52,6 +52,7 @@ package struct Flag: Sendable {
         flag.standard = standard
         flag.variable = variable
         flag.aliases = aliases
+        if placeholder == "path" { flag.offers = [.files] }
         return flag
     }
 

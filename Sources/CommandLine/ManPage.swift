@@ -1,18 +1,27 @@
 extension Command {
-    /// The manual page of the whole program in roff, for section 1; one part for each command.
-    package func manualPage(version: String) -> String {
-        var page = ".TH \(name.uppercased()) 1 \"\" \"\(Self.escaped(name)) \(Self.escaped(version))\"\n"
+    /// The names that `supportFile` takes.
+    package static var supportFiles: [String] { Shell.allCases.map(\.rawValue) + ["man"] }
+
+    /// The program's completion script for a shell, or its manual page; `nil`: `name` is neither.
+    package func supportFile(_ name: String, section: Int = 1) -> String? {
+        name == "man"
+            ? manualPage(version: programVersion, section: section) : Shell(rawValue: name)?.script(for: self.name)
+    }
+
+    /// The manual page of the whole program in roff; one part for each command.
+    package func manualPage(version: String, section: Int = 1) -> String {
+        var page = ".TH \(name.uppercased()) \(section) \"\" \"\(Self.escaped(name)) \(Self.escaped(version))\"\n"
         // Without hyphenation and justification, which would break the names of options.
         page += ".nh\n.ad l\n"
         page += ".SH NAME\n\(Self.escaped(name)) \\- \(Self.escaped(summary))\n"
-        page += ".SH SYNOPSIS\n.B \(Self.escaped(name))\n[OPTIONS] COMMAND\n"
+        page += ".SH SYNOPSIS\n.B \(Self.escaped(name))\n[OPTIONS] \(action == nil ? "COMMAND" : "[COMMAND]")\n"
+        if !discussion.isEmpty { page += ".SH DESCRIPTION\n" + Self.roff(discussion) }
         page += ".SH OPTIONS\n" + Self.roff(flags)
         page += ".SH COMMANDS\n"
         visit(path: name) { path, command in
-            guard command.action != nil else { return }
+            guard command.action != nil, path != name else { return }
             page += ".SS \(Self.escaped(command.usageLine(path)))\n"
-            let text = command.discussion.isEmpty ? command.summary + "." : command.discussion
-            page += text.split(separator: "\n").map { Self.escaped(String($0)) }.joined(separator: "\n.PP\n") + "\n"
+            page += Self.roff(command.discussion.isEmpty ? command.summary + "." : command.discussion)
             page += Self.roff(command.flags)
             for example in command.examples {
                 page += ".PP\n\(Self.escaped(example.note)):\n.PP\n.EX\n    \(Self.escaped(example.line))\n.EE\n"
@@ -25,6 +34,10 @@ extension Command {
     private func visit(path: String, _ body: (String, Command) -> Void) {
         body(path, self)
         for command in commands { command.visit(path: path + " " + command.name, body) }
+    }
+
+    private static func roff(_ paragraphs: String) -> String {
+        paragraphs.split(separator: "\n").map { escaped(String($0)) }.joined(separator: "\n.PP\n") + "\n"
     }
 
     private static func roff(_ flags: [Flag]) -> String {
@@ -42,6 +55,7 @@ extension Command {
             switch character {
             case "\\": output += "\\e"
             case "-": output += "\\-"
+            case "…": output += "..."
             default: output.append(character)
             }
         }

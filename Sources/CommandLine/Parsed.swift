@@ -8,10 +8,12 @@ package struct Parsed<Action> {
     package let arguments: [String]
     /// The number of arguments before a `--`; all of them if there is no `--`.
     package let beforeDashes: Int
-    /// The values given on the line, by option and in order.
-    let said: [String: [String]]
+    /// The values given on the line or by `Settings`, by option and in order.
+    var said: [String: [String]]
     /// The value of each option that the line omits, from the environment or the declaration.
-    let standards: [String: String]
+    var standards: [String: String]
+    /// The values in `said` that are not from the line.
+    var settings: [String: [Setting]] = [:]
 
     /// The text of an option; `nil` when neither line, environment nor declaration has one.
     package func text(_ name: String) -> String? { said[name]?.last ?? standards[name] }
@@ -25,17 +27,26 @@ package struct Parsed<Action> {
     /// The value of a number option, which the parser has checked.
     package func number(_ name: String) -> UInt64? { text(name).flatMap { UInt64($0) } }
 
-    /// Whether the option was given on the line itself.
+    /// Whether the option was given, on the line itself or by `Settings`.
     package func isGiven(_ name: String) -> Bool { said[name] != nil }
 
+    /// Where an option's value comes from, for people.
+    package func origin(of name: String) -> String {
+        settings[name]?.first?.place ?? (isGiven(name) ? "the command line" : "default")
+    }
+
     /// The error for an argument or option whose meaning is wrong.
-    package func failure(_ message: String, try advice: String = "") -> UsageError {
-        UsageError(message, try: advice, path: path, usage: command.usageLine(path))
+    ///
+    /// - Parameter flag: the option at fault, whose place is named if it is not on the line.
+    package func failure(_ message: String, at flag: String = "", try advice: String = "") -> UsageError {
+        if let setting = settings[flag]?.first { return UsageError("\(setting.place): \(message)", try: advice) }
+        return UsageError(message, try: advice, path: path, usage: command.usageLine(path))
     }
 
     /// The error for the value of an option.
     package func failure(_ value: String, of flag: String, _ reason: String) -> UsageError {
-        failure("invalid argument \"\(value)\" for \"--\(flag)\" flag: \(reason)")
+        settings[flag]?.first { $0.value == value }?.failure(of: flag, reason)
+            ?? failure("invalid argument \"\(value)\" for \"--\(flag)\" flag: \(reason)")
     }
 }
 

@@ -1,4 +1,5 @@
 import CommandLine
+import Logging
 import Managing
 import NodeAgent
 import Runners
@@ -7,9 +8,10 @@ import Text
 
 import struct Model.BackupRecipient
 import struct Model.Failure
+import enum Model.FeatureLevel
 import enum Model.SocketAddress
 
-/// The options on the command line of `conclaved`.
+/// The options of `conclaved`, from its command line, its environment and its configuration file.
 struct DaemonOptions: Equatable, Sendable {
     /// `host:port` of cluster traffic.
     var listen = "0.0.0.0:7377"
@@ -28,8 +30,14 @@ struct DaemonOptions: Equatable, Sendable {
     var hookUser = ""
     /// Socket of the container engine, or `none`; empty: Docker's and Podman's default sockets are tried.
     var engine = ""
-    /// `debug`, `info`, `warning` or `error`.
-    var logLevel = "info"
+    var logLevel = LogLevel.info
+    /// `nil`: the journal's if standard error leads there, and otherwise text.
+    var logFormat: LogFormat?
+    /// A second socket that only shows the cluster's state; empty: none.
+    var monitorSocket = ""
+    /// Group that may use the monitor socket; empty: root only.
+    var monitorGroup = ""
+    var heldLevel = FeatureLevel.own
     /// The schedule for a manager's backups; `nil`: no scheduled backups.
     var backups: BackupPlan?
     /// Managers' addresses that the cluster does not know yet.
@@ -49,7 +57,7 @@ struct DaemonOptions: Equatable, Sendable {
 
     /// The action that a command line asks for.
     enum Outcome {
-        case run(DaemonOptions)
+        case run(DaemonOptions, Parsed<Work>)
         /// A command other than the daemon.
         case tool(@Sendable (Parsed<Work>) throws(Failure) -> Int32, Parsed<Work>)
         /// The text of `--help`, or of `--version`.
@@ -58,15 +66,18 @@ struct DaemonOptions: Equatable, Sendable {
 
     /// - Parameter arguments: without the program's name.
     /// - Throws: `UsageError`, which leads to exit code 2.
-    static func parse(
-        _ arguments: [String], environment: (String) -> String? = { _ in nil }, version: String = "0.1.0"
-    ) throws(UsageError) -> Outcome {
-        switch try declaration.parse(arguments, environment: environment) {
+    static func parse(_ arguments: [String], environment: (String) -> String? = { _ in nil }) throws(UsageError)
+        -> Outcome
+    {
+        switch try declaration.parse(arguments) {
         case .help(let text): return .text(text)
-        case .run(let parsed):
+        case .run(var parsed):
+            if parsed.has("version") { return .text("conclaved \(programVersion)\n") }
+            if parsed.command.flags.contains(where: { $0.name == settings.fileFlag.name }) {
+                parsed = try settings.complete(parsed, environment: environment)
+            }
             if case .tool(let tool) = parsed.command.action { return .tool(tool, parsed) }
-            if parsed.has("version") { return .text("conclaved \(version)\n") }
-            return .run(try DaemonOptions(parsed))
+            return .run(try DaemonOptions(parsed), parsed)
         }
     }
 }
@@ -76,21 +87,8 @@ struct DaemonOptions: Equatable, Sendable {
 extension DaemonOptions {
     private static let standard = DaemonOptions()
 
-    static let declaration = Command<Work>(
-        "conclaved", "Runs a node of a Conclave cluster",
-        discussion: """
-            Runs a node of a Conclave cluster, as a manager or a worker.
-
-            It starts without a cluster and listens on its control socket; conclave swarm init and conclave swarm join \
-            do the rest. It needs root to mount memory for secrets and to run tasks as other users. Several daemons \
-            can share a host if their ports, directories and sockets differ.
-            """,
-        examples: [
-            Example("conclaved", "Run a node with the default settings"),
-            Example(
-                "conclaved --listen [::1]:7378 --state-dir /b/s --run-dir /b --socket /b/c",
-                "Run a second node on the same host"),
-        ],
+    static let settings = Settings(
+        program: "conclaved", path: "/etc/conclave/conclaved.conf",
         flags: [
             .text("listen", nil, "string", "Address and port for cluster traffic", standard: standard.listen),
             .text("advertise", nil, "string", "Address (and optional port) at which other nodes reach this node"),
@@ -99,8 +97,11 @@ extension DaemonOptions {
                 "unlock-file", nil, "path",
                 "File that unlocks this manager under autolock (default the systemd credential conclave.unlock)"),
             .text(
-                "socket", nil, "path", "Control socket", standard: standard.socket, variable: "CONCLAVE_SOCKET"),
+                "socket", nil, "path", "Control socket", standard: standard.socket),
             .text("socket-group", nil, "group", "Group that may use the socket, as a cluster administrator"),
+            .text(
+                "monitor-socket", nil, "path", "Second socket, which only shows the cluster's state; for conclave-web"),
+            .text("monitor-group", nil, "group", "Group that may use the monitor socket"),
             .text("state-dir", nil, "path", "Directory for the node's state", standard: standard.stateDirectory),
             .text("run-dir", nil, "path", "Directory for sockets and task files", standard: standard.runDirectory),
             .text("name", nil, "string", "Name of the node (default the host name)"),
@@ -115,23 +116,57 @@ extension DaemonOptions {
             .text(
                 "engine", nil, "address", "Socket of the container engine, or none (default Docker's or Podman's own)"),
             .choice(
-                "log-level", nil, ["debug", "info", "warning", "error"], "Lowest level to log",
-                standard: standard.logLevel),
+                "log-level", nil, LogLevel.allCases.map(\.rawValue), "Lowest level to log",
+                standard: standard.logLevel.rawValue),
+            .choice(
+                "log-format", nil, LogFormat.allCases.map(\.rawValue),
+                "Form of log lines; journal under systemd, else text"),
             .text("backup-dir", nil, "path", "Directory for a manager's scheduled backups"),
             .text("backup-every", nil, "duration", "Time between scheduled backups", standard: "24h"),
             .text("backup-key", nil, "key", "Public key to seal backups to; see conclave backup keygen"),
             .number("backup-keep", nil, "Number of scheduled backups to keep", standard: "7"),
-            .truth("version", nil, "Show the version"),
-        ], action: .daemon
+            .number("hold-level", nil, "Keep the cluster at this feature level, so that an upgrade can be undone"),
+        ])
+
+    /// The options that a reload changes in a running daemon.
+    static func isReloadable(_ option: String) -> Bool { option.hasPrefix("log-") || option.hasPrefix("backup-") }
+
+    static let declaration = Command<Work>(
+        "conclaved", "Runs a node of a Conclave cluster",
+        discussion: """
+            Runs a node of a Conclave cluster, as a manager or a worker.
+
+            It starts without a cluster and listens on its control socket; conclave swarm init and conclave swarm join \
+            do the rest. It needs root to mount memory for secrets and to run tasks as other users. Several daemons \
+            can share a host if their ports, directories and sockets differ.
+
+            \(settings.discussion) SIGHUP reads the file again: the --log and --backup options take effect at once, and \
+            the log names the changed options that need a restart. SIGTERM stops the daemon and leaves its tasks running; \
+            SIGUSR1 stops the tasks too.
+            """,
+        examples: [
+            Example("conclaved", "Run a node with the default settings"),
+            Example(
+                "conclaved --listen [::1]:7378 --state-dir /b/s --run-dir /b --socket /b/c",
+                "Run a second node on the same host"),
+        ],
+        flags: settings.flags + [settings.fileFlag, .truth("version", nil, "Show the version")], action: .daemon
     ).with(commands: Tools.all)
 
-    private init(_ parsed: Parsed<Work>) throws(UsageError) {
+    init(_ parsed: Parsed<Work>) throws(UsageError) {
         listen = try Self.address(parsed, "listen", needsPort: true)
         advertise = try Self.address(parsed, "advertise", needsPort: false)
-        socket = try Self.path(parsed, "socket")
-        // A socket's address holds 107 bytes and a zero.
-        guard socket.utf8.count <= 107 else {
-            throw parsed.failure(socket, of: "socket", "a socket path can have at most 107 bytes")
+        socket = try Self.socketPath(parsed, "socket")
+        if parsed.isGiven("monitor-socket") { monitorSocket = try Self.socketPath(parsed, "monitor-socket") }
+        guard monitorSocket != socket else {
+            throw parsed.failure(socket, of: "monitor-socket", "that is the control socket")
+        }
+        monitorGroup = parsed.text("monitor-group") ?? ""
+        heldLevel = UInt32(clamping: parsed.number("hold-level") ?? UInt64(heldLevel))
+        guard (FeatureLevel.previous...FeatureLevel.own).contains(heldLevel) else {
+            let levels = "\(FeatureLevel.previous) and \(FeatureLevel.own)"
+            throw parsed.failure(
+                parsed.text("hold-level") ?? "", of: "hold-level", "this version works at the levels \(levels)")
         }
         socketGroup = parsed.text("socket-group") ?? ""
         stateDirectory = try Self.path(parsed, "state-dir")
@@ -141,7 +176,8 @@ extension DaemonOptions {
         taskUsers.groups = parsed.list("allow-task-group")
         taskUsers.allowsRoot = parsed.has("allow-root-tasks")
         engine = try Self.engine(parsed)
-        logLevel = parsed.text("log-level") ?? logLevel
+        logLevel = parsed.text("log-level").flatMap(LogLevel.init) ?? logLevel
+        logFormat = parsed.text("log-format").flatMap(LogFormat.init)
         backups = try Self.backups(parsed)
         (hooks.folder, hookUser) = (try Self.path(parsed, "hook-dir"), parsed.text("hook-user") ?? "")
         let limit = parsed.text("hook-timeout") ?? ""
@@ -165,17 +201,19 @@ extension DaemonOptions {
     private static func backups(_ parsed: Parsed<Work>) throws(UsageError) -> BackupPlan? {
         guard parsed.isGiven("backup-dir") else {
             for flag in ["backup-key", "backup-every", "backup-keep"] where parsed.isGiven(flag) {
-                throw parsed.failure("--\(flag) needs --backup-dir")
+                throw parsed.failure("--\(flag) needs --backup-dir", at: flag)
             }
             return nil
         }
         guard let text = parsed.text("backup-key") else {
-            throw parsed.failure("--backup-dir needs --backup-key", try: "conclave backup keygen FILE prints one")
+            throw parsed.failure(
+                "--backup-dir needs --backup-key", at: "backup-dir", try: "conclave backup keygen FILE prints one")
         }
         let recipient: BackupRecipient
         do throws(BackupError) { recipient = BackupRecipient(try BackupKey.readPublic(text)) } catch {
             // The argument is not shown: it may be the private key.
-            throw parsed.failure("invalid argument for \"--backup-key\" flag: \(Failure(error, "").why)")
+            throw parsed.failure(
+                "invalid argument for \"--backup-key\" flag: \(Failure(error, "").why)", at: "backup-key")
         }
         let every = parsed.text("backup-every") ?? ""
         guard let nanoseconds = try? Moments.read(duration: every), nanoseconds >= 1_000_000_000 else {
@@ -192,6 +230,15 @@ extension DaemonOptions {
     private static func path(_ parsed: Parsed<Work>, _ flag: String) throws(UsageError) -> String {
         let path = parsed.text(flag) ?? ""
         guard path.hasPrefix("/") else { throw parsed.failure(path, of: flag, "must be an absolute path") }
+        return path
+    }
+
+    private static func socketPath(_ parsed: Parsed<Work>, _ flag: String) throws(UsageError) -> String {
+        let path = try path(parsed, flag)
+        // A socket's address holds 107 bytes and a zero.
+        guard path.utf8.count <= 107 else {
+            throw parsed.failure(path, of: flag, "a socket path can have at most 107 bytes")
+        }
         return path
     }
 

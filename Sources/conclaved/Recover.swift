@@ -33,7 +33,7 @@ enum Recover {
             .truth("accept-data-loss", nil, "Discard data that can no longer be read"),
             .text("state-dir", nil, "path", "Directory for the node's state", standard: DaemonOptions().stateDirectory),
             .text("unlock-file", nil, "path", "File with the unlock key or passphrase of a locked manager"),
-            .truth("yes", "y", "Do not ask for confirmation"),
+            .truth("yes", "y", "Do not ask for confirmation"), DaemonOptions.settings.fileFlag,
         ],
         action: .tool { parsed throws(Failure) in
             let environment = LinuxEnvironment()

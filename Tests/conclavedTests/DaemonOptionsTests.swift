@@ -1,4 +1,5 @@
 import CommandLine
+import Logging
 import Managing
 import Node
 import NodeAgent
@@ -11,7 +12,7 @@ import struct Model.BackupRecipient
 @testable import conclaved
 
 private func options(_ words: String...) throws -> DaemonOptions {
-    guard case .run(let options) = try DaemonOptions.parse(words) else { throw UsageError("text") }
+    guard case .run(let options, _) = try DaemonOptions.parse(words) else { throw UsageError("text") }
     return options
 }
 
@@ -35,7 +36,7 @@ private func options(_ words: String...) throws -> DaemonOptions {
     expected.taskUsers.range = 300_000...300_999
     expected.taskUsers.groups = ["video", "29"]
     expected.taskUsers.allowsRoot = true
-    expected.logLevel = "debug"
+    expected.logLevel = .debug
     #expect(given == expected)
 }
 

@@ -1,0 +1,82 @@
+/// What a host says about itself: lines `name=value`, printed by a shell script.
+///
+/// A script, since a host is checked before Conclave is installed on it. It needs only what every Debian has.
+package struct HostFacts: Equatable, Sendable {
+    private var values: [String: String] = [:]
+
+    package init(_ output: String) {
+        for line in output.split(separator: "\n") {
+            guard let equals = line.firstIndex(of: "=") else { continue }
+            values[String(line[..<equals])] = String(line[line.index(after: equals)...])
+        }
+    }
+
+    /// Empty: the host did not say.
+    package subscript(name: String) -> String { values[name] ?? "" }
+
+    package func number(_ name: String) -> Int64? { Int64(self[name]).flatMap { $0 >= 0 ? $0 : nil } }
+
+    /// The first lines of every script: `say NAME VALUE` prints a fact.
+    package static let preamble = #"""
+        export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
+        say() { printf '%s=%s\n' "$1" "$(printf %s "$2" | tr '\n' ' ')"; }
+
+        """#
+
+    /// The script for `Checks`, to be run as root. Its only change to the host is one small file, for a moment.
+    package static func script(stateDirectory: String, port: UInt16) -> String {
+        preamble + #"""
+            say begun "$(date +%s%N)"
+            say kernel "$(uname -r)"
+            try_mount() { unshare --mount mount "$@" conclave /dev 2>/dev/null; }
+            say memory "$(try_mount -t tmpfs -o noswap && echo noswap || { try_mount -t ramfs && echo ramfs; })"
+            if command -v bwrap >/dev/null; then
+                say bubblewrap "$(bwrap --ro-bind / / --unshare-pid --proc /proc true 2>&1 && echo works)"
+            fi
+            say synchronised "$(timedatectl show --property NTPSynchronized --value 2>/dev/null)"
+            say listening "$(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -c "$(printf ':%04X [0:]* 0A ' \#(port))")"
+            folder=\#(stateDirectory.shellQuoted)
+            while [ ! -d "$folder" ]; do folder=$(dirname "$folder"); done
+            say free "$(df --block-size=1 --output=avail "$folder" | tail -n 1 | tr -d ' ')"
+            if file=$(mktemp "$folder/.conclave-check.XXXXXX" 2>&1) && exec 3>"$file" && rm "$file"; then
+                before=$(date +%s%N)
+                why=$(dd if=/dev/zero of=/dev/fd/3 bs=4k count=10 oflag=dsync status=none 2>&1) &&
+                    say sync "$((($(date +%s%N) - before) / 10))" || say unwritable "${why##*: }"
+                exec 3>&-
+            else
+                say unwritable "${file##*: }"
+            fi
+            say swap "$(sed -n 's/^SwapTotal: *\([0-9]*\).*/\1/p' /proc/meminfo)"
+            say engines "$([ -S /run/docker.sock ] && echo docker; [ -S /run/podman/podman.sock ] && echo podman)"
+            say ended "$(date +%s%N)"
+
+            """#
+    }
+
+    /// A script that dials all `host:port` at once, and says for each `open`, or why not.
+    package static func dialScript(_ addresses: [String]) -> String {
+        let perl = #"""
+            for my $to (@ARGV) {
+                next if fork;
+                my $open = IO::Socket::IP->new(PeerAddr => $to, Timeout => 4) || $!{ECONNRESET};
+                syswrite STDOUT, "$to=" . ($open ? "open" : $@) . "\n";
+                exit;
+            }
+            1 while wait > 0;
+            """#
+        return (["LC_ALL=C perl -MIO::Socket::IP -e"] + ([perl] + addresses).map(\.shellQuoted)).joined(separator: " ")
+    }
+
+    /// A script that prints one line once it listens in place of a daemon, and ends with its standard input.
+    package static func listenScript(port: UInt16) -> String {
+        let perl = "my $port = IO::Socket::INET->new(LocalPort => \(port), Listen => 1024, ReuseAddr => 1); "
+        return "perl -MIO::Socket::INET -e " + (perl + #"syswrite STDOUT, "ready\n"; alarm 120; <STDIN>"#).shellQuoted
+    }
+}
+
+extension String {
+    /// The text as one word of a POSIX shell.
+    package var shellQuoted: String {
+        "'" + split(separator: "'", omittingEmptySubsequences: false).joined(separator: #"'\''"#) + "'"
+    }
+}
