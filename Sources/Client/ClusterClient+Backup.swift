@@ -14,7 +14,7 @@ extension ClusterClient {
         for recipient: BackupRecipient, stale: Bool, _ body: (Bytes) throws(Failure) -> Void
     ) throws(Failure) -> Reply {
         let create = CreateBackup { $0.recipient = recipient }
-        let stream = openRequestStream(.createBackup(create), stale: stale, flags: .end)
+        let stream = openRequestStream(try makeRequest(.createBackup(create), stale: stale), flags: .end)
         while true {
             let message = try nextMessage(stream, until: answerIsDue)
             if message.type == .backupChunk {
@@ -29,7 +29,7 @@ extension ClusterClient {
 
     /// Restores a cluster from the backup that `next` reads, chunk by chunk.
     package func restoreCluster(_ wish: RestoreCluster, _ next: () throws(Failure) -> Bytes?) throws(Failure) -> Reply {
-        let stream = openRequestStream(.restoreCluster(wish), stale: false, flags: [])
+        let stream = openRequestStream(try makeRequest(.restoreCluster(wish), stale: false), flags: [])
         while let portion = try next(), !hasMessage(on: stream) {
             connection.sendFrame(.backupChunk, stream: stream, BackupChunk(portion).encoded())
             while connection.heldBytes(of: stream) > 0, !hasMessage(on: stream) {

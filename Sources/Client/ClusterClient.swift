@@ -12,25 +12,38 @@ public final class ClusterClient {
     package private(set) var connection: ControlConnection
     /// How long the daemon may try to answer each request.
     package var timeout: Duration
-    private let host: String
+    private let hosts: [ControlHost]
+    /// The place in `hosts` of the daemon that is connected.
+    private var place: Int
+    /// Whether a daemon that has just stopped is waited for.
+    private let awaitsRestart: Bool
     /// Messages that have come and were not taken yet.
     private var inbox: [FramedMessage] = []
     /// How long this end has waited without hearing from the daemon, not counting time spent stopped or blocked.
     private var silence = Duration.zero
 
     private static let pingPause = Duration.seconds(2)
+    private static let retryPause = Duration.milliseconds(50)
 
-    /// Connects to a daemon.
+    /// Connects to a daemon; waits for up to 15 s for one that is restarting.
     ///
     /// - Parameters:
-    ///   - host: `unix:///path`, or a path.
+    ///   - host: `unix:///path`, a path, or `ssh://[user@]host[:port]`. Several managers of one cluster, separated by
+    ///     commas, are tried in turn.
     ///   - timeout: how long the daemon may try to answer each request; at most 10 minutes.
     /// - Throws: `Failure` with code `unavailable` when no daemon listens, `denied` when this user lacks permission, and
-    ///   `invalid` for a host that is not a path.
-    public init(host: String = "unix:///run/conclave/control.sock", timeout: Duration = .seconds(30)) throws(Failure) {
-        self.timeout = timeout
-        self.host = host
-        connection = try ControlConnection(loop, socket: host)
+    ///   `invalid` for a host that has none of those forms.
+    public init(
+        host: String = "unix:///run/conclave/control.sock", timeout: Duration = .seconds(30), awaitsRestart: Bool = true
+    ) throws(Failure) {
+        (self.timeout, self.awaitsRestart, hosts) = (timeout, awaitsRestart, ControlHost.list(host))
+        (place, connection) = try Self.dial(hosts, from: 0, loop, until: awaitsRestart ? .now + timeout : .now)
+    }
+
+    /// A client for a program that outlives the daemon, and starts without it: `reconnectIfLost` dials.
+    package init(undialled host: String, timeout: Duration) {
+        (self.timeout, awaitsRestart, hosts, place) = (timeout, false, ControlHost.list(host), 0)
+        connection = ControlConnection(loop, dialling: "")
     }
 
     deinit {
@@ -41,22 +54,91 @@ public final class ClusterClient {
     /// Dials again if the connection was lost, as after a restart of the daemon.
     package func reconnectIfLost() throws(Failure) {
         guard !connection.isOpen else { return }
+        try reconnect(until: .now)
+    }
+
+    private func reconnect(until deadline: ContinuousClock.Instant) throws(Failure) {
+        connection.closeConnection()
         // The new connection numbers its streams from the start.
         for message in inbox { message.wipeSecret() }
         inbox = []
-        connection = try ControlConnection(loop, socket: host)
+        (place, connection) = try Self.dial(hosts, from: place + 1, loop, until: deadline)
+    }
+
+    /// Tries each host once, and again until `deadline` while one of them is restarting.
+    ///
+    /// - Throws: the failure of the host that was tried first.
+    private static func dial(
+        _ hosts: [ControlHost], from first: Int, _ loop: Loop, until deadline: ContinuousClock.Instant
+    ) throws(Failure) -> (Int, ControlConnection) {
+        while true {
+            var failures: [Failure] = []
+            for place in (first..<first + hosts.count).map({ $0 % hosts.count }) {
+                do throws(Failure) { return (place, try hosts[place].dial(loop)) } catch {
+                    guard error.code == .unavailable else { throw error }
+                    failures.append(error)
+                }
+            }
+            guard .now < deadline, hosts.contains(where: { $0.hasStopped(within: ControlHost.restartLimit) }) else {
+                throw failures[0]
+            }
+            _ = loop.run(until: { false }, limit: retryPause)
+        }
     }
 
     /// Sends a request and waits for the reply; the pages of a list are joined. `proto/README.md` §4.
+    ///
+    /// If the daemon stops meanwhile, the request goes to the next host, or to the restarted daemon. It keeps its ID, so
+    /// a change is made once.
     ///
     /// - Parameter stale: the daemon may answer a read from its own copy, without asking the leader.
     /// - Throws: the failure in the reply, or the connection's. After `unknownOutcome` or `timedOut`, a change may have
     ///   been made.
     @discardableResult
     public func sendRequest(_ operation: Operation, stale: Bool = false) throws(Failure) -> Reply {
-        var pages: [Reply] = []
-        try replies(to: operation, stale: stale, until: answerIsDue) { reply throws(Failure) in pages.append(reply) }
-        return Reply(pages: pages, of: operation)
+        let (request, deadline) = (try makeRequest(operation, stale: stale), ContinuousClock.now + timeout)
+        var mayBeDone = false
+        while true {
+            do throws(Failure) {
+                var pages: [Reply] = []
+                try replies(on: openRequestStream(request, flags: .end), until: answerIsDue) { pages.append($0) }
+                return Reply(pages: pages, of: operation)
+            } catch {
+                let isLost = !connection.isOpen
+                if isLost, request.isChange, !request.actsOnDaemon { mayBeDone = true }
+                if !request.actsOnDaemon, .now < deadline, isLost || isLockedBriefly(error) {
+                    _ = loop.run(until: { false }, limit: Self.retryPause)
+                    if (try? reconnect(until: awaitsRestart ? deadline : .now)) != nil { continue }
+                }
+                // These failures are not the store's verdict on the earlier attempt.
+                guard mayBeDone, isLost || [.unavailable, .locked, .denied].contains(error.code) else { throw error }
+                throw .unknownOutcome(why: ControlConnection.lost.message)
+            }
+        }
+    }
+
+    /// Whether the failure comes from a manager that has just restarted, and that its peers are about to unlock.
+    private func isLockedBriefly(_ failure: Failure) -> Bool {
+        failure.code == .locked && awaitsRestart && hosts[place].hasStopped(within: ControlHost.unlockLimit)
+    }
+
+    func makeRequest(_ operation: Operation, stale: Bool) throws(Failure) -> Request {
+        var request = Request(operation, timeout: timeout)
+        request.stale = stale
+        guard hosts.count == 1 || !request.actsOnDaemon else {
+            throw Failure(
+                .invalid, "this command acts on one node, but several hosts are given",
+                try: "--host with that node alone")
+        }
+        return request
+    }
+
+    /// What the daemon knows without asking the leader.
+    package func localStatus() throws(Failure) -> ClusterStatus {
+        guard case .status(let status)? = try sendRequest(.getStatus(GetStatus { $0.local = true })).result else {
+            throw .unexpected
+        }
+        return status
     }
 
     /// Sends a request and passes each of its replies to `body`, such as the events of `watchEvents`.
@@ -67,7 +149,13 @@ public final class ClusterClient {
         to operation: Operation, stale: Bool = false, until deadline: @autoclosure () -> Moment? = nil,
         _ body: (Reply) throws(Failure) -> Void
     ) throws(Failure) {
-        let stream = openRequestStream(operation, stale: stale, flags: .end)
+        let stream = openRequestStream(try makeRequest(operation, stale: stale), flags: .end)
+        try replies(on: stream, until: deadline(), body)
+    }
+
+    private func replies(
+        on stream: UInt32, until deadline: @autoclosure () -> Moment?, _ body: (Reply) throws(Failure) -> Void
+    ) throws(Failure) {
         while true {
             let message = try nextMessage(stream, until: deadline())
             if let reply = try Reply(message) { try body(reply) }
@@ -89,9 +177,7 @@ extension ClusterClient {
         connection.openStream { [weak self] in if case .success(let message) = $0 { self?.inbox.append(message) } }
     }
 
-    func openRequestStream(_ operation: Operation, stale: Bool, flags: FrameFlags) -> UInt32 {
-        var request = Request(operation, timeout: timeout)
-        request.stale = stale
+    func openRequestStream(_ request: Request, flags: FrameFlags) -> UInt32 {
         let stream = openStream()
         connection.sendFrame(.request, stream: stream, flags: flags, request.encodedForWiping())
         return stream

@@ -44,6 +44,14 @@ package final class ControlConnection {
         world.connect(address, timeout: Self.dialTimeout) { [self] in dialEnded($0, host) }
     }
 
+    /// Speaks over a connection that leads to a control socket in some other way.
+    init(_ time: any Time, over connection: any Connection) {
+        self.time = time
+        multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: time.now)
+        sendFrame(.welcome, stream: 0, Welcome().encoded())
+        dialEnded(.success(connection), "")
+    }
+
     var isDialling: Bool { if case .dialling = state { true } else { false } }
     /// Why the connection is closed; `nil`: it is not.
     package var failure: Failure? { if case .closed(let failure) = state { failure } else { nil } }
