@@ -14,11 +14,11 @@ struct Main {
     /// Carries out one command line and returns the exit code.
     static func runCommandLine(_ words: [String]) -> Int32 {
         guard words.first != Shell.request else {
-            CompletionCommand.complete(Array(words.dropFirst()), environment: variable)
+            CompletionCommand.complete(Array(words.dropFirst()), environment: environmentVariable)
             return 0
         }
         do throws(UsageError) {
-            switch try Tree.program.parse(words, environment: variable, width: Output.width) {
+            switch try Tree.program.parse(words, environment: environmentVariable, width: Output.width) {
             case .help(let text):
                 Output.writeText(text, to: STDOUT_FILENO)
                 return 0
@@ -38,9 +38,5 @@ struct Main {
             session.reportFailure(error)
             return error.code.exitCode
         }
-    }
-
-    private static func variable(_ name: String) -> String? {
-        unsafe getenv(name).map { unsafe String(cString: $0) }
     }
 }

@@ -42,7 +42,7 @@ enum Output {
     static func isTerminal(_ descriptor: Int32) -> Bool { TerminalMode.isTerminal(descriptor) }
 
     /// Whether the terminal named by `TERM` understands escape sequences.
-    static var canDraw: Bool { unsafe getenv("TERM").map { unsafe String(cString: $0) } != "dumb" }
+    static var canDraw: Bool { environmentVariable("TERM") != "dumb" }
 
     /// The width for prose: the terminal's, clamped to a readable range; 80 without a terminal.
     static var width: Int { min(max(terminal(STDOUT_FILENO)?.columns ?? 80, 60), 120) }

@@ -11,6 +11,8 @@ final class Session {
     let parsed: Parsed<Handler>
     /// Read once, so that all ages of one table agree; nanoseconds since 1970.
     let now: Int64
+    /// Commands that report on the daemon itself say at once that it is away.
+    var awaitsRestart = true
     private var connected: ClusterClient?
 
     init(_ parsed: Parsed<Handler>) {
@@ -31,7 +33,8 @@ final class Session {
     func client() throws(Failure) -> ClusterClient {
         if let connected { return connected }
         let client = try ClusterClient(
-            host: parsed.text("host") ?? "", timeout: try duration("timeout") ?? .seconds(30))
+            host: parsed.text("host") ?? "", timeout: try duration("timeout") ?? .seconds(30),
+            awaitsRestart: awaitsRestart)
         connected = client
         return client
     }
@@ -95,11 +98,17 @@ final class Session {
     /// The time of an option, given as a timestamp or an age; `nil`: not given.
     func moment(_ name: String) throws(Failure) -> Timestamp? {
         guard let text = parsed.text(name), !text.isEmpty else { return nil }
-        if let ago = try? Moments.read(duration: text) { return Timestamp(rawValue: UInt64(clamping: now - ago)) }
-        if let moment = try? Moments.read(timestamp: text) { return Timestamp(rawValue: UInt64(clamping: moment)) }
+        let days = text.hasSuffix("d") ? UInt16(text.dropLast()).map { "\(Int($0) * 24)h" } : nil
+        if let ago = try? Moments.read(duration: days ?? text) {
+            return Timestamp(rawValue: UInt64(clamping: now - ago))
+        }
+        // A date alone begins at midnight, UTC.
+        if let moment = (try? Moments.read(timestamp: text)) ?? (try? Moments.read(timestamp: text + "T00:00:00Z")) {
+            return Timestamp(rawValue: UInt64(clamping: moment))
+        }
         // Whole seconds since 1970, as Docker takes them.
         if let seconds = UInt64(text), seconds < 1 << 33 { return Timestamp(seconds: seconds) }
-        throw invalid(text, name, "give a time (2026-11-23T18:53:07Z) or an age (10m)")
+        throw invalid(text, name, "give a time (2026-11-23T18:53:07Z) or an age (10m, 7d)")
     }
 
     /// The failure for an option's invalid value.

@@ -25,7 +25,7 @@ func session(_ words: [String]) throws -> Session {
         for line in text.split(separator: "\n") { #expect(line.count <= 80, "\(path): \(line)") }
         for flag in command.flags { #expect(text.contains("--\(flag.name)"), "\(path): \(flag.name)") }
         #expect(!command.summary.hasSuffix("."), "\(path)")
-        #expect((command.action == nil) == !command.commands.isEmpty, "\(path)")
+        #expect(command.commands.isEmpty ? command.action != nil : command.arguments.isEmpty, "\(path)")
     }
 }
 

@@ -23,7 +23,7 @@ enum BackupCommands {
 
     private static let passphraseFile = Flag.text(
         "passphrase-file", nil, "path", "File with the passphrase; without this option the command prompts for it"
-    ).offering([.files])
+    )
     private static let keyFile = Flag.text(
         "key", nil, "path", "File with the private key from \"conclave backup keygen\""
     ).offering([.files])

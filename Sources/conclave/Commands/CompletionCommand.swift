@@ -18,17 +18,13 @@ enum CompletionCommand {
             Example("conclave completion fish > ~/.config/fish/completions/conclave.fish", "For fish"),
             Example("conclave completion man | man -l -", "Read the manual page"),
         ],
-        arguments: [Argument("bash|zsh|fish|man", offering: [.words(Shell.allCases.map(\.rawValue) + ["man"])])]
+        arguments: [Argument("bash|zsh|fish|man", offering: [.words(Verb.supportFiles)])]
     ) { session throws(Failure) in
         let name = session.parsed.arguments[0]
-        if name == "man" {
-            session.printText(Tree.program.manualPage(version: programVersion))
-            return 0
-        }
-        guard let shell = Shell(rawValue: name) else {
+        guard let text = Tree.program.supportFile(name) else {
             throw Failure(.invalid, "unknown shell \(name)", try: "bash, zsh, fish or man")
         }
-        session.printText(shell.script(for: Tree.program.name))
+        session.printText(text)
         return 0
     }
 

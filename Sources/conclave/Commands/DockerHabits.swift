@@ -69,7 +69,7 @@ enum DockerHabits {
         (["volume"], "each node creates the volumes that its tasks name: conclave service create --mount"),
         (["login"], "use docker login, then conclave service create --with-registry-auth"),
         (["logout"], "use docker logout; logins that were sent to the cluster are listed by conclave secret ls"),
-        (["run", "create", "start"], "programs run as services: conclave service create"),
+        (["create", "start"], "programs run as services: conclave service create"),
         (["container", "containers"], "containers are tasks here: conclave ps"),
         (
             ["build", "image", "images", "pull", "push", "tag", "rmi", "prune"],
@@ -81,7 +81,7 @@ enum DockerHabits {
         (["rm"], "name the type: conclave service rm, secret rm, config rm, stack rm or node rm"),
         (["attach", "top", "cp"], "run a program inside a task with conclave exec"),
         (["system"], "use conclave status or conclave events"),
-        (["context"], "conclave talks to the daemon of its own host; use ssh HOST conclave …"),
+        (["context"], "use conclave --host ssh://HOST, or set CONCLAVE_HOST"),
         (["init", "join"], "use conclave swarm init or conclave swarm join"),
     ])
 

@@ -1,3 +1,4 @@
+import Client
 import CommandLine
 import Model
 import Wire
@@ -14,7 +15,7 @@ enum LockCommands {
             """,
         examples: [Example("conclave swarm unlock < unlock.key", "Read the key from a file")]
     ) { session throws(Failure) in
-        let status = try StatusCommands.fetchLocalStatus(session)
+        let status = try session.client().localStatus()
         guard status.locked else {
             throw Failure(
                 .conflict, status.role == .unspecified ? "this node is not part of a swarm" : "swarm is not locked")

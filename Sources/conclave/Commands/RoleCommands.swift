@@ -1,3 +1,4 @@
+import Client
 import CommandLine
 import Model
 import Wire
@@ -124,7 +125,7 @@ enum RoleCommands {
         do throws(Failure) { try changeRole(of: node, to: .worker, session) } catch {
             guard error.code == .unavailable else { throw error }
             session.dropConnection()
-            guard let own = try? StatusCommands.fetchLocalStatus(session), own.nodeID == node.id, own.role == .worker
+            guard let own = try? session.client().localStatus(), own.nodeID == node.id, own.role == .worker
             else { throw error }
         }
     }
@@ -133,7 +134,7 @@ enum RoleCommands {
     private static func askedNodeLast(_ session: Session) throws(Failure) -> [String] {
         let references = session.parsed.arguments
         guard references.count > 1 else { return references }
-        let asked = try StatusCommands.fetchLocalStatus(session).nodeID
+        let asked = try session.client().localStatus().nodeID
         let own = references.filter { (try? NodeCommands.findNode($0, session))?.node?.id == asked }
         return references.filter { !own.contains($0) } + own.prefix(1)
     }

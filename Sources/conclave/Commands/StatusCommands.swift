@@ -1,13 +1,12 @@
+import Bytes
+import Client
 import CommandLine
 import DockerJSON
 import Model
 import Text
 import Wire
 
-/// The version of this program.
-let programVersion = "0.1.0"
-
-/// `conclave status` and `conclave version`.
+/// `conclave status`.
 enum StatusCommands {
     static let status: Verb = Verb(
         "status", aliases: ["info"], "Show the state of this node and its cluster",
@@ -23,6 +22,7 @@ enum StatusCommands {
             Flags.inspectFormat, .truth("local", nil, "Show what this daemon knows, without asking the leader"),
         ]
     ) { session throws(Failure) in
+        session.awaitsRestart = false
         let (answer, note) = try fetchStatus(session)
         if let format = session.parsed.text("format") {
             let object = answer.dockerJSON
@@ -38,42 +38,11 @@ enum StatusCommands {
         return note?.code.exitCode ?? 0
     }
 
-    static let version: Verb = Verb(
-        "version", "Show the versions of this program and of the daemon",
-        flags: [
-            .text("format", "f", "string", "\"json\", or a template, such as '{{.Client.Version}}'").offering([
-                .words(["json"])
-            ])
-        ]
-    ) { session throws(Failure) in
-        var object: JSONObject = ["Client": ["Version": .string(programVersion)]]
-        var trouble: Failure?
-        do throws(Failure) {
-            object["Server"] = ["Version": .string(try fetchLocalStatus(session).version)]
-        } catch {
-            trouble = error
-        }
-        if let format = session.parsed.text("format") {
-            if format == "json" {
-                session.print(JSON.object(object).text)
-            } else {
-                try session.showObjects([.object(object)], format)
-            }
-        } else {
-            session.print("Client version:  \(programVersion)")
-            if let server = object["Server"]?["Version"]?.string {
-                session.print("Daemon version:  \(server.printable)")
-            }
-        }
-        if let trouble { session.reportFailure(trouble) }
-        return trouble?.code.exitCode ?? 0
-    }
-
     // MARK: - Asking
 
     /// The cluster's status from the leader; failing that, this daemon's own status and the reason.
     private static func fetchStatus(_ session: Session) throws(Failure) -> (ClusterStatus, Failure?) {
-        let own = try fetchLocalStatus(session)
+        let own = try session.client().localStatus()
         if own.locked { return (own, .locked) }
         guard own.role == .manager, !session.parsed.has("local") else { return (own, nil) }
         // Without a leader the request would only time out.
@@ -94,12 +63,6 @@ enum StatusCommands {
         } catch {
             return (own, error)
         }
-    }
-
-    static func fetchLocalStatus(_ session: Session) throws(Failure) -> ClusterStatus {
-        let request = GetStatus { $0.local = true }
-        guard case .status(let status)? = try session.askDaemon(.getStatus(request)).result else { throw .unexpected }
-        return status
     }
 
     // MARK: - Showing
@@ -149,6 +112,11 @@ enum StatusCommands {
                     + "\(Quantities.bytes(Int64(clamping: status.logBytes))) on this disk"
             ),
         ]
+        if status.level > 0 { head.append(("Feature level", levelText(status))) }
+        if let audit = status.audit, audit.last > 0 {
+            head.append(
+                ("Audit trail", "records \(audit.first) to \(audit.last), head \(Hex.text(audit.hash.prefix(8)))"))
+        }
         head += diskProblems(status)
         // Only the leader has these counts: without a leader, a manager may not even have applied its own log.
         guard let keys = status.keys else { return Showing.block(head) + leaderlessTable(status) }
@@ -158,11 +126,11 @@ enum StatusCommands {
             ("Secrets", "\(status.secrets)"), ("Last backup", backups(status.backups, session.ago)),
             ("Lock", lockText(keys)), ("Keys", keysText(keys)),
         ]
-        var table = Table(["MEMBER", "NAME", "ADDRESS", "STATUS", "LAG"])
+        var table = Table(["MEMBER", "NAME", "ADDRESS", "STATUS", "LAG", "VERSION"])
         for member in status.members {
             table.append([
                 "\(member.member)", member.name, member.address, state(member, purge: keys.purge),
-                member.reachable || member.leader ? "\(status.lag(of: member))" : "",
+                member.reachable || member.leader ? "\(status.lag(of: member))" : "", member.version,
             ])
         }
         return Showing.block(head) + "\n" + table.text
@@ -177,6 +145,13 @@ enum StatusCommands {
             table.append([member.name, member.address, state, member.need])
         }
         return "\n" + table.text
+    }
+
+    /// `4`, or `3; level 4 waits for m2, m3`.
+    static func levelText(_ status: ClusterStatus) -> String {
+        let behind = status.members.filter { $0.level <= status.level }
+        guard status.level < FeatureLevel.own, status.keys != nil, !behind.isEmpty else { return "\(status.level)" }
+        return "\(status.level); level \(status.level + 1) waits for \(behind.names)"
     }
 
     /// `off`, or `autolock, peers unlock, passphrase`.

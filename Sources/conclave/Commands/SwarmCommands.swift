@@ -86,6 +86,8 @@ enum SwarmCommands {
         guard let change = try ClusterSettings.change(session, isNewCluster: false) else {
             throw Failure(.invalid, "there is nothing to change", try: "conclave swarm update --help")
         }
+        // A leader of the version before would ignore this setting; any newer manager says why there is no trail.
+        if change.auditDays != 0 { _ = try session.askDaemon(.readAudit(ReadAudit { $0.after = .max })) }
         // A script that repeats its settings must not print the key into its log each time.
         let isLocking = change.autolock == true ? try session.leaderStatus().keys?.autolock != true : false
         _ = try session.askDaemon(.changeCluster(change))

@@ -6,7 +6,8 @@ enum Tree {
         "conclave", "Keeps secrets for the services of a cluster of Linux hosts",
         flags: [
             .text(
-                "host", "H", "string", "Control socket of the daemon to talk to",
+                "host", "H", "string",
+                "Control socket of the daemon, or ssh://HOST; several managers are tried in turn",
                 standard: "unix:///run/conclave/control.sock", variable: "CONCLAVE_HOST"
             ).offering([.absolutePaths]),
             .text("timeout", nil, "duration", "How long to wait for an answer", standard: "30s"),
@@ -17,7 +18,8 @@ enum Tree {
             SwarmCommands.group, NodeCommands.group, SecretCommands.group, ConfigCommands.group,
             ServiceCommands.group, StackCommands.group, TaskCommands.group, BackupCommands.group, ExecCommand.command,
         ] + DockerHabits.commands + [
-            EventsCommand.command, StatusCommands.status, StatusCommands.version, CompletionCommand.command,
+            EventsCommand.command, StatusCommands.status, VersionCommand.command, CompletionCommand.command,
+            AuditCommands.command, ClusterCommands.group, DevCommand.command, RunCommand.command, DialCommand.command,
         ], refusedCommands: DockerHabits.program)
 }
 

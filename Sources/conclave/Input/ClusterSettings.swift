@@ -14,8 +14,9 @@ enum ClusterSettings {
         .truth("autolock", nil, "Lock the managers' keys on disk; --autolock=false turns that off"),
         .truth("peer-unlock", nil, "Let managers unlock a manager that restarts; on unless --peer-unlock=false"),
         .truth("passphrase", nil, "Prompt for a passphrase that unlocks managers, as the unlock key does"),
-        .text("passphrase-file", nil, "path", "Read that passphrase from a file").offering([.files]),
+        .text("passphrase-file", nil, "path", "Read that passphrase from a file"),
         certificateExpiry, .number("task-history-limit", nil, "How many tasks to keep for each replica, up to 100"),
+        .number("audit-days", nil, "How many days to keep audit records, up to 3660; a new cluster has 90"),
     ]
 
     /// The change that the options ask for; `nil`: none. Everything is checked before a passphrase is prompted for.
@@ -26,6 +27,10 @@ enum ClusterSettings {
         if let limit = parsed.number("task-history-limit") {
             guard limit > 0 else { throw session.invalid("0", "task-history-limit", "at least 1 task is kept") }
             change.taskHistory = UInt32(clamping: limit)
+        }
+        if let days = parsed.number("audit-days") {
+            guard days > 0 else { throw session.invalid("0", "audit-days", "records are kept for at least 1 day") }
+            change.auditDays = UInt32(clamping: days)
         }
         var spec = ClusterSpec()
         try spec.applyChange(change)

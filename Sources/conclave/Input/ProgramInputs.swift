@@ -1,4 +1,5 @@
 import Glibc
+import Linux
 import Model
 import Text
 import Wire
@@ -67,7 +68,7 @@ enum ProgramInputs {
     static func variables(_ words: [String]) -> [String] {
         words.compactMap { word in
             if word.contains("=") { return word }
-            return unsafe getenv(word).map { unsafe "\(word)=\(String(cString: $0))" }
+            return environmentVariable(word).map { "\(word)=\($0)" }
         }
     }
 

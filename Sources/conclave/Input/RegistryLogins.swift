@@ -1,5 +1,6 @@
 import Bytes
 import Glibc
+import Linux
 import Model
 import Text
 
@@ -26,7 +27,7 @@ struct RegistryLogins {
     /// This user's logins; empty when there is no such file.
     static func ofUser() throws(Failure) -> RegistryLogins {
         func variable(_ name: String) -> String? {
-            unsafe getenv(name).map { unsafe String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+            environmentVariable(name).flatMap { $0.isEmpty ? nil : $0 }
         }
         let folder = variable("DOCKER_CONFIG") ?? "\(variable("HOME") ?? "")/.docker"
         let path = "\(folder)/config.json"

@@ -121,6 +121,20 @@ enum ValueInput {
 
     // MARK: - Descriptors
 
+    /// Passes on each line of a file of any size; a line is cut into parts of a megabyte at most.
+    static func forEachLine(of path: String, _ body: (String) -> Void) throws(Failure) {
+        try withDescriptor(path) { (descriptor) throws(Failure) in
+            var (buffer, rest) = ([UInt8](repeating: 0, count: 1 << 19), [UInt8]())
+            while case let count = try fill(&buffer, from: descriptor, path), count > 0 {
+                var lines = (rest + buffer[..<count]).split(
+                    separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+                rest = lines.count > 1 || rest.isEmpty ? Array(lines.removeLast()) : []
+                for line in lines { body(String(decoding: line, as: UTF8.self)) }
+            }
+            if !rest.isEmpty { body(String(decoding: rest, as: UTF8.self)) }
+        }
+    }
+
     private static func withDescriptor<R>(
         _ path: String, _ body: (Int32) throws(Failure) -> R
     ) throws(Failure) -> R {

@@ -6,7 +6,6 @@ import Wire
 /// `secret update -f`: new versions of several secrets and configs, as one rollout.
 enum SetUpdate {
     static let flag = Flag.text("file", "f", "path", "File that lists several secrets and configs to change together")
-        .offering([.files])
 
     static func updateSet(from path: String, _ session: Session) throws(Failure) -> Int32 {
         let single = ["generate", "keep", "hook", "label-add", "label-rm", "revision"].filter(session.parsed.isGiven)

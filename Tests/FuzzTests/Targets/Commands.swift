@@ -256,7 +256,7 @@ private struct StoreLife {
         change.rotate = [pick(Self.kinds + [.log, KeyKind(rawValue: -1)])]
         switch below(8) {
         case 0: change.certificateSeconds = pick([1, 3600, .max])
-        case 1: change.taskHistory = pick([1, .max])
+        case 1: (change.taskHistory, change.auditDays) = (pick([0, 1, .max]), pick([0, 1, .max]))
         case 2: change.unlocked = drawID()
         case 3: change.seenUnlockEpoch = near(cluster.epochInUse(.unlock))
         case 4: change.removePassphrase = true

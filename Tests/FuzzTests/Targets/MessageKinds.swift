@@ -67,5 +67,7 @@ extension MessageKind {
         .of(RolloutSpec.self), .of(RolloutStep.self), .of(ShownRollout.self), .of(SourceVersion.self),
         .of(Standing.self), .of(SteerRollout.self), .of(TaskTrouble.self), .of(UpdateConfigData.self),
         .of(VersionChange.self), .of(VersionRange.self), .of(DeployedVersion.self),
+        .of(AuditRecord.self), .of(AuditHead.self), .of(AuditChunk.self), .of(ReadAudit.self), .of(AuditPage.self),
+        .of(NodeCounts.self), .of(RaiseLevel.self), .of(RecordExec.self),
     ]
 }
