@@ -23,7 +23,7 @@ struct Page {
         for (offset, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
             if line == "Sources/" { isInside = true }
             if isInside, line.hasPrefix("```") { break }
-            guard isInside, let row = line.wholeMatch(of: #/\x20{2}(\w+)/.* → (.+)/#) else { continue }
+            guard isInside, let row = line.wholeMatch(of: #/\x20{2}([\w-]+)/.* → (.+)/#) else { continue }
             let arrows = row.2 == "–" ? [] : row.2.split(separator: ", ").map(String.init)
             add(Row(name: String(row.1), arrows: arrows, line: offset + 1), &report)
         }
@@ -54,7 +54,7 @@ struct Page {
     /// The one owner of each system library and of the C shim.
     static let owners = [
         "CSodium": "Primitives", "CLZ4": "Compression", "CZlib": "Compression", "CUV": "Linux", "CLinux": "Linux",
-        "CYAML": "Compose",
+        "CYAML": "Compose", "CMicroHTTP": "conclave-web",
     ]
 
     /// Modules of the toolchain that everything may import.

@@ -1,0 +1,37 @@
+import Figures
+import Model
+import Testing
+import Wire
+
+struct FigureTests {
+    @Test func `a figure is written in Prometheus's text format`() {
+        let figure = Figure("a_total", "Help.", [.init(["n": "x\"\\\ny"], 3), .init([:], 0.25)])
+        #expect(
+            figure.text == "# HELP conclave_a_total Help.\n# TYPE conclave_a_total counter\n"
+                + #"conclave_a_total{n="x\"\\\ny"} 3"# + "\nconclave_a_total 0.25\n")
+        #expect(Figure("b", "Help.", []).text == "")
+    }
+
+    @Test func `a daemon's standing follows from its two statuses`() {
+        var reading = Reading()
+        var seen = [reading.standing]
+        let changes: [(inout Reading) -> Void] = [
+            { $0.own = ClusterStatus() }, { $0.own?.role = .worker },
+            { $0.own?.counts = NodeCounts { $0.hasSession = true } },
+            { $0.own?.role = .manager }, { $0.cluster = ClusterStatus() },
+            { $0.cluster?.members = [MemberStatus { $0.leader = true }] },
+            { $0.own?.locked = true },
+        ]
+        for change in changes {
+            change(&reading)
+            seen.append(reading.standing)
+        }
+        #expect(seen == [.down, .outside, .disconnected, .worker, .noQuorum, .standby, .leader, .locked])
+    }
+
+    @Test func `without a leader no figure claims that tasks are missing`() {
+        var reading = Reading()
+        (reading.own, reading.services) = (ClusterStatus { $0.role = .manager }, [ShownService { $0.desired = 3 }])
+        #expect(!reading.figures.contains { $0.name.hasPrefix("service") })
+    }
+}

@@ -1,0 +1,66 @@
+import Figures
+import Model
+import Testing
+import Text
+import Wire
+
+@testable import conclave_web
+
+struct SiteTests {
+    private struct Source: SiteSource {
+        var standing = DaemonStanding.leader
+        func readStanding() -> DaemonStanding { standing }
+        func readCluster() -> Reading { Reading() }
+        func readOverview() -> String { "{}" }
+    }
+
+    /// The status codes of `/metrics` and `/overview.json`.
+    private func codes(
+        _ access: Site.Access, host: String = "localhost:9377", token: String = "", isProxied: Bool = false
+    ) -> [UInt32] {
+        ["/metrics", "/overview.json"].map {
+            Site(access, Source()).answer(.init(path: $0, host: host, authorization: token, isProxied: isProxied))
+                .status
+        }
+    }
+
+    @Test func `with a token, nothing of the cluster is shown without it`() {
+        for wrong in ["", "Bearer ", "Bearer sesam", "Bearer sesame2", "sesame"] {
+            #expect(codes(.token("sesame"), token: wrong) == [401, 401])
+        }
+        #expect(codes(.token("sesame"), host: "far", token: "Bearer sesame") == [200, 200])
+    }
+
+    @Test func `without a token, a port shows no metrics, and the page only to this host's own browser`() {
+        #expect(
+            codes(.loopback) == [403, 200] && codes(.loopback, host: "[::1]:9377") == [403, 200]
+                && codes(.byFileMode) == [200, 200])
+        for host in ["evil.example", "127.0.0.1.evil.example", ""] {
+            #expect(codes(.loopback, host: host) == [403, 403])
+        }
+        #expect(codes(.loopback, isProxied: true) == [403, 403])
+    }
+
+    @Test func `readiness tells locked, standby and no quorum apart, and all three are alive`() {
+        func codes(_ path: String) -> [UInt32] {
+            [.leader, .standby, .locked, .noQuorum, .down].map {
+                Site(.token("x"), Source(standing: $0)).answer(.init(path: path)).status
+            }
+        }
+        #expect(codes("/readyz") == [200, 202, 423, 503, 502] && codes("/healthz") == [200, 200, 200, 200, 502])
+    }
+
+    @Test func `a long table is cut, and keeps the rows that need attention`() {
+        var reading = Reading()
+        (reading.own, reading.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())
+        reading.services = (1...300).map { number in
+            ShownService {
+                ($0.service, $0.desired) = (
+                    Service { $0.spec = ServiceSpec { $0.name = "s\(number)" } }, number == 300 ? 1 : 0
+                )
+            }
+        }
+        let table = Overview(reading: reading).json["tables"]?.array?[1]
+        #expect(table?["more"] == 100 && table?["rows"]?.array?[0].array?[0]["text"] == "s300")
+    }
+}
