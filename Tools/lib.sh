@@ -41,14 +41,41 @@ need_swift() {
     esac
 }
 
+# Builds the named programs for release, with Swift's runtime inside. Says which module is being compiled, and at least
+# every 20 seconds that the build goes on: one module may take minutes.
+build_release() {
+    local product line code module='' begun=$SECONDS done=0 seen=' ' modules
+    modules=$(sed -n 's|^  \([A-Za-z-]*\)/ .* → .*|\1|p' Sources/README.md | grep -cvxE 'Disks|Histories|Adversaries|Simulator')
+    say "building; the first time takes about ten minutes on two cores"
+    for product in "$@"; do
+        while IFS= read -r -t 20 line || { code=$? line=tick; [ $code -gt 128 ]; }; do
+            case $line in
+            "exit "[1-9]*) fail "the build failed" ;;
+            *error:* | *warning:*) say "$line"; continue ;;
+            \[*"] Compiling "*.swift)
+                module=${line#*Compiling } module=${module%% *}
+                case $seen in *" $module "*) continue ;; esac
+                seen="$seen$module " done=$((done + 1))
+                ;;
+            tick) ;;
+            *) continue ;;
+            esac
+            printf '  %d:%02d  %2d of %d modules  %s\n' $(((SECONDS - begun) / 60)) $(((SECONDS - begun) % 60)) $done "$modules" "$module" >&2
+        done < <(swift build -c release --static-swift-stdlib --product "$product" 2>&1 || echo "exit $?")
+    done
+}
+
 # g++ is needed for its library: a program with Swift's runtime built in links against it.
-BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libseccomp-dev pkg-config g++ libc6-dev"
+BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libseccomp-dev libmicrohttpd-dev pkg-config g++ libc6-dev"
+PACKAGE_PACKAGES="dpkg-dev"
 RUN_PACKAGES="bubblewrap"
 ROTATION_PACKAGES="postgresql nginx openssl inotify-tools"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
 TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client"
 # The shells whose completion is tested, and the programs that the manual's examples run.
 TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl golang-go default-jdk-headless nodejs inotify-tools redis-server python3-redis"
+# What tests the package, its hosts under systemd, its metrics and its page.
+TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES lintian debootstrap systemd-container prometheus chromium"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is
 # installed. Debian's Podman only recommends catatonit, a container's first process with `init: true`. Podman's DNS
 # service is left out: all Podmans of a machine would share it.

@@ -24,20 +24,6 @@ struct PagesTests {
         try page.follow(on: hosts)
     }
 
-    @Test func `two files are installed, and the page names the package of every library that they load`() throws {
-        let hosts = try WholeHosts(1, isInstalled: false)
-        defer { hosts.tearDown() }
-        let page = try Page("\(Self.manual)/Installation.md")
-        try page.follow(on: hosts)
-        // A build for tests loads Swift's runtime from the toolchain.
-        let packages = try hosts.must(
-            1,
-            #"ldd conclave conclaved | awk '$3 ~ /^(\/usr)?\/lib\/[^\/]*\/[^\/]*$/ {print "*/" $1}' | xargs dpkg -S | cut -d: -f1"#
-        ).split(separator: "\n")
-        #expect(packages.contains("libsodium23"))
-        for package in Set(packages).subtracting(["libc6", "libgcc-s1"]) { #expect(page.text.contains(" \(package) ")) }
-    }
-
     @Test(.enabled(if: RealEngine.canRun, "Docker is needed"))
     func `a stack moves over from a real Swarm`() throws {
         let hosts = try WholeHosts(1)

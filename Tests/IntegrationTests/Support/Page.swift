@@ -6,7 +6,8 @@ import TestSupport
 /// In a `console` block a line `$ …` or `host2$ …` is a command, and a backslash continues it. The lines after a
 /// command must appear in its output, in order; `…` matches anything, and spaces count as one. A command with `…` in it
 /// is pasted from earlier output. A command must succeed unless it shows an error, `conclave: …`. Any other block is
-/// written to the file named at the end of the preceding line: "`/srv/app/watch.py`:".
+/// written to the file named at the end of the preceding line: "`/srv/app/watch.py`:". A command in a line
+/// `<!-- … -->` sets the scene, such as a lost host, and is hidden from readers, who might paste it.
 struct Page {
     enum Step {
         case write(path: String, text: String)
@@ -19,9 +20,11 @@ struct Page {
     /// - Parameter path: from the repository's root.
     init(_ path: String) throws {
         text = try String(contentsOf: Repository.root.appending(path: path), encoding: .utf8)
+            .replacing("amd64", with: Packages.architecture)
         var lines = text.components(separatedBy: "\n")[...]
         var before = ""
         while let line = lines.popFirst() {
+            if let hidden = line.wholeMatch(of: /<!-- (.*) -->/) { steps += try Self.commands([String(hidden.1)]) }
             guard line.hasPrefix("```") else {
                 if !line.isEmpty { before = line }
                 continue
@@ -36,6 +39,20 @@ struct Page {
                 throw Trouble("\(path): the block behind '\(before)' is neither commands nor a file")
             }
         }
+    }
+
+    /// The commands of Conclave that the page mentions in its prose, and that no block of it runs.
+    var unrunCommands: Set<String> {
+        let run = steps.map { if case .run(_, let command, _) = $0 { command } else { "" } }.joined(separator: "\n")
+        let prose = text.components(separatedBy: "```").enumerated().filter { $0.offset % 2 == 0 }.map(\.element)
+            .joined()
+        let spans = prose.components(separatedBy: "`").enumerated().filter { $0.offset % 2 == 1 }.map(\.element)
+        let command =
+            /(?:conclave )?((?:conclaved(?: config| log)?|swarm|node|secret(?: rollout)?|service|backup|cluster|audit|systemctl) [a-z][a-z-]+)/
+        return Set(
+            spans.compactMap { $0.replacing(/\s+/, with: " ").prefixMatch(of: command).map { String($0.1) } }.filter {
+                !run.contains($0)
+            })
     }
 
     private static func commands(_ block: ArraySlice<String>) throws -> [Step] {
@@ -55,7 +72,7 @@ struct Page {
     /// Carries out every step of the page.
     ///
     /// - Throws: at the first command that fails, or whose output never matches the page.
-    func follow(on hosts: WholeHosts) throws {
+    func follow(on hosts: some Hosts) throws {
         var printed: [String] = []
         for step in steps {
             switch step {
@@ -71,9 +88,9 @@ struct Page {
 
     /// A reader is slower than a cluster: a command is repeated until its output is as shown, or a daemon has come up.
     private static func run(
-        _ command: String, on host: Int, of hosts: WholeHosts, showing shown: [String]
+        _ command: String, on host: Int, of hosts: some Hosts, showing shown: [String]
     ) throws -> Finished {
-        let mustFail = shown.contains { $0.hasPrefix("conclave: ") }
+        let mustFail = shown.contains { $0.hasPrefix("conclave: ") || $0.hasPrefix("conclaved: ") }
         func isAsShown(_ finished: Finished) -> Bool {
             var wanted = shown[...]
             for line in finished.lines where wanted.first.map({ matches(line, $0) }) == true { wanted.removeFirst() }

@@ -6,19 +6,18 @@ import TestSupport
 ///
 /// Each has its own network, processes, name, `/run`, `/tmp` and `/srv`, and keeps its changes to `/etc`, `/var/lib` and
 /// `/usr/local` in memory. Commands begin in a home folder that holds `conclave` and `conclaved`.
-final class WholeHosts {
+final class WholeHosts: Hosts {
     private let network: TestNetwork
     private let base = "/var/tmp/conclave-test-hosts-\(UUID().uuidString.prefix(8))"
     /// The `unshare` process of each host, whose child is that host's process 1.
     private var holders: [Running] = []
 
-    /// - Parameter isInstalled: whether the two programs are in `/usr/local/bin` already.
-    init(_ count: Int, isInstalled: Bool = true) throws {
+    init(_ count: Int) throws {
         network = try TestNetwork(hosts: count, subnet: "10.0.0")
         do {
             for host in 1...count {
                 try boot(host)
-                if isInstalled { try must(host, "ln -sf ~/conclave ~/conclaved /usr/local/bin") }
+                try must(host, "ln -sf ~/conclave ~/conclaved /usr/local/bin")
             }
         } catch {
             tearDown()
@@ -61,9 +60,7 @@ final class WholeHosts {
         }
     }
 
-    /// Runs a line of bash as root; its standard error also goes to `output`.
-    @discardableResult
-    func run(_ host: Int, _ line: String, input: String? = nil) throws -> Finished {
+    func run(_ host: Int, _ line: String, input: String?) throws -> Finished {
         let (spaces, home) = ("/proc/\(holders[host - 1].pid)/ns", "\(base)/\(host)/home")
         return try IntegrationTests.run(
             "/usr/bin/nsenter",
@@ -73,14 +70,6 @@ final class WholeHosts {
                 "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "timeout", "--foreground", "300",
                 "bash", "-c", "cd; exec 2>&1; \(line)",
             ], input: input.map { Data($0.utf8) })
-    }
-
-    /// Runs a line that must succeed, and returns its output.
-    @discardableResult
-    func must(_ host: Int, _ line: String, input: String? = nil) throws -> String {
-        let finished = try run(host, line, input: input)
-        guard finished.code == 0 else { throw Trouble("host\(host)$ \(line)\n\(finished.all)") }
-        return finished.output
     }
 
     /// Starts a host's daemon, after ending the one that was started here before; its log is `conclaved.log`.

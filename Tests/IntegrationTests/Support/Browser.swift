@@ -1,0 +1,73 @@
+import Foundation
+
+/// Debian's Chromium without a window, with one page, driven by its DevTools protocol over two pipes.
+final class Browser {
+    private let running: Running
+    private let commands: FileHandle
+    private let answers: FileHandle
+    private var received = Data()
+    private var lastID = 0
+    private var session: String?
+
+    /// - Parameter folder: holds the pipes and the profile.
+    init(in folder: String) throws {
+        for name in ["commands", "answers"] { unsafe mkfifo("\(folder)/\(name)", 0o600) }
+        let script = """
+            HOME=$0 exec chromium --headless --no-sandbox --hide-scrollbars --no-proxy-server --disable-background-networking \
+                --host-resolver-rules='MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' --user-data-dir="$0/profile" \
+                --remote-debugging-pipe 3<"$0/commands" 4>"$0/answers"
+            """
+        running = try Running("/bin/sh", ["-c", script, folder])
+        commands = try FileHandle(forWritingTo: URL(filePath: "\(folder)/commands"))
+        answers = try FileHandle(forReadingFrom: URL(filePath: "\(folder)/answers"))
+        let target = try call("Target.createTarget", ["url": "about:blank"])["targetId"] ?? ""
+        session = try call("Target.attachToTarget", ["targetId": target, "flatten": true])["sessionId"] as? String
+    }
+
+    @discardableResult
+    func call(_ method: String, _ parameters: [String: Any]) throws -> [String: Any] {
+        lastID += 1
+        var command: [String: Any] = ["id": lastID, "method": method, "params": parameters]
+        command["sessionId"] = session
+        try commands.write(contentsOf: try JSONSerialization.data(withJSONObject: command) + [0])
+        while true {
+            let message = try JSONSerialization.jsonObject(with: try nextMessage()) as? [String: Any]
+            guard message?["id"] as? Int == lastID else { continue }
+            guard let result = message?["result"] as? [String: Any] else {
+                throw Trouble("\(method): \(message ?? [:])")
+            }
+            return result
+        }
+    }
+
+    /// The value of a JavaScript expression, as text; empty if it throws.
+    func evaluate(_ expression: String) throws -> String {
+        (try call("Runtime.evaluate", ["expression": "String(\(expression))"])["result"] as? [String: Any])?["value"]
+            as? String ?? ""
+    }
+
+    /// Saves a picture of the whole page, for a person to look at.
+    func saveScreenshot(_ path: String) throws {
+        let picture = try call("Page.captureScreenshot", ["captureBeyondViewport": true])["data"] as? String
+        try Data(base64Encoded: picture ?? "")?.write(to: URL(filePath: path))
+    }
+
+    /// Chromium ends with its pipe.
+    func close() {
+        try? commands.close()
+        if !eventually({ !running.isRunning }) { kill(running.pid, SIGKILL) }
+        _ = running.wait()
+    }
+
+    private func nextMessage() throws -> Data {
+        while true {
+            if let end = received.firstIndex(of: 0) {
+                defer { received = Data(received[(end + 1)...]) }
+                return received[..<end]
+            }
+            let more = answers.availableData
+            guard !more.isEmpty else { throw Trouble("Chromium has ended: \(running.errors)") }
+            received += more
+        }
+    }
+}

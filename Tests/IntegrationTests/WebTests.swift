@@ -1,0 +1,199 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// `conclave-web` beside real daemons, read by Prometheus and by Chromium.
+@Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
+final class WebTests {
+    private let cluster: TestCluster
+    private let canary = Canary()
+    private var programs: [Running] = []
+    private var port = ""
+    private let rules = Repository.root.path + "/Tools/prometheus/alerts.yml"
+    private var monitor: String { cluster.folder("m2").path + "/monitor.sock" }
+    private var tokenFile: String { cluster.base.path + "/token" }
+    private var token: String {
+        ((try? String(contentsOfFile: tokenFile, encoding: .utf8)) ?? "").filter { $0 != "\n" }
+    }
+
+    init() throws { cluster = try TestCluster("web") }
+
+    deinit {
+        for program in programs where program.isRunning {
+            kill(program.pid, SIGKILL)
+            _ = program.wait()
+        }
+        cluster.tearDown()
+    }
+
+    private func startProgram(_ path: String, _ arguments: [String], until pattern: Regex<(Substring, Substring)>)
+        throws -> String
+    {
+        let program = try Running(path, arguments)
+        programs.append(program)
+        try cluster.waitUntil("\(path) listens") { program.errors.contains(pattern) }
+        return String(try #require(program.errors.firstMatch(of: pattern)).1)
+    }
+
+    private func startWeb() throws {
+        port = try startProgram(
+            productsFolder.path + "/conclave-web",
+            ["--listen", "127.0.0.1:0", "--host", monitor, "--token-file", tokenFile], until: /serving on (.*)\n/)
+    }
+
+    private func formCluster() throws {
+        try cluster.start("m2", ["--monitor-socket", monitor])
+        try cluster.form(managers: ["m1", "m2", "m3"], workers: ["w1"])
+        _ = try cluster.conclave(
+            "m1", arguments: ["secret", "create", "--expires", "1h", "db", "-"], input: canary.value(bytes: 64))
+        try cluster.must("m1", "config", "create", "settings", "-", input: "private")
+        try cluster.must(
+            "m1", "service", "create", "-d", "--name", "web", "--mode", "global", "--secret", "db", "--process", "--",
+            "sleep", "1000")
+        try cluster.waitRunning("m1", "web", 4)
+    }
+
+    /// The body, then the status code.
+    private func get(_ path: String, withToken: Bool = true) throws -> String {
+        let header = withToken ? ["--header", "Authorization: Bearer \(token)"] : []
+        return try run(
+            "/usr/bin/curl",
+            ["--silent", "--noproxy", "*", "--write-out", "%{http_code}", "http://\(port)\(path)"] + header
+        ).output
+    }
+
+    @Test func `Prometheus scrapes the metrics, and the page on operations explains each of them and each alert`()
+        throws
+    {
+        try formCluster()
+        try startWeb()
+        #expect(try get("/metrics", withToken: false).hasSuffix("401"))
+        let metrics = String(try get("/metrics").dropLast(3))
+        let judged = try run("/usr/bin/promtool", ["check", "metrics"], input: Data(metrics.utf8))
+        #expect(judged.code == 0, "\(judged.all)")
+        #expect(try run("/usr/bin/promtool", ["check", "rules", rules]).code == 0)
+        let (page, alerts) = (
+            try Page("Sources/Manual.docc/Operations.md").text, try String(contentsOfFile: rules, encoding: .utf8)
+        )
+        let names = metrics.matches(of: /# TYPE conclave_(\w+)/).map(\.1)
+        #expect(
+            names.count > 25
+                && (names + alerts.matches(of: /alert: Conclave(\w+)/).map(\.1)).filter { !page.contains("`\($0)`") }
+                    == []
+        )
+        #expect(alerts.matches(of: /conclave_(\w+)/).map(\.1).filter { !names.contains($0) } == [])
+
+        let settings = """
+            global: {scrape_interval: 1s, evaluation_interval: 1s}
+            rule_files: [\(rules)]
+            scrape_configs: [{job_name: conclave, authorization: {credentials_file: \(tokenFile)}, static_configs: [{targets: ["\(port)"]}]}]
+            """
+        try settings.write(toFile: cluster.base.path + "/prometheus.yml", atomically: false, encoding: .utf8)
+        let prometheus = try startProgram(
+            "/usr/bin/prometheus",
+            [
+                "--config.file=\(cluster.base.path)/prometheus.yml", "--storage.tsdb.path=\(cluster.base.path)/series",
+                "--web.listen-address=127.0.0.1:0",
+            ],
+            until: /"Listening on" address=(\S+)/)
+        func waitTrue(_ query: String) throws {
+            try cluster.waitUntil(query) {
+                try run("/usr/bin/promtool", ["query", "instant", "http://\(prometheus)", query]).output.contains("=>")
+            }
+        }
+        try waitTrue(#"conclave_service_running_tasks{service="web"} == 4"#)
+        try cluster.must("m1", "secret", "update", "--expires", "1s", "db")
+        cluster.kill("w1")
+        try waitTrue(#"ALERTS{alertname="ConclaveSecretExpiring"}"#)
+        try waitTrue(#"ALERTS{alertname="ConclaveNodeDown", node="w1"} and on () conclave_nodes_lost_total == 1"#)
+    }
+
+    @Test func `health tells every state of the daemon apart, and the monitor socket changes and reveals nothing`()
+        throws
+    {
+        try startWeb()
+        func waitReady(_ answers: String...) throws {
+            try cluster.waitUntil("/readyz says \(answers)") { answers.contains(try get("/readyz", withToken: false)) }
+        }
+        try waitReady("down\n502")
+        try cluster.start("m2", ["--monitor-socket", monitor])
+        try waitReady("outside\n501")
+        cluster.stop("m2")
+        try formCluster()
+        try waitReady(try cluster.leader("m1") == "m2" ? "leader\n200" : "standby\n202")
+        #expect(canary.forms(in: Data(try (get("/overview.json") + get("/metrics")).utf8)) == [])
+        for words in [
+            ["secret", "rm", "db"], ["swarm", "join-token", "worker"], ["config", "inspect", "settings"],
+            ["swarm", "leave", "-f"], ["service", "logs", "web"], ["exec", "web.1", "true"], ["audit"],
+        ] {
+            let refused = try run(productsFolder.path + "/conclave", ["--host", monitor] + words)
+            #expect(
+                refused.code != 0 && refused.errors.contains("the monitor socket only shows"),
+                "\(words): \(refused.all)")
+        }
+
+        let crowd = """
+            import socket, sys
+            all = [socket.socket(socket.AF_UNIX) for _ in range(40)]
+            for each in all: each.connect(sys.argv[1])
+            print(sum(len(each.recv(1)) for each in all))
+            """
+        // conclave-web has the sixteenth connection.
+        try cluster.waitUntil("15 of 40 are greeted") {
+            try run("/usr/bin/python3", ["-c", crowd, monitor]).output == "15\n"
+        }
+
+        try cluster.must("m1", "swarm", "update", "--autolock=true", "--peer-unlock=false")
+        for node in ["m1", "m3"] { cluster.kill(node) }
+        try waitReady("no-quorum\n503")
+        cluster.stop("m2")
+        try cluster.start("m2", ["--monitor-socket", monitor])
+        try waitReady("locked\n423")
+        #expect(try get("/healthz", withToken: false) == "locked\n200")
+    }
+
+    @Test func `the page is live, light and dark, fits a phone, and loads nothing from elsewhere`() throws {
+        try formCluster()
+        try startWeb()
+        let browser = try Browser(in: cluster.base.path)
+        defer { browser.close() }
+        func waitShown(_ texts: String...) throws {
+            try cluster.waitUntil("the page shows \(texts)") {
+                try texts.allSatisfy(browser.evaluate("document.body.innerText").contains)
+            }
+        }
+        try browser.call("Page.navigate", ["url": "http://\(port)/"])
+        try waitShown("This page needs its token")
+        try browser.call("Page.navigate", ["url": "http://\(port)/#token=\(token)"])
+        try waitShown("All is well", "4/4 running", "v1 on 4/4 tasks", "settings")
+        #expect(try browser.evaluate("location.href") == "http://\(port)/")
+
+        try cluster.must(
+            "m1", "service", "create", "-d", "--name", "bad", "--process", "--", "/<img src=x onerror=alert(1)>")
+        try cluster.must("m1", "secret", "update", "--parallelism", "1", "--delay", "1h", "db", "-", input: "new")
+        cluster.kill("w1")
+        try waitShown(
+            "w1 went down", "bad runs 0 of 1 tasks", "conclave service ps --no-trunc bad", "<img src=x", "v2 running")
+        #expect(
+            try browser.evaluate("document.images.length + ' ' + document.querySelectorAll('progress').length") == "0 1"
+        )
+        #expect(
+            try browser.evaluate(
+                "performance.getEntriesByType('resource').every((each) => each.name.startsWith(origin))") == "true")
+
+        var backgrounds: Set<String> = []
+        for (scheme, width) in [("light", 1200), ("dark", 1200), ("light", 360), ("dark", 360)] {
+            try browser.call(
+                "Emulation.setEmulatedMedia", ["features": [["name": "prefers-color-scheme", "value": scheme]]])
+            try browser.call(
+                "Emulation.setDeviceMetricsOverride",
+                ["width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false])
+            #expect(try browser.evaluate("document.documentElement.scrollWidth <= innerWidth") == "true")
+            backgrounds.insert(try browser.evaluate("getComputedStyle(document.body).backgroundColor"))
+            try browser.saveScreenshot(productsFolder.path + "/page-\(scheme)-\(width).png")
+        }
+        #expect(backgrounds.count == 2)
+        kill(programs[0].pid, SIGKILL)
+        try waitShown("No connection")
+    }
+}
