@@ -21,6 +21,12 @@ package struct Plan {
         case upgrade(isForced: Bool)
         /// `isForced`: the host is not asked, since it is lost or hostile.
         case remove(String, isForced: Bool)
+
+        /// Whether the plan needs a host's state. A host that is not asked can neither stall nor prevent a removal.
+        package func needsState(of host: Host) -> Bool {
+            guard case .remove(let name, let isForced) = self else { return true }
+            return host.name == name ? !isForced : host.isManager
+        }
     }
 
     package enum Step: Equatable, Sendable {
@@ -48,7 +54,7 @@ package struct Plan {
         "a leader; if most managers are lost for good, see conclaved recover --help")
 
     private let file: HostsFile
-    /// Without the hosts that can't be reached.
+    /// Without the hosts that can't be reached, or that the goal does not need.
     private let states: [Host: HostState]
     private let hasUnlockKey: Bool
 
@@ -57,7 +63,7 @@ package struct Plan {
     }
 
     package func nextStep(to goal: Goal) -> Step {
-        if let (host, why) = strangers.first(where: { goal != .remove($0.host.name, isForced: true) }) {
+        if let (host, why) = strangers.first {
             return .refuse("host \(host.name) \(why)", advice: "correct the hosts file")
         }
         switch goal {
@@ -204,7 +210,7 @@ extension Plan {
 
 extension Plan {
     private func removeNode(_ name: String, isForced: Bool) -> Step {
-        let own = known.first { $0.host.name == name && $0.state.status != nil && !isForced }
+        let own = known.first { $0.host.name == name && $0.state.status != nil }
         guard let (manager, view) = manager(but: name) else {
             guard managers.contains(where: { $0.host.name != name }) else {
                 return .refuse("no other manager of the hosts file can be reached", advice: "add another manager first")

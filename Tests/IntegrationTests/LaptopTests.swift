@@ -38,11 +38,12 @@ struct LaptopTests {
         let cluster = try TestCluster("foreign")
         defer { cluster.tearDown() }
         try cluster.shell(
-            "mkdir -p theirs/below open used/state; chown 1234 theirs; chmod 1777 open; ln -s theirs link")
-        let codes = try ["theirs", "theirs/below", "link", "open", "used"].map {
+            "mkdir -p theirs/below open used/state; chown 1234 theirs; chmod 1777 open; ln -s theirs link"
+                + "; mkdir empty; ln -s empty lure; chown -h 1234 lure")
+        let codes = try ["theirs", "theirs/below", "link", "lure", "open", "used"].map {
             try run("/usr/bin/timeout", ["20", program, "dev", "--dir", cluster.folder($0).path]).code
         }
-        #expect(codes == [4, 4, 4, 4, 5])
+        #expect(codes == [4, 4, 4, 4, 4, 5])
     }
 
     @Test(arguments: [0, 1234])

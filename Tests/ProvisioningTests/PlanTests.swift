@@ -60,7 +60,9 @@ private struct World {
         var steps: [String] = []
         while steps.count < most {
             let states = Dictionary(
-                uniqueKeysWithValues: file.hosts.filter { self[$0.name].isReachable }.map { ($0, state($0.name)) })
+                uniqueKeysWithValues: file.hosts.filter { self[$0.name].isReachable && goal.needsState(of: $0) }.map {
+                    ($0, state($0.name))
+                })
             guard let text = take(Plan(file, states, hasUnlockKey: true).nextStep(to: goal)) else { break }
             steps.append(text)
             if ["refuse", "wait", "start"].contains(where: text.hasPrefix) { break }
@@ -195,11 +197,12 @@ struct PlanTests {
             + "\nrows=id-m2 Ready Active w1 Leader,",
         #"status={"Name":"x","Cluster":"other"}"#,
     ])
-    func `a worker that lies gets no key, changes no other node, and can't prevent its removal`(lie: String) throws {
+    func `a worker that lies gets no key, changes no other node, and can't prevent a removal`(lie: String) throws {
         var world = try built()
         world.lie = lie
         let steps = world.run(.up)
         #expect(steps.count == 1 && (steps[0].hasPrefix("wait w1") || steps[0].hasPrefix("refuse host w1")))
+        #expect(world.run(.remove("m3", isForced: true)) == ["rm m3"])
         #expect(world.run(.remove("w1", isForced: true)) == ["rm w1"])
     }
 }

@@ -92,7 +92,7 @@ final class Provisioner {
         var (last, repeats, deadline, isChanged) = (Plan.Step.done, 0, ContinuousClock.now + patience, false)
         do throws(Failure) {
             while true {
-                let states = try observeHosts()
+                let states = try observeHosts(file.hosts.filter(goal.needsState))
                 let plan = Plan(file, states, hasUnlockKey: session.parsed.isGiven("unlock-file"))
                 let step = plan.nextStep(to: goal)
                 (last, repeats) = (step, step == last ? repeats + 1 : 0)
@@ -120,8 +120,8 @@ final class Provisioner {
         }
     }
 
-    private func observeHosts() throws(Failure) -> [Host: HostState] {
-        let programs = try shell.runEach(file.hosts) { host throws(Failure) in
+    private func observeHosts(_ hosts: [Host]) throws(Failure) -> [Host: HostState] {
+        let programs = try shell.runEach(hosts) { host throws(Failure) in
             try shell.startScript(HostState.script, on: host)
         }
         return Dictionary(

@@ -52,19 +52,28 @@ final class DevCommand {
             unsafe String(cString: resolved), [0, environmentVariable("SUDO_UID").flatMap(UInt32.init)]
         )
         var above = ""
+        // Whoever owns a link on the way chooses the folder.
+        for part in path.split(separator: "/") {
+            above += (above.isEmpty && !path.hasPrefix("/") ? "" : "/") + part
+            guard owners.contains((try? files.status(above))?.uid ?? .max) else { throw foreign(above) }
+        }
+        above = ""
         for part in folder.split(separator: "/") {
             above += "/" + part
             guard let status = try? files.status(above), owners.contains(status.uid),
                 status.mode & 0o022 == 0 || status.mode & 0o1000 != 0 && above != folder
             else {
-                throw Failure(
-                    .denied, "another user could change \(above)", try: "--dir with a directory that is yours alone")
+                throw foreign(above)
             }
         }
         guard (try? files.list(folder))?.isEmpty == true || (try? files.status(folder + "/state/LOCK")) != nil else {
             throw Failure(.conflict, "\(folder) holds other files", try: "--dir with a new or empty directory")
         }
         return folder
+    }
+
+    private static func foreign(_ path: String) -> Failure {
+        Failure(.denied, "another user could change \(path)", try: "--dir with a directory that is yours alone")
     }
 
     private func runNode() throws(Failure) -> Int32 {
