@@ -30,9 +30,11 @@ package struct Preflight {
     private let surveys: [Host: Survey]
     /// Why each of the other hosts gave no survey.
     private let refusals: [Host: String]
+    private let plan: Plan
 
     package init(_ file: HostsFile, surveys: [Host: Survey], refusals: [Host: String]) {
         (self.file, self.surveys, self.refusals) = (file, surveys, refusals)
+        plan = Plan(file, surveys.mapValues { HostState($0.facts) })
     }
 
     package static func script(for host: Host) -> String {
@@ -108,8 +110,7 @@ package struct Preflight {
             return "has settings that would stop its daemon at the next start: \(facts["settings"])"
         }
         guard facts["owns"] == "1" else { return "does not have the address \(host.address); correct the hosts file" }
-        let strangers = Plan(file, surveys.mapValues { HostState($0.facts) }).strangers
-        return strangers.first { $0.host == host }.map { "\($0.why); correct the hosts file" }
+        return plan.strangers.first { $0.host == host }.map { "\($0.why); correct the hosts file" }
     }
 
     /// The distance from the median of all clocks, this machine's among them, less what the measurement leaves open.
