@@ -19,7 +19,7 @@ package struct Settings: Sendable {
 
     /// The option that names the file.
     package var fileFlag: Flag {
-        .text("config", nil, "path", "Configuration file", standard: standardPath).offering([.files])
+        .text("config", nil, "path", "Configuration file", standard: standardPath)
     }
 
     /// The rule of precedence, for the program's help.
