@@ -51,17 +51,25 @@ package final class Logger: Sendable {
         }
     }
 
-    private let settings: Mutex<(level: LogLevel, format: LogFormat, sink: Sink)>
+    /// A struct, not a tuple: a closure that lies directly in a generic box such as `Mutex` is stored back inside two more
+    /// thunks at each `inout` access, so that every line would deepen the stack of all later ones.
+    private struct Settings {
+        let level: LogLevel
+        let format: LogFormat
+        let sink: Sink
+    }
+
+    private let settings: Mutex<Settings>
 
     package init(level: LogLevel = .info, format: LogFormat = .text, sink: @escaping Sink = Logger.standardError) {
-        settings = Mutex((level, format, sink))
+        settings = Mutex(Settings(level: level, format: format, sink: sink))
     }
 
     package var level: LogLevel { settings.withLock { $0.level } }
     package var format: LogFormat { settings.withLock { $0.format } }
 
     package func reconfigure(level: LogLevel, format: LogFormat, sink: @escaping Sink = Logger.standardError) {
-        settings.withLock { $0 = (level, format, sink) }
+        settings.withLock { $0 = Settings(level: level, format: format, sink: sink) }
     }
 
     package func debug(_ text: @autoclosure () -> String, _ fields: KeyValuePairs<String, String> = [:]) {
@@ -81,9 +89,10 @@ package final class Logger: Sendable {
     }
 
     package func write(_ line: Line) {
-        let (level, format, sink) = settings.withLock { $0 }
-        guard line.level >= level else { return }
-        switch format {
+        let settings = settings.withLock { $0 }
+        guard line.level >= settings.level else { return }
+        let sink = settings.sink
+        switch settings.format {
         case .text:
             let word = line.level.rawValue
             sink(

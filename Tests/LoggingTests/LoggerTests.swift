@@ -31,6 +31,20 @@ import Testing
         #expect(!isBuilt && lines.all.isEmpty)
     }
 
+    @Test func `the thousandth line needs no more stack than the first`() {
+        let depths = Mutex<Set<Int>>([])
+        let logger = Logger { _ in
+            var local = 0
+            let address = unsafe withUnsafeMutablePointer(to: &local) { Int(bitPattern: $0) }
+            depths.withLock { _ = $0.insert(address) }
+        }
+        for _ in 0..<1000 {
+            logger.debug("left out")
+            logger.info("written")
+        }
+        #expect(depths.withLock { $0.count } == 1)
+    }
+
     @Test func `control characters can not forge a line`() {
         let lines = Lines()
         lines.logger().error("a\nb\u{1b}[31m", ["field": "x\n2026 info forged"])
