@@ -40,6 +40,8 @@ final class Cluster {
     var hosts: NetworkHosts<Failure>?
     /// The workers' container engine; `nil`: none. Removed with the cluster; set before the first node starts.
     var engine: EngineHost?
+    /// The level of the daemons that start from now on.
+    var logLevel = "warning"
     /// The daemon to start, which lies beside this program.
     private let program: String
 
@@ -74,7 +76,7 @@ final class Cluster {
             arguments: [
                 "conclaved", "--name", name, "--listen", node.address, "--advertise", node.address, "--state-dir",
                 "\(node.folder)/state", "--run-dir", "\(node.folder)/run", "--socket", node.socket, "--log-level",
-                "warning", "--engine", name.hasPrefix("w") ? engine?.address ?? "none" : "none",
+                logLevel, "--engine", name.hasPrefix("w") ? engine?.address ?? "none" : "none",
             ], environment: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"])
         if let host = node.host, let hosts {
             let words = ["nsenter", "--net=/run/netns/\(hosts.namespace(host))", program]
@@ -209,15 +211,16 @@ extension Cluster {
         _ = loop.run(until: { false }, limit: duration)
     }
 
-    /// Waits until `condition` holds, polling every 20 ms; an error counts as not yet.
+    /// Waits until `condition` holds, polling at each `interval`; an error counts as not yet.
     func eventually(
-        within limit: Duration = .seconds(30), _ complaint: @autoclosure () -> String, _ condition: () throws -> Bool
+        within limit: Duration = .seconds(30), every interval: Duration = .milliseconds(20),
+        _ complaint: @autoclosure () -> String, _ condition: () throws -> Bool
     ) throws(Failure) {
         let end = Clock.nanoseconds + limit.milliseconds * 1_000_000
         while true {
             if (try? condition()) == true { return }
             guard Clock.nanoseconds < end else { throw Failure(.timedOut, complaint()) }
-            pause(.milliseconds(20))
+            pause(interval)
         }
     }
 

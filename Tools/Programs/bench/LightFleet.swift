@@ -15,15 +15,18 @@ final class LightFleet {
     /// How long all workers together may take for one step of a measurement.
     static let patience = Duration.seconds(120)
     /// How many calls of `repeatTogether` are under way at a time.
-    private static let together = 16
+    static let together = 16
 
     init(bench: Bench) { self.bench = bench }
 
     /// Gives `body` a cluster in which all workers are ready, and the nanoseconds that they took to join.
-    func withWorkers(_ body: (Cluster, _ joining: UInt64) throws(Failure) -> Void) throws(Failure) {
+    func withWorkers(logLevel: String? = nil, _ body: (Cluster, _ joining: UInt64) throws(Failure) -> Void)
+        throws(Failure)
+    {
         try allowDescriptors(bench.workers + 2000)
         try bench.withCluster { (cluster) throws(Failure) in
             defer { for worker in workers { worker.stopWorker() } }
+            if let logLevel { cluster.logLevel = logLevel }
             try cluster.form(managers: 3)
             let begin = Clock.nanoseconds
             try joinWorkers(cluster)

@@ -40,6 +40,9 @@ final class LightWorker {
     private var counted: NodeID?
     private var alarm: (moment: Moment, timer: any Timer)?
     private var onHandshake: (() -> Void)?
+    private var session = SessionID.none
+    private var onHeartbeat: (() -> Void)?
+    private var onSession: (() -> Void)?
     private var isStopped = false
 
     /// `LocalNode.linkTimeout`.
@@ -67,6 +70,19 @@ final class LightWorker {
     func shakeHands(with manager: NodeID, at address: String, done: @escaping () -> Void) {
         onHandshake = done
         links.dialNode(manager, address) { [weak self] in self?.onHandshake.take()?() }
+    }
+
+    /// Sends a heartbeat ahead of the agent's own. Without a session, `done` waits for the agent's next heartbeat.
+    func sendHeartbeat(done: @escaping () -> Void) {
+        onHeartbeat = done
+        if agent.isActive { carryOut(.heartbeat(Heartbeat { $0.session = session })) }
+    }
+
+    /// Ends the link; `done` is called when the agent has a new link and a new session.
+    func reconnect(done: @escaping () -> Void) {
+        onSession = done
+        carryOut(.hangUp)
+        stepAgent(.lost)
     }
 
     private func stepAgent(_ event: Agent.Event) {
@@ -175,9 +191,16 @@ extension LightWorker: LinksEvents {
             if sender === peer, let body = try? Body.decode(message.body) { stepAgent(event(body)) }
         }
         switch message.type {
-        case .registered: deliver(Agent.Event.registered)
+        case .registered:
+            deliver { (answer: Registered) in
+                session = answer.session
+                return .registered(answer)
+            }
+            onSession.take()?()
         case .redirect: deliver(Agent.Event.redirected)
-        case .heartbeatAnswer: deliver(Agent.Event.heartbeatAnswered)
+        case .heartbeatAnswer:
+            deliver(Agent.Event.heartbeatAnswered)
+            onHeartbeat.take()?()
         case .unregistered: deliver(Agent.Event.unregistered)
         case .assignment: deliver(Agent.Event.assigned)
         case .reportTasksAnswer: deliver(Agent.Event.reported)

@@ -21,6 +21,7 @@ struct Bench {
           planner     what a plan costs with 10000 tasks
           failover    from the loss of the leader, killed, stopped or cut off, to the next write
           reconnect   thousands of workers find a new leader: the time, its loop's stalls, the handshakes' share
+          age         stack, heap, descriptors, mounts and CPU of daemons that grow old; only when it is named
           codec       the codec alone against libprotobuf; has options of its own
 
           --seconds N     of each row of secrets (default 3)
@@ -37,6 +38,7 @@ struct Bench {
           --workers N     light workers of rotate and reconnect (default 10000, at most 16384; 0 skips them);
                           rotate takes no more than 1500 for each processor
           --sessions N    simulated sessions of rotate (default 10000, at most 16384; 0 skips them)
+          --divide N      age does an Nth of its million or ten thousand of each operation (default 1)
           --dir PATH      where the daemons' directories are made (default /tmp)
           --help          this text
 
@@ -55,6 +57,7 @@ struct Bench {
     private(set) var starts = 20
     private(set) var swaps = 10
     private(set) var megabytes = 1000
+    private(set) var divisor = 1
     var workers = 10_000
     private(set) var sessions = 10_000
     private var entries = 500_000
@@ -98,9 +101,9 @@ struct Bench {
         var rest = words[...]
         while let word = rest.popFirst() {
             switch word {
-            case let name where Self.all.contains(name): wanted.append(word)
+            case let name where Self.all.contains(name) || name == "age": wanted.append(word)
             case "--seconds", "--clients", "--rotations", "--tasks", "--losses", "--entries", "--starts", "--swaps",
-                "--megabytes", "--workers", "--daemons", "--containers", "--sessions":
+                "--megabytes", "--workers", "--daemons", "--containers", "--sessions", "--divide":
                 let least = ["--tasks", "--containers", "--workers", "--sessions"].contains(word) ? 0 : 1
                 guard let number = rest.popFirst().flatMap({ Int($0) }), (least...100_000_000).contains(number) else {
                     return nil
@@ -113,6 +116,7 @@ struct Bench {
                 if word == "--containers" { containers = number }
                 if word == "--losses" { losses = number }
                 if word == "--starts" { starts = number }
+                if word == "--divide" { divisor = number }
                 if word == "--swaps" { swaps = number }
                 if word == "--megabytes" { megabytes = number }
                 if word == "--workers" { workers = min(number, StoreLimits.workers) }
@@ -146,6 +150,7 @@ struct Bench {
             case "secrets": try Secrets(bench: self).run()
             case "rotate": try Rotate(bench: self).run()
             case "services": try Services(bench: self).run()
+            case "age": try Age.run(self)
             case "planner": PlannerRate.run()
             case "size": try Size(bench: self).run()
             case "log": try LogRate.run(in: parent)
