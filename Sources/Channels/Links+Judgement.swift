@@ -99,6 +99,9 @@ extension Links {
         let admission = try verdict.admission.get()
         (peer.role, peer.access, peer.isProvisional) = (admission.role, admission.access, admission.isProvisional)
         peer.node = verdict.certified?.nodeID ?? .none
+        if identity.member != .none, admission.role == .manager, peer.parameters.isOfFirstLevel {
+            peer.access = .goodbye(.firstLevel(at: [shownName(of: peer.node)]))
+        }
         noteClock(of: peer.node, peer.parameters.time)
         if let skew = clockSkew(of: peer.node) {
             warn(ClockSkew.sentence(skew, of: shownName(of: peer.node), against: identity.name), about: peer)

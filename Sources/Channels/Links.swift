@@ -235,7 +235,7 @@ package final class Links: LinkAuthority {
         }
         if case .goodbye(let failure) = peer.access {
             if !peer.isBulk { dialFailures[peer.node] = failure.message }
-            warn(failure.message, about: peer)
+            warn(failure.message + (failure.advice.isEmpty ? "" : "; try: \(failure.advice)"), about: peer)
             return peer.closeChannel(failure)
         }
         peer.onMessage = { [weak self, weak peer] message in

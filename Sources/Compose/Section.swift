@@ -101,7 +101,10 @@ struct Section {
 
     /// Permission bits such as `0440`.
     mutating func mode(_ key: String) -> UInt32? {
-        readScalar(key, "permission bits such as 0440") { try? Quantities.read(mode: $0) }
+        readScalar(key, "permission bits such as 0440") { [report, mark = mark(of: key)] text in
+            if let doubt = Quantities.doubt(aboutMode: text) { report.warning(mark, doubt) }
+            return try? Quantities.read(mode: text)
+        }
     }
 
     mutating func choice<Value>(_ key: String, _ choices: KeyValuePairs<String, Value>) -> Value? {

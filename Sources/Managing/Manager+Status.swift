@@ -49,7 +49,7 @@ extension Manager {
         status.keys = KeyStatus(store)
         status.expiring = UInt64(store.expiringSources(at: wallClock).count)
         status.warnings =
-            clusterWarnings
+            clusterWarnings + store.nodeWarnings
             + store.versionWarnings(
                 at: wallClock, observed: leading?.dispatcher.observed ?? [:], ledger: leading?.dispatcher.held ?? [:])
         return status

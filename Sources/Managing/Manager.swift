@@ -21,8 +21,8 @@ package protocol ManagerHost: AnyObject {
     func rememberManagers(_ managers: [ManagerAddress])
     /// Changes the keyring, on disk first and then in the holder. `done` is not called once the manager has lost its role.
     func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void)
-    /// The cluster works at a level that the version before can't read.
-    func levelRaised()
+    /// The cluster works at a level that earlier versions can't read.
+    func levelRaised(to level: UInt32)
     /// Ends the process, which can't continue.
     func haltProcess(_ failure: Failure)
 }
@@ -293,7 +293,7 @@ extension Manager: MemberEvents {
             hasNodeChanged = true
         }
         if hasNodeChanged { rememberManagers() }
-        if store.level > FeatureLevel.previous { host?.levelRaised() }
+        if store.level > FeatureLevel.lowest { host?.levelRaised(to: store.level) }
         stepNarrator(.applied(applied))
         leading?.storeChanged(applied.changes)
         purgeAlarm.awaitEndOfTurn()
@@ -302,7 +302,7 @@ extension Manager: MemberEvents {
     }
 
     package func storeRestored() {
-        if store.level > FeatureLevel.previous { host?.levelRaised() }
+        if store.level > FeatureLevel.lowest { host?.levelRaised(to: store.level) }
         links.recheckAll()
         rememberManagers()
         stepWatchers(.storeChanged)

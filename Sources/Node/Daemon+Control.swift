@@ -3,6 +3,7 @@ import Channels
 import Identity
 import Managing
 import Model
+import NodeAgent
 import Seams
 import Store
 import Wire
@@ -90,6 +91,7 @@ extension Daemon {
             status.certificateEnd = Timestamp(seconds: node.identity.certificateBody.notAfter)
             status.warnings = node.overdueCertificate.map { [$0] } ?? node.clockWarnings
             status.warnings += node.promotionFailure.map { ["this node can't be a manager yet: \($0)"] } ?? []
+            status.warnings += node.inspectedAgent?.description.warnings ?? []
             if let manager = node.manager {
                 status = manager.addingOwnStatus(to: status)
             } else {

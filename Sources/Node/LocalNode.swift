@@ -294,9 +294,9 @@ extension LocalNode: LinksEvents {
 extension LocalNode: ManagerHost {
     func haltProcess(_ failure: Failure) { onFatal(failure) }
 
-    func levelRaised() {
-        guard identity.version < NodeIdentity.newestVersion else { return }
-        holder.identity.version = NodeIdentity.newestVersion
+    func levelRaised(to level: UInt32) {
+        guard identity.version < NodeIdentity.version(atLevel: level) else { return }
+        holder.identity.version = NodeIdentity.version(atLevel: level)
         writer.saveIdentity()
     }
 
@@ -355,6 +355,7 @@ extension LocalNode: AgentLink {
     private func attachSession(_ port: Port) {
         awaited = nil
         self.port = port
+        agent?.impliedUserBase = (port as? Peer)?.parameters.isOfFirstLevel == true ? ReplicatedStore.firstUserBase : 0
         // Within a process there is one port for everything.
         programs = port is LocalPort ? port : nil
         // Never inside the agent's own step.

@@ -140,6 +140,18 @@ final class StateDirectory {
         }
     }
 
+    /// The manager of a folder that is as level 1 left it, read without any repair; `nil`: the folder holds anything else.
+    func peekAtFirstLevelManager() -> (NodeIdentity, Keyring)? {
+        func read(_ name: String) -> Bytes? { try? files.read(pathOf(name), limit: Self.fileBytes) }
+        guard let identity = try? read("identity").map({ try NodeIdentity.decode($0) }), identity.version == 1,
+            identity.member != .none, let sealed = try? read("keyring").map({ try SealedKeyring.decode($0) }),
+            let key = read("unlock")
+        else { return nil }
+        defer { key.wipe() }
+        guard key.count == 32, let keyring = try? sealed.open(unlockKey: SecretBytes(copying: key)) else { return nil }
+        return (identity, keyring)
+    }
+
     /// The identity and the slots of a folder whose keyring is locked.
     func readLock() throws(Failure) -> (identity: NodeIdentity, slots: [KeySlot]) {
         do throws(SystemError) {

@@ -122,6 +122,7 @@ extension AgentDriver {
         note.uid = user.uid
         note.gid = user.gid
         noted[task.id] = note
+        if concernsWarnings(task) { reviewUsers() }
         records.saveRecord(task.id, note) { [self] error in
             if let error { return rejectTask(task.id, error) }
             do throws(SystemError) {
@@ -228,7 +229,7 @@ extension AgentDriver {
 
     private func forgetTask(_ id: TaskID) {
         launches[id] = nil
-        noted[id] = nil
+        if concernsWarnings(noted.removeValue(forKey: id)?.task) { reviewUsers() }
         clearUnwritten(id)
         lateNotes.remove(id)
         since[id] = nil

@@ -32,7 +32,7 @@ package final class AgentDriver {
 
     /// The node's name, for people.
     let nodeName: String
-    package private(set) var description: NodeDescription
+    package internal(set) var description: NodeDescription
     /// Receives a one-line warning that needs no answer; never a secret's value. Does nothing by default.
     package var notice: (String) -> Void = { _ in }
     /// Like `notice`, for good news.
@@ -88,6 +88,14 @@ package final class AgentDriver {
     /// Tasks whose leftovers are being removed, such as after an unreadable record, each with the action that follows.
     var discarding: [TaskID: () -> Void] = [:]
 
+    // Users.
+    /// The `userBase` of every task from a leader whose version does not know that field; else 0.
+    package var impliedUserBase: UInt32 = 0
+    var isReviewingUsers = false
+    /// Whether tasks came or went during the review.
+    var isReviewDue = false
+    var loggedWarnings: Set<String> = []
+
     // Leaving.
     var isLeaving = false
     var leaveDone: (() -> Void)?
@@ -127,6 +135,7 @@ package final class AgentDriver {
             hasBegun = true
             waiting.insert(.started(adopted: adopted, managers: managers), at: 0)
             drainEvents()
+            if !adopted.isEmpty { reviewUsers() }
         }
     }
 

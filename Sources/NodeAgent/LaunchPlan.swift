@@ -16,7 +16,7 @@ struct LaunchPlan: Sendable {
         // A container has its own users; its files belong to its user 0, as in Swarm.
         if task.spec?.container != nil { return UserTable.User(uid: 0, gid: 0) }
         let named = task.spec?.program?.user ?? ""
-        let own = options.users.user(ordinal: task.userOrdinal)
+        let own = options.users.user(ordinal: task.userOrdinal, base: task.userBase)
         guard readsUserTable(task) else { return own }
         var user = named.isEmpty ? own : try UserTable.resolveUser(named, in: files)
         for group in task.spec?.program?.groups ?? [] { user.groups.append(try UserTable.group(group, in: files)) }

@@ -19,18 +19,26 @@ package struct TaskUsers: Hashable, Sendable {
     /// - Throws: naming the file and the account that reaches into the range, or the file that can't be read.
     package func checkRange(in files: any Files) throws(Failure) {
         let refusal = "the IDs \(range.lowerBound)-\(range.upperBound) can't be given to tasks"
+        let found: (path: String, account: String)?
+        do throws(SystemError) { found = try Self.owner(of: wideRange, in: files) } catch {
+            throw Failure(.unspecified, refusal, why: "\(error)")
+        }
+        guard let found else { return }
+        throw Failure(
+            .invalid, refusal,
+            why: "\(found.path) gives some of them to \(found.account), who could read the tasks' secrets",
+            try: "--task-uids with a range that no account, group, /etc/subuid or /etc/subgid uses")
+    }
+
+    /// The first account or group that has one of `ids`, or can map it, and the file that says so.
+    static func owner(of ids: Range<Int>, in files: any Files) throws(SystemError) -> (path: String, account: String)? {
         for path in ["/etc/passwd", "/etc/group", "/etc/subuid", "/etc/subgid"] {
-            let rows: [[String]]
-            do { rows = try UserTable.rows(of: path, in: files) } catch {
-                throw Failure(.unspecified, refusal, why: "\(error)")
-            }
-            for row in rows where Self.ids(of: row, in: path).contains(where: { $0.overlaps(wideRange) }) {
-                throw Failure(
-                    .invalid, refusal,
-                    why: "\(path) gives some of them to \(row[0]), who could read the tasks' secrets",
-                    try: "--task-uids with a range that no account, group, /etc/subuid or /etc/subgid uses")
+            for row in try UserTable.rows(of: path, in: files)
+            where Self.ids(of: row, in: path).contains(where: { $0.overlaps(ids) }) {
+                return (path, row[0])
             }
         }
+        return nil
     }
 
     /// The user of a manager's hooks: the named one, or else the ID after `range`, which no service gets by itself.
@@ -51,7 +59,14 @@ package struct TaskUsers: Hashable, Sendable {
     }
 
     /// The user of the service with this ordinal.
-    func user(ordinal: UInt32) -> UserTable.User {
+    ///
+    /// - Parameter base: where the default range began when the service was created; 0: as today. A range that the
+    ///   operator chose has not moved, and wins.
+    func user(ordinal: UInt32, base: UInt32 = 0) -> UserTable.User {
+        var range = range
+        if range == Self().range, (1..<range.lowerBound).contains(base) {
+            range = base...base + UInt32(range.count - 1)
+        }
         let id = range.lowerBound + UInt32(Int(ordinal) % range.count)
         return UserTable.User(uid: id, gid: id)
     }

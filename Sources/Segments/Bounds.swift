@@ -53,6 +53,13 @@ struct Bounds: Equatable {
         return bounds
     }
 
+    /// Whether the log was last opened at level 1, which kept no tail: its pages end before the life. Needs no key.
+    static func predateTail(_ files: any SegmentFiles, _ present: [String]) -> Bool {
+        let pages = names.filter(present.contains).compactMap { try? files.read($0, at: 0, count: LogLimits.pageBytes) }
+            .filter(\.hasGoodSum)
+        return !pages.isEmpty && pages.allSatisfy { $0.number(at: 168, as: UInt64.self) == 0 }
+    }
+
     private static func associated(_ page: Bytes) -> Bytes {
         Bytes(Array("conclave/meta/v1".utf8) + page.slice(0..<112))
     }

@@ -67,7 +67,7 @@ package struct LogSurvey {
             }
             return
         }
-        let isWitnessed = try readTail(names, identity)
+        let isWitnessed = try readTail(names, identity) || Bounds.predateTail(files, names)
         let segments = LogWriter.withoutVoidSegments(try LogWriter.listSegments(files, names, identity))
         for (number, segment) in segments.enumerated() {
             let before = number > 0 ? segments[number - 1] : nil

@@ -32,7 +32,8 @@ extension LogWriter {
         for name in names where name.hasPrefix("spare-") { try writer.adoptSpare(name) }
         writer.voids = names.filter { $0.hasPrefix("void-") }
         if bounds == nil { try writer.createLogFiles(names) } else { try writer.completePages(names) }
-        var scan = Scan(writer: writer, witness: found?.content, isNew: isNew)
+        let predatesTail = Bounds.predateTail(files, names)
+        var scan = Scan(writer: writer, witness: found?.content, needsWitness: !isNew && !predatesTail)
         try scan.scanSegments(withoutVoidSegments(all))
         if !isSure { writer.raiseBounds(to: scan.term) }
         var log = try scan.finishRecovery(snapshots, founding: founding, distrusting: distrusting)
@@ -52,6 +53,11 @@ extension LogWriter {
         }
         try withFileErrors("log") { () throws(FileError) in try files.syncFolder() }
         try writer.removeSurplusSpares()
+        if predatesTail {
+            // A bounds page of today's format promises a tail, so the tail comes first; then both pages follow.
+            try writer.storeTail()
+            try writer.writeBounds(writer.bounds)
+        }
         if log.damage != nil {
             try writer.continueAfterDamage()
         } else if log.termBound > log.hardState.term {
@@ -135,9 +141,13 @@ extension LogWriter {
         var next = bounds
         next.life += isSure ? 1 : 2
         try writeBounds(next)
+        try storeTail()
+        return next.life
+    }
+
+    private func storeTail() throws(LogError) {
         try tail.write(Tail(ordinal: ordinal, position: reached, known: tail.content.known))
         try tail.sync()
-        return next.life
     }
 
     /// Raises the bounds past anything that a damaged bounds page, perhaps the newer of the two, can have said.

@@ -15,7 +15,7 @@ struct Scan {
     private let writer: LogWriter
     /// The tail's account of what was durable.
     private let witness: Tail
-    /// Whether the tail could be read, or the log is new and needs none.
+    /// Whether the tail could be read, or the log needs none: it is new, or older than tails.
     private let isWitnessed: Bool
     private var replay = Replay()
     private var cut: RecoveredLog.Place?
@@ -27,10 +27,10 @@ struct Scan {
     /// The last batch that counts, and where it is.
     private(set) var newest: (file: String, offset: Int, bytes: Bytes)?
 
-    init(writer: LogWriter, witness: Tail?, isNew: Bool) {
+    init(writer: LogWriter, witness: Tail?, needsWitness: Bool) {
         self.writer = writer
         self.witness = witness ?? Tail()
-        isWitnessed = witness != nil || isNew
+        isWitnessed = witness != nil || !needsWitness
     }
 
     /// Reads `segments`, ascending, none of them void.

@@ -10,7 +10,9 @@ extension ReplicatedStore {
     private static let indexes: UInt64 = 1_000_000_000
 
     /// Whether the cluster has just been recreated: its workers may still look for managers that are gone.
-    package var hasJustBegunAnew: Bool { index.rawValue >= Self.indexes && index.rawValue % Self.indexes < 16 }
+    package var hasJustBegunAnew: Bool { wasRecreated && index.rawValue % Self.indexes < 16 }
+
+    var wasRecreated: Bool { index.rawValue >= Self.indexes }
 
     /// A recreated cluster takes its member IDs from a new block of this size, which the old cluster does not use.
     private static let members: UInt64 = 1_000

@@ -64,7 +64,7 @@ extension ReplicatedStore {
         }
         // Managers compare this hash with every heartbeat, so each of them vouches for the trail's head.
         if level >= FeatureLevel.audit, !applied.deeds.isEmpty { hash.fold(audit.hash) }
-        stateHash = hash.value
+        stateHash = isOfFirstLevel ? 0 : hash.value
     }
 
     // MARK: Requests
@@ -78,10 +78,12 @@ extension ReplicatedStore {
         }
         let at = Circumstances(
             index: entry.index, time: proposal.time, actor: proposal.actor, sealed: entry.sealed,
-            footprintBytes: proposal.footprintBytes == 0 ? nil : Int(clamping: proposal.footprintBytes))
+            footprintBytes: proposal.footprintBytes == 0 ? nil : Int(clamping: proposal.footprintBytes),
+            level: entry.minLevel == 0 ? level : entry.minLevel)
         var outcome: Outcome
         do throws(Failure) {
             outcome = try executeCommand(command, at)
+            if at.isOfFirstLevel { finishFirstLevelEntry() }
         } catch {
             precondition(changes.isEmpty, "S1: a refused command changed \(changes.count) objects")
             outcome = Outcome()
@@ -145,7 +147,7 @@ extension ReplicatedStore {
         var trial = self
         let at = Circumstances(
             index: index.next, time: proposal.time, actor: proposal.actor, sealed: sealed,
-            footprintBytes: Int(StoreLimits.footprintBytes))
+            footprintBytes: Int(StoreLimits.footprintBytes), level: level)
         _ = try trial.executeCommand(command, at)
         return (trial, trial.changes)
     }

@@ -29,7 +29,7 @@ extension ReplicatedStore {
             guard !command.retired.isEmpty,
                 command.retired.allSatisfy({ cluster.oldKeys.contains($0) && !isNamed($0, at: at.time) })
             else { throw Self.staleTurn }
-            dropDeployments(expiredAt: at.time)
+            dropDeployments(expiredAt: at)
             state.keys.removeAll(where: command.retired.contains)
             state.purge = at.index
         }

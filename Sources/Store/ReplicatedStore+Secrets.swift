@@ -207,7 +207,8 @@ extension ReplicatedStore {
 
     private func checkUnused(_ object: some Versioned, _ at: Circumstances) throws(Failure) {
         let (kind, name) = (object.source.kind, object.name)
-        let (users, tasks) = (users(of: object.source), tasks(using: object.source))
+        let users = Set(users(of: object.source) + firstLevelUsers(of: object.source, at).map(\.name)).sorted()
+        let tasks = tasks(using: object.source)
         guard !users.isEmpty else { return }
         var failure = Failure(
             .conflict,

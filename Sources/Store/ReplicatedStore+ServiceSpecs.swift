@@ -4,8 +4,9 @@ import Wire
 
 extension ReplicatedStore {
     /// Checks a service's spec and normalises its targets.
-    func checkAndNormaliseSpec(_ spec: inout ServiceSpec) throws(Failure) {
+    func checkAndNormaliseSpec(_ spec: inout ServiceSpec, _ at: Circumstances) throws(Failure) {
         try Names.checkLabels(labels: spec.labels)
+        if !at.isOfFirstLevel { try ServiceRules.checkSize(of: spec) }
         try ServiceRules.checkServiceSpec(spec)
         guard var task = spec.task, var program = task.program else {
             throw Failure(.invalid, "TaskSpec: missing runtime")
@@ -27,7 +28,7 @@ extension ReplicatedStore {
         try Targets.checkConflicts(targets)
         task.program = program
         spec.task = task
-        try checkPresent(task)
+        try checkPresent(task, at)
     }
 
     private static func target(of reference: SecretReference, _ isContainer: Bool) throws(Failure) -> FileTarget {
@@ -65,7 +66,7 @@ extension ReplicatedStore {
 
 extension ReplicatedStore {
     /// Refuses references to objects that do not exist, or that exist under another name.
-    private func checkPresent(_ task: TaskSpec) throws(Failure) {
+    private func checkPresent(_ task: TaskSpec, _ at: Circumstances) throws(Failure) {
         try Self.checkNoneMissing(missing: missingSecrets(task), "secret")
         try Self.checkNoneMissing(missing: missingConfigs(task), "config")
         var pins: [Source: UInt64] = [:]
@@ -78,6 +79,7 @@ extension ReplicatedStore {
                         ? "" : "its credential is not prepared",
                     try: "conclave \(kind) history \(name)")
             }
+            if at.isOfFirstLevel { continue }
             // A task is given each secret and config once.
             guard pins.updateValue(reference.pin, forKey: reference.source) ?? reference.pin == reference.pin else {
                 throw Failure(

@@ -6,7 +6,7 @@ extension ReplicatedStore {
     mutating func createService(_ command: CreateService, _ at: Circumstances) throws(Failure) -> Outcome {
         var spec = command.spec ?? ServiceSpec()
         try Names.checkService(spec.name)
-        try checkAndNormaliseSpec(&spec)
+        try checkAndNormaliseSpec(&spec, at)
         if let other = indexes.serviceNames[spec.name.folded] {
             let name = services[other]?.name ?? spec.name
             throw Failure(.conflict, "name conflicts with an existing object: service \(name) already exists")
@@ -41,15 +41,15 @@ extension ReplicatedStore {
         guard (spec.global == nil) == (service.spec?.global == nil) else {
             throw Failure(.unimplemented, "service mode change is not allowed")
         }
-        try checkAndNormaliseSpec(&spec)
+        try checkAndNormaliseSpec(&spec, at)
         switch service.updateStatus?.state {
         case _ where spec != service.spec:
-            service.replaceSpec(by: spec)
+            service.replaceSpec(by: spec, at)
             service.updateStatus = nil
         // Sending the same spec again retries a paused update.
         case .paused, .rollbackPaused: service.updateStatus = nil
         // A request for the current spec is not told about an earlier rollback.
-        case .rollbackCompleted: service.updateStatus?.state = .completed
+        case .rollbackCompleted where !at.isOfFirstLevel: service.updateStatus?.state = .completed
         default:
             var outcome = Self.successOutcome(service.id, at)
             outcome.revision = service.meta?.revision ?? .zero

@@ -13,7 +13,7 @@ extension ReplicatedStore {
         if case .config(let config) = content { try Self.checkConfigData(data: config.data) }
         if !at.sealed.isEmpty { try Self.checkEnvelope(envelope: at.sealed) }
         let piece = Deployment.Piece(content: content.owned, sealed: Bytes(at.sealed.array).copied())
-        let kept = deployments.filter { !Self.isExpired($0.value, at.time) }
+        let kept = deployments.filter { !Self.isExpired($0.value, at) }
         var deployment = kept.first { $0.key == command.deployment }?.value ?? Deployment(begun: at.time)
         guard deployment.pieces.count < StoreLimits.pieces else {
             throw Failure(.invalid, "a stack can have at most \(StoreLimits.pieces) services, secrets and configs")
@@ -25,7 +25,7 @@ extension ReplicatedStore {
         }
         try checkRoom(piece.weight)
         try checkFootprint(adding: piece.specBytes, for: "this stack", at)
-        dropDeployments(expiredAt: at.time)
+        dropDeployments(expiredAt: at)
         deployment.pieces.append(piece)
         weight += piece.weight
         deployments[command.deployment] = deployment
@@ -35,14 +35,14 @@ extension ReplicatedStore {
     /// All or nothing: the pieces are carried out on a copy, which replaces the store only if no piece was refused. The
     /// staged pieces are dropped either way.
     mutating func publishStack(_ command: PublishStack, _ at: Circumstances) throws(Failure) -> Outcome {
-        guard let deployment = deployments[command.deployment], !Self.isExpired(deployment, at.time) else {
+        guard let deployment = deployments[command.deployment], !Self.isExpired(deployment, at) else {
             throw Failure(
                 .notFound, "the deployment of stack \(command.stack) was not found",
                 why: "it has completed already, or took longer than ten minutes", try: "deploy the stack again")
         }
         guard deployment.pieces.count == command.pieces else {
             // The pieces would only take up room that other deployments need.
-            forgetDeployment(command.deployment)
+            if !at.isOfFirstLevel { forgetDeployment(command.deployment) }
             throw Failure(
                 .conflict, "the deployment of stack \(command.stack) is incomplete",
                 why: "\(deployment.pieces.count) of \(command.pieces) pieces arrived", try: "deploy the stack again")
@@ -57,7 +57,7 @@ extension ReplicatedStore {
             forgetDeployment(command.deployment)
             throw error
         }
-        trial.dropDeployments(expiredAt: at.time)
+        trial.dropDeployments(expiredAt: at)
         self = trial
         return outcome
     }
@@ -104,8 +104,12 @@ extension ReplicatedStore {
         return max(begun, now) - min(begun, now) > StoreLimits.stagedNanoseconds
     }
 
-    mutating func dropDeployments(expiredAt time: Timestamp) {
-        for (id, deployment) in deployments where Self.isExpired(deployment, time) { forgetDeployment(id) }
+    private static func isExpired(_ deployment: Deployment, _ at: Circumstances) -> Bool {
+        isExpired(deployment, at.time) && !(at.isOfFirstLevel && deployment.begun > at.time)
+    }
+
+    mutating func dropDeployments(expiredAt at: Circumstances) {
+        for (id, deployment) in deployments where Self.isExpired(deployment, at) { forgetDeployment(id) }
     }
 
     private mutating func forgetDeployment(_ id: DeploymentID) {

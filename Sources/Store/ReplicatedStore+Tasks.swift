@@ -44,7 +44,7 @@ extension ReplicatedStore {
         task.id = id
         task.meta = nil
         task.serviceName = service.name
-        task.userOrdinal = service.userOrdinal
+        (task.userBase, task.userOrdinal) = (service.userBase, service.userOrdinal)
         task.nodeID = .none
         task.frozen = []
         if task.desired == .unspecified { task.desired = .running }
@@ -104,7 +104,7 @@ extension ReplicatedStore {
             guard service.canRollBack else { return }
             service.swapSpecs()
             // The spec that has just failed is not kept as a rollback target.
-            (service.previousSpec, service.previousImageDigest) = (nil, "")
+            if !at.isOfFirstLevel { (service.previousSpec, service.previousImageDigest) = (nil, "") }
         }
         put(service, at, spec: progress.rollback)
     }

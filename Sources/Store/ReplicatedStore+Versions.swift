@@ -130,7 +130,8 @@ extension ReplicatedStore {
             number = try addVersion(content, to: &object, change, at)
         }
         object[version: number]?.annotate(change)
-        pruneVersions(&object, sparing: number)
+        let previous = firstLevelUsers(of: object.source, at).flatMap { ($0.previousSpec?.task).references }
+        pruneVersions(&object, sparing: number, and: previous.filter { $0.source == object.source }.map(\.pin))
         guard at.footprintBytes == nil || object.versions.count <= StoreLimits.versionsPinnedMost else {
             throw Failure(
                 .conflict,
@@ -186,10 +187,10 @@ extension ReplicatedStore {
     }
 
     /// Keeps the newest `keep` versions, and every version that is in use or whose credential may exist.
-    func pruneVersions(_ object: inout some Versioned, sparing spared: UInt64 = 0) {
+    func pruneVersions(_ object: inout some Versioned, sparing spared: UInt64 = 0, and pins: [UInt64] = []) {
         let keep = object.keep == 0 ? StoreLimits.versionsKept : Int(object.keep)
         guard object.versions.count > keep else { return }
-        var needed = pinnedVersions(of: object.source).union([spared, object.completed])
+        var needed = pinnedVersions(of: object.source).union([spared, object.completed] + pins)
         if let step = activeRollout(of: object)?.steps[object.source] {
             needed.formUnion([step.to] + step.deployed.map(\.version))
         }

@@ -1,7 +1,17 @@
 import Model
 import Text
+import Wire
 
 extension ReplicatedStore {
+    /// The first of the warnings that nodes give about themselves. A worker chooses its own words, so they are cut.
+    package var nodeWarnings: [String] {
+        let warned = nodes.values.lazy.filter { $0.description?.warnings.isEmpty == false }
+        let all = warned.flatMap { node in (node.description?.warnings ?? []).lazy.map { (node, $0) } }
+        let first = Array(all.prefix(11))
+        return first.prefix(10).map { "node \(shownName($0)): \($1.prefix(bytes: 400).printable)" }
+            + (first.count > 10 ? ["nodes have more warnings: conclave status --local on each"] : [])
+    }
+
     /// Versions that expire, rollouts that are paused, and credentials that can't be retired; one sentence each, and at
     /// most ten of a kind.
     package func versionWarnings(at time: Timestamp, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]])

@@ -48,7 +48,7 @@ package struct ReplicatedStore: Sendable {
     package var keyState: KeyState? { cluster?.keyState }
 
     /// The feature level that the cluster works at. The versions before never raised it, whatever they wrote.
-    package var level: UInt32 { max(cluster?.level ?? 0, FeatureLevel.previous) }
+    package var level: UInt32 { max(cluster?.level ?? 0, FeatureLevel.lowest) }
 
     /// Why a node that offers this level can't be a manager; `nil`: it can.
     package func lackOfLevel(_ offered: UInt32) -> String? {
@@ -71,6 +71,8 @@ struct Circumstances {
     var sealed: Bytes
     /// `nil`: the entry is from a version that had no such bound.
     var footprintBytes: Int?
+    /// The entry's `min_level`: the rules by which it is applied.
+    var level = FeatureLevel.own
 }
 
 extension ReplicatedStore {

@@ -19,8 +19,8 @@ extension Service {
         return ImageName(image).digest == nil
     }
     /// Replaces the spec. A changed image clears the digest; the previous spec keeps the digest that was found for it.
-    mutating func replaceSpec(by new: ServiceSpec) {
-        if isBeingUpdated, new.task == spec?.task {
+    mutating func replaceSpec(by new: ServiceSpec, _ at: Circumstances) {
+        if isBeingUpdated, !at.isOfFirstLevel, new.task == spec?.task {
             // Scaled during an update: a rollback still returns to the task spec from before the update.
             previousSpec?.replicated = new.replicated
             spec = new

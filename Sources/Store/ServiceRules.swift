@@ -3,13 +3,16 @@ import Wire
 
 /// The rules for a service's spec apart from its task: bounds and incompatible settings. The messages are Swarm's.
 enum ServiceRules {
-    static func checkServiceSpec(_ spec: ServiceSpec) throws(Failure) {
+    static func checkSize(of spec: ServiceSpec) throws(Failure) {
         let bytes = spec.encodedSize
         guard bytes <= StoreLimits.specBytes else {
             throw Failure(
                 .invalid, "the service's spec has \(bytes) bytes; at most \(StoreLimits.specBytes) are allowed",
                 try: "put large data into a config")
         }
+    }
+
+    static func checkServiceSpec(_ spec: ServiceSpec) throws(Failure) {
         switch (spec.replicated, spec.global) {
         case (let mode?, nil):
             guard mode.replicas <= StoreLimits.replicas else {

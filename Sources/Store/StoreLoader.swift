@@ -64,6 +64,7 @@ package struct StoreLoader: Sendable {
     /// - Throws: `StoreError.saved`.
     package consuming func finishLoading() throws(StoreError) -> ReplicatedStore {
         guard ended, pending.isEmpty else { throw .saved(.length) }
+        if store.isOfFirstLevel { store.finishFirstLevelSnapshot() }
         store.watched = ChangeRing(from: store.index)
         store.changes = []
         return store

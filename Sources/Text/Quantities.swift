@@ -57,6 +57,16 @@ package enum Quantities {
         return mode
     }
 
+    /// A warning for a mode that the first release read as a decimal number, and `read(mode:)` as an octal one.
+    package static func doubt(aboutMode text: String) -> String? {
+        guard !text.hasPrefix("0"), let decimal = UInt32(text), decimal <= 0o7777, let mode = try? read(mode: text),
+            mode != decimal
+        else { return nil }
+        let (read, other) = (String(mode, radix: 8), String(decimal, radix: 8))
+        return "mode \(text) is read as 0\(read); Docker and the first release read it as 0\(other). "
+            + "Write the one you mean, with its 0"
+    }
+
     /// A size in four significant digits and a binary unit: `23.54GiB`, `512MiB`, `0B`.
     package static func bytes(_ count: Int64) -> String {
         var value = Double(count)

@@ -74,7 +74,11 @@ struct DaemonOptions: Equatable, Sendable {
         case .run(var parsed):
             if parsed.has("version") { return .text("conclaved \(programVersion)\n") }
             if parsed.command.flags.contains(where: { $0.name == settings.fileFlag.name }) {
-                parsed = try settings.complete(parsed, environment: environment)
+                parsed = try settings.complete(parsed) { name in
+                    let value = environment(name)
+                    return name == "CONCLAVED_SOCKET" && value?.isEmpty != false
+                        ? environment("CONCLAVE_SOCKET") : value
+                }
             }
             if case .tool(let tool) = parsed.command.action { return .tool(tool, parsed) }
             return .run(try DaemonOptions(parsed), parsed)
@@ -97,7 +101,7 @@ extension DaemonOptions {
                 "unlock-file", nil, "path",
                 "File that unlocks this manager under autolock (default the systemd credential conclave.unlock)"),
             .text(
-                "socket", nil, "path", "Control socket", standard: standard.socket),
+                "socket", nil, "path", "Control socket; also $CONCLAVE_SOCKET", standard: standard.socket),
             .text("socket-group", nil, "group", "Group that may use the socket, as a cluster administrator"),
             .text(
                 "monitor-socket", nil, "path", "Second socket, which only shows the cluster's state; for conclave-web"),
@@ -163,8 +167,8 @@ extension DaemonOptions {
         }
         monitorGroup = parsed.text("monitor-group") ?? ""
         heldLevel = UInt32(clamping: parsed.number("hold-level") ?? UInt64(heldLevel))
-        guard (FeatureLevel.previous...FeatureLevel.own).contains(heldLevel) else {
-            let levels = "\(FeatureLevel.previous) and \(FeatureLevel.own)"
+        guard (FeatureLevel.lowest...FeatureLevel.own).contains(heldLevel) else {
+            let levels = "\(FeatureLevel.lowest) to \(FeatureLevel.own)"
             throw parsed.failure(
                 parsed.text("hold-level") ?? "", of: "hold-level", "this version works at the levels \(levels)")
         }

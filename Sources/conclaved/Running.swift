@@ -54,6 +54,17 @@ final class Running {
             fatal: { [logger] failure in Main.exitWithFailure(failure, logger) })
         self.daemon = daemon
         try daemon.lockState()
+        daemon.checkOtherManagers { [self] refusal in
+            do throws(Failure) {
+                if let refusal { throw refusal }
+                try beginServing(daemon)
+            } catch {
+                Main.exitWithFailure(error, logger)
+            }
+        }
+    }
+
+    private func beginServing(_ daemon: Daemon) throws(Failure) {
         do throws(SystemError) { environment.caution = try crashes.startRecording() } catch {
             logger.warning("crashes can't be recorded: \(error)")
         }

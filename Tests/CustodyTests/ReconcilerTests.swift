@@ -371,10 +371,10 @@ struct LevelTests {
         let (manager, other) = (bench.manager, bench.manager.addNode(2, .manager))
         func isRaised() -> Bool { bench.tick().corrections.contains(.level) }
         #expect(!isRaised())
-        (manager.links[other.id], manager.levels[other.id]) = (7, FeatureLevel.previous)
+        (manager.links[other.id], manager.levels[other.id]) = (7, FeatureLevel.lowest)
         #expect(!isRaised())
         (manager.levels[other.id], manager.levels[manager.addNode(3).id]) = (
-            FeatureLevel.own + 1, FeatureLevel.previous
+            FeatureLevel.own + 1, FeatureLevel.lowest
         )
         bench.grant(bench.tick())
         #expect(manager.store.level == FeatureLevel.own && !isRaised())
@@ -383,7 +383,7 @@ struct LevelTests {
     @Test func `a node of the version before joins an upgraded cluster only as a worker`() throws {
         let bench = try EnrolmentBench()
         func failure(_ role: Role) throws -> Failure? {
-            bench.finish(bench.arrive(try bench.applicant(role)) { $0.level = FeatureLevel.previous }).failure
+            bench.finish(bench.arrive(try bench.applicant(role)) { $0.level = FeatureLevel.lowest }).failure
         }
         #expect(try failure(.manager)?.advice == "upgrade this node first")
         #expect(try failure(.worker) == nil)

@@ -191,7 +191,7 @@ struct RenewalsTests {
     }
 
     @Test func `a node of the version before stays a worker, and its row says why`() {
-        bench.manager.levels[bench.row(node).id] = FeatureLevel.previous
+        bench.manager.levels[bench.row(node).id] = FeatureLevel.lowest
         bench.setRole(.manager, of: node)
         bench.renew(node)
         #expect(bench.row(node).member == .none && bench.row(node).refusedPromotion.contains("feature level 3"))

@@ -10,8 +10,11 @@ import WireTools
 /// This version starts from what each release stored, and understands what it said; `Tools/freeze` has recorded both.
 @Suite(.serialized)
 struct ReleasesTests {
-    private static let folder = Repository.root.appending(path: "Tests/IntegrationTests/Releases")
-    private static let releases = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? ["none"]
+    static let folder = Repository.root.appending(path: "Tests/IntegrationTests/Releases")
+    private static let releases = ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? ["none"])
+        .filter { $0 != "level-1" }
+    /// The feature level of each release's state; `FirstLevelTests` has level 1.
+    private static let levels: [String: UInt32] = ["0.1.0": 3, "0.2.0": 4]
     private let managers = ["m1", "m2", "m3"]
 
     private func bytes(_ release: String, _ name: String) throws -> Bytes {
@@ -42,10 +45,11 @@ struct ReleasesTests {
         let (network, cluster) = (try TestNetwork(hosts: 1, subnet: "10.0.0"), try TestCluster("release"))
         defer { network.tearDown() }
         defer { cluster.tearDown() }
+        let level = try #require(Self.levels[release])
         try cluster.shell("tar -xzf \(Self.folder.path)/\(release)/state.tar.gz")
         for (port, node) in zip(7401..., managers + ["w1"]) {
             cluster.place(node, in: network.namespace(1), address: "127.0.0.1", port: port)
-            try cluster.start(node, node == "m3" ? ["--hold-level", "\(FeatureLevel.previous)"] : [])
+            try cluster.start(node, node == "m3" ? ["--hold-level", "\(level)"] : [])
         }
         try cluster.waitReady("m1", managers + ["w1"])
         try cluster.waitRunning("m1", "web", 4)
@@ -89,11 +93,15 @@ struct ReleasesTests {
                 ).version
             }
         }
-        #expect(try cluster.must("m1", "status").contains("3; level 4 waits for m3") && formats() == [2, 2, 2])
-        #expect(try cluster.conclave("m1", "audit").errors.contains("no audit trail yet"))
+        #expect(try cluster.must("m1", "status").contains("\(level); level \(level + 1) waits for m3"))
+        #expect(try formats() == managers.map { _ in NodeIdentity.version(atLevel: level) })
+        #expect(
+            try cluster.conclave("m1", "audit").errors.contains("no audit trail yet") == (level < FeatureLevel.audit))
         cluster.stop("m3")
         try cluster.start("m3")
-        try cluster.waitUntil("every manager has the new level") { try formats() == [3, 3, 3] }
+        try cluster.waitUntil("every manager has the new level") {
+            try formats() == managers.map { _ in NodeIdentity.newestVersion }
+        }
         #expect(try cluster.must("m3", "audit").contains("cluster.upgrade"))
     }
 }

@@ -112,7 +112,7 @@ private final class RouterBench {
 /// A node that reports every change of its keyring as written.
 private final class ObligingHost: ManagerHost {
     let addressBook = AddressBook()
-    func levelRaised() {}
+    func levelRaised(to level: UInt32) {}
     func rememberManagers(_ managers: [ManagerAddress]) {}
     func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (SystemError?) -> Void) {
         done(nil)

@@ -24,7 +24,7 @@ extension Bootstrap {
     /// The same command as the version before wrote it.
     package static var formerFounder: Bootstrap {
         var bootstrap = founder
-        bootstrap.cluster?.level = FeatureLevel.previous
+        bootstrap.cluster?.level = FeatureLevel.lowest
         return bootstrap
     }
 }

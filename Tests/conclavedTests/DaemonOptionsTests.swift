@@ -72,3 +72,15 @@ func `an invalid command line is refused`(words: [String]) {
     try #require(text.contains("--listen"))
     for line in text.split(separator: "\n") { #expect(line.count <= 80, "\(line)") }
 }
+
+@Test func `CONCLAVE_SOCKET names the socket, unless the flag or the daemon's own variable does`() throws {
+    func socket(_ words: [String], _ variables: [String: String]) throws -> String? {
+        guard case .run(let options, _) = try DaemonOptions.parse(words, environment: { variables[$0] }) else {
+            return nil
+        }
+        return options.socket
+    }
+    #expect(try socket([], ["CONCLAVE_SOCKET": "/a"]) == "/a")
+    #expect(try socket([], ["CONCLAVE_SOCKET": "/a", "CONCLAVED_SOCKET": "/b"]) == "/b")
+    #expect(try socket(["--socket", "/c"], ["CONCLAVE_SOCKET": "/a"]) == "/c")
+}

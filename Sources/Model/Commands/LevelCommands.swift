@@ -43,7 +43,7 @@ extension Command {
         case .bootstrap(let bootstrap): bootstrap.cluster?.level ?? 0
         case .raiseLevel(let raise): raise.level
         case .recordExec: FeatureLevel.audit
-        default: FeatureLevel.previous
+        default: FeatureLevel.lowest
         }
     }
 }

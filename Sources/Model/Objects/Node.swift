@@ -40,6 +40,8 @@ public struct NodeDescription: Message {
     public var protection = Protection.unspecified
     /// The kinds of tasks that the node can run now, `process` and `container`; other kinds are not assigned to it.
     public var runners: [String] = []
+    /// What the node's operator should know, a sentence each.
+    public var warnings: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -56,6 +58,7 @@ public struct NodeDescription: Message {
         try coder.map(7, "attributes", &attributes)
         try coder.enumeration(8, "protection", &protection)
         try coder.strings(9, "runners", &runners)
+        try coder.strings(10, "warnings", &warnings)
         try coder.unknown(&unknown)
     }
 }

@@ -138,6 +138,8 @@ public struct Service: Message {
     public var imageDigest = ""
     /// The previous spec's digest: a rollback returns to the image that ran before, even if the tag has moved.
     public var previousImageDigest = ""
+    /// The first user ID of the default range when the service was created; 0: today's.
+    public var userBase: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -154,6 +156,7 @@ public struct Service: Message {
         try coder.message(7, "update_status", &updateStatus)
         try coder.string(8, "image_digest", &imageDigest)
         try coder.string(9, "previous_image_digest", &previousImageDigest)
+        try coder.uint32(10, "user_base", &userBase)
         try coder.unknown(&unknown)
     }
 }

@@ -71,6 +71,8 @@ public struct StoredTask: Message {
     public var imageDigest = ""
     /// The versions that the task keeps for life, because a change of them restarts it.
     public var frozen: [SourceVersion] = []
+    /// Copied from the service.
+    public var userBase: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -94,6 +96,7 @@ public struct StoredTask: Message {
         try coder.bytes(14, "bound_node", &boundNode)
         try coder.string(15, "image_digest", &imageDigest)
         try coder.messages(16, "frozen", &frozen)
+        try coder.uint32(17, "user_base", &userBase)
         try coder.unknown(&unknown)
     }
 }

@@ -63,7 +63,7 @@ final class SimulatedNode: SimulatedLife {
             listen: .tcp(host: host.address, port: 7377), advertise: "", socket: Self.socket, socketGroup: nil,
             stateDirectory: Self.state, name: host.name)
         settings.peers = peers
-        if isOutdated { settings.heldLevel = FeatureLevel.previous }
+        if isOutdated { settings.heldLevel = FeatureLevel.lowest }
         isOutdated = false
         let options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
         let daemon = Daemon(

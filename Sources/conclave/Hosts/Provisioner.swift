@@ -266,6 +266,11 @@ final class Provisioner {
         let size = "\(count(managers, "manager")) and \(count(file.hosts.count - managers, "worker"))"
         session.print(
             "\(isChanged ? "\n" : "")The cluster is healthy, with \(size).\(isChanged ? "" : " Nothing was changed.")")
+        for host in file.hosts {
+            for warning in states[host]?.status?["Warnings"]?.array ?? [] {
+                session.printWarning("\(host.name): \(warning.string?.printable ?? "")")
+            }
+        }
         if !plan.outdated.isEmpty {
             let names = plan.outdated.map(\.name).joined(separator: ", ")
             session.print("Another version than \(file.packages[0].version) runs on \(names); --upgrade replaces it.")

@@ -1,3 +1,4 @@
+import CommandLine
 import Model
 import Text
 import Wire
@@ -10,6 +11,8 @@ struct FileReference {
     /// The part of the source after `@`; 0: follow the rollouts.
     var version: UInt64 = 0
     var target = FileTarget()
+    /// A warning about a mode that has two readings.
+    private var doubt: String?
     private var reaction = Reaction()
 
     /// - Throws: `Failure` in Docker's words.
@@ -56,7 +59,7 @@ struct FileReference {
         case "target": target.name = parts[1]
         case "uid": target.uid = parts[1]
         case "gid": target.gid = parts[1]
-        case "mode": target.mode = try Self.mode(parts[1])
+        case "mode": (target.mode, doubt) = (try Self.mode(parts[1]), Quantities.doubt(aboutMode: parts[1]))
         case "on-change":
             guard reaction.readOnChange(parts[1], split: Self.words) else {
                 throw Failure(
@@ -82,6 +85,13 @@ struct FileReference {
             return try Quantities.read(mode: text)
         } catch {
             throw Failure(.invalid, "\(error)")
+        }
+    }
+
+    /// Prints the warnings about the references that `flags` give; their faults are reported when they are used.
+    static func warnOfModes(in flags: [String], _ session: Session) {
+        for text in flags.flatMap(session.parsed.list) {
+            session.printWarning((try? FileReference(text, kind: ""))?.doubt ?? "")
         }
     }
 

@@ -65,6 +65,7 @@ enum ServiceCreate {
         var put = PutService()
         put.spec = try spec(session)
         warnOfLateOptions(session)
+        FileReference.warnOfModes(in: ["secret", "config"], session)
         let id: ServiceID
         do throws(Failure) {
             id = ServiceID(bytes: try session.askDaemon(.putService(put)).id)

@@ -44,6 +44,26 @@ final class WaitingSocket {
         limit()
     }
 
+    /// Waits for one connection to a loopback port; `listening` is called once the port is open.
+    init(acceptingAt port: Int, listening: () throws -> Void) throws {
+        let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        defer { close(listener) }
+        var isOn: Int32 = 1
+        unsafe setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &isOn, 4)
+        var here = Self.address(0x7f00_0001, UInt16(port))
+        let code = unsafe withUnsafePointer(to: &here) {
+            unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+                unsafe bind(listener, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
+            }
+        }
+        guard code == 0, listen(listener, 1) == 0 else { throw Trouble("port \(port) can't be opened: error \(errno)") }
+        try listening()
+        var waiting = pollfd(fd: listener, events: Int16(POLLIN), revents: 0)
+        guard unsafe poll(&waiting, 1, 60_000) == 1 else { throw Trouble("nobody dialled port \(port)") }
+        descriptor = accept(listener, nil, nil)
+        limit()
+    }
+
     deinit { close(descriptor) }
 
     private func limit() {
@@ -79,6 +99,7 @@ struct Dialler {
     let keyring: Keyring
     var port: Int
     var source: UInt16 = 2
+    var level = FeatureLevel.own
 
     /// - Parameter folder: the state directory of a stopped daemon, or of a node that the test may replace.
     init(state folder: String, port: Int) throws {
@@ -126,7 +147,7 @@ struct Dialler {
             guard !bytes.isEmpty else { return (Bytes(), said) }
             guard case .responder? = try handshake.receiveHandshakeBytes(Bytes(bytes)) else { continue }
             var payload = InitiatorPayload()
-            payload.parameters = LinkParameters { $0.incarnation = identity.incarnation }
+            payload.parameters = LinkParameters { ($0.incarnation, $0.level) = (identity.incarnation, level) }
             payload.certificate = identity.certificate
             payload.issuer = identity.issuer
             records = try handshake.acceptResponder(payload).records

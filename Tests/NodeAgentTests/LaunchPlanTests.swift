@@ -1,0 +1,31 @@
+import Linux
+import Model
+import Seams
+import Testing
+import Wire
+
+@testable import NodeAgent
+
+struct LaunchPlanTests {
+    private var plan = LaunchPlan(options: AgentDriver.Options(stateDirectory: "/state", runDirectory: "/run"))
+    private var task = StoredTask {
+        ($0.serviceName, $0.userBase, $0.userOrdinal) = ("web", 200_000, 3)
+        $0.spec = TaskSpec { $0.program = ProgramSpec() }
+    }
+
+    @Test mutating func `a service keeps the default range of its creation, unless the operator chose one`() throws {
+        #expect(try plan.user(of: task, in: LinuxFiles()).uid == 200_003)
+        task.userBase = .max - 2
+        #expect(try plan.user(of: task, in: LinuxFiles()).uid == 1_900_000_003)
+        (task.userBase, plan.options.users.range) = (200_000, 500_000...500_009)
+        #expect(try plan.user(of: task, in: LinuxFiles()).uid == 500_003)
+    }
+
+    @Test mutating func `a running task is warned of an account with its ID, and of a group that is not allowed`() {
+        #expect(plan.warnings(about: task, runningAs: 1_900_000_003, in: LinuxFiles()).isEmpty)
+        #expect(plan.warnings(about: task, runningAs: 1, in: LinuxFiles()).first?.contains("/etc/passwd") == true)
+        task.spec?.program?.groups = ["1"]
+        let warnings = plan.warnings(about: task, runningAs: 1_900_000_003, in: LinuxFiles())
+        #expect(warnings.first?.contains("--allow-task-group") == true)
+    }
+}
