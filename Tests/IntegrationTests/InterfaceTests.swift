@@ -16,7 +16,7 @@ import Testing
         try #require(ran.code == 0, "\(ran.errors)")
         // The promise begins with 0.2.0.
         for release in try FileManager.default.contentsOfDirectory(atPath: Self.releases.path)
-        where release.compare("0.2.0", options: .numeric) != .orderedAscending {
+        where release != "level-1" && release.compare("0.2.0", options: .numeric) != .orderedAscending {
             let broken = InterfaceRecord(try recordedText(release)).broken(by: InterfaceRecord(ran.output))
             #expect(broken.count == 0, "of \(release), this build lacks:\n\(broken.joined(separator: "\n"))")
         }
