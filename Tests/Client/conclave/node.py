@@ -44,7 +44,7 @@ class Identity:
 def parameters(cluster, incarnation, node=b""):
     return schema.LinkParameters(
         version=VERSION, cluster_id=cluster, node_id=node, incarnation=incarnation, max_frame=1 << 20,
-        window=256 * 1024, time=time.time_ns(), level=1, software="conclave-test-client",
+        window=256 * 1024, time=time.time_ns(), level=3, software="conclave-test-client",
     )
 
 
