@@ -67,6 +67,7 @@ let package = Package(
         module("Compression", "Bytes", "CLZ4", "CZlib"),
         module("Model", "Wire", "Bytes"),
         module("Text", "Bytes"),
+        module("Certificates", "Text", "Primitives", "Bytes"),
         module("HTTP", "Bytes"),
         module("DockerJSON", "Model", "Text", "Wire", "Bytes"),
         module("Figures", "DockerJSON", "Model"),
@@ -76,7 +77,7 @@ let package = Package(
         module("Link", "Identity", "Noise", "Model", "Primitives", "Wire", "Bytes"),
         module("Raft", "Model", "Wire", "Bytes"),
         module("Segments", "Model", "Primitives", "Compression", "Wire", "Bytes"),
-        module("Store", "Model", "Primitives", "Text", "Wire", "Bytes"),
+        module("Store", "Certificates", "Model", "Primitives", "Text", "Wire", "Bytes"),
         module(
             "Storage", "Store", "Segments", "Raft", "Sealing", "Model", "Primitives", "Compression", "Wire", "Bytes"),
         module("Planning", "Store", "Model", "Wire", "Bytes"),
@@ -84,13 +85,15 @@ let package = Package(
         module("Worker", "Model", "Wire", "Bytes"),
         module("ClientAPI", "Store", "Model", "Wire", "Bytes"),
         module("Relaying", "Store", "Model", "Wire", "Bytes"),
-        module("Custody", "Store", "Raft", "Identity", "Sealing", "Text", "Model", "Primitives", "Wire", "Bytes"),
+        module(
+            "Custody", "Store", "Certificates", "Raft", "Identity", "Sealing", "Text", "Model", "Primitives", "Wire",
+            "Bytes"),
         module("Logging", "Text"),
         module("Chronicle", "Store", "Logging", "Text", "Model", "Wire", "Bytes"),
         module("CommandLine", "Text"),
         module("Seams", "Model", "Primitives", "Wire", "Bytes"),
         module("Channels", "Seams", "Link", "Identity", "Sealing", "Logging", "Model", "Primitives", "Wire", "Bytes"),
-        module("NodeAgent", "Seams", "Worker", "Model", "Wire", "Bytes"),
+        module("NodeAgent", "Certificates", "Seams", "Worker", "Model", "Wire", "Bytes"),
         module(
             "Managing", "Chronicle", "Channels", "Custody", "Relaying", "ClientAPI", "Planning", "Dispatching",
             "Storage", "Store",
@@ -199,6 +202,7 @@ let package = Package(
             "Custody", "Bytes", "Identity", "Model", "Primitives", "Raft", "Sealing", "Store", "TestSupport", "Wire",
             "Custody"),
         tests("Text", "Text", "Bytes"),
+        tests("Certificates", "TestSupport", "Certificates", "Bytes"),
         tests("HTTP", "HTTP", "Bytes"),
         tests("DockerJSON", "DockerJSON", "Text", "Model", "Wire", "Bytes"),
         tests("Logging", "Logging", "Bytes"),
@@ -210,8 +214,8 @@ let package = Package(
         tests("CommandLine", "CommandLine"),
         tests("Compose", "TestSupport", "Compose", "WireTools", "Model", "Wire", "Bytes"),
         tests(
-            "conclave", "TestSupport", "Client", "DockerJSON", "conclave", "Linux", "CommandLine", "Text", "Model",
-            "Wire", "Bytes"),
+            "conclave", "TestSupport", "Client", "DockerJSON", "conclave", "Compose", "Linux", "CommandLine", "Text",
+            "Model", "Wire", "Bytes"),
         tests(
             "conclaved", "Logging", "Managing", "NodeAgent", "conclaved", "Node", "Storage", "CommandLine", "Primitives"
         ),
@@ -234,8 +238,8 @@ let package = Package(
             "Sealing", "Seams", "Segments", "Store", "Simulator", "Disks", "Node", "Wire", "Bytes"),
         tests("Simulation", "TestSupport", "Simulator", "Raft", "Store", "Dispatching", "Model", "Wire", "Bytes"),
         tests(
-            "Fuzz", "TestSupport", "Chronicle", "CommandLine", "Diagnosis", "Provisioning", "Conformance",
-            "Adversaries", "ClientAPI", "Planning", "Dispatching", "Worker",
+            "Fuzz", "TestSupport", "Certificates", "Chronicle", "CommandLine", "Diagnosis", "Provisioning",
+            "Conformance", "Adversaries", "ClientAPI", "Planning", "Dispatching", "Worker", "Runners",
             "Disks", "Link", "Identity", "Sealing", "Noise", "Raft", "Segments", "Store", "Storage", "Compose", "Text",
             "Primitives", "Compression", "Model", "Wire", "Bytes"),
         tests(

@@ -71,9 +71,11 @@ PACKAGE_PACKAGES="dpkg-dev"
 RUN_PACKAGES="bubblewrap"
 ROTATION_PACKAGES="postgresql nginx openssl inotify-tools"
 ORACLE_PACKAGES="libprotobuf-dev protobuf-compiler"
-TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client"
+TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 python3-venv git openssh-client openssl"
 # The shells whose completion is tested, and the programs that the manual's examples run.
 TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl golang-go default-jdk-headless nodejs inotify-tools redis-server python3-redis"
+# The servers whose certificates are rotated.
+TEST_PACKAGES="$TEST_PACKAGES nginx haproxy openssl"
 # What tests the package, its hosts under systemd, its metrics and its page.
 TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES lintian debootstrap systemd-container prometheus chromium"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is

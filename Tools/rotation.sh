@@ -143,51 +143,57 @@ show service rm shop || die "service rm failed"
 # ---- nginx --------------------------------------------------------------------------------------------------------
 
 tls=$base/tls
-# A task's port is this prefix and its slot.
-port_prefix=1744
+# The port in Tools/Rotation/nginx.conf. The kernel gives each connection to one of the tasks.
+port=17443
 
 # Makes $1.crt with the serial number $2, and its key $1.key.
 make_certificate() {
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /CN=localhost \
         -set_serial "0x$2" -out "$tls/$1.crt" -keyout "$tls/$1.key" 2>/dev/null
 }
-# The serial number that a client is shown by the task in slot $1, or `failed`.
+# The serial number that a client is shown, or `failed`.
 served() {
-    serial=$(timeout 10 openssl s_client -no-CAfile -no-CAstore -connect "127.0.0.1:$port_prefix$1" </dev/null \
-        2>/dev/null | openssl x509 -noout -serial 2>/dev/null) || serial=failed
+    serial=$(timeout 10 openssl s_client -no-CAfile -no-CAstore -connect 127.0.0.1:$port </dev/null 2>/dev/null |
+        openssl x509 -noout -serial 2>/dev/null) || serial=failed
     echo "${serial#serial=}"
 }
-all_serve() { for slot in $slots; do [ "$(served "$slot")" = "$1" ] || return 1; done; }
-expect_served() {
-    wait_for 50 all_serve "$1" || die "not every task serves $1: $(for slot in $slots; do served "$slot"; done | xargs)"
-    shown "openssl s_client -connect 127.0.0.1:${port_prefix}1 | openssl x509 -noout -serial   # and the other tasks"
-    for slot in $slots; do echo "web.$slot: serial=$(served "$slot")"; done
-}
+# So many connections miss a given one of four tasks three times in a thousand.
+connections=20
+all_serve() { for _ in $(seq $connections); do [ "$(served)" = "$1" ] || return 1; done; }
 # The secrets folder of the task in slot $1, as that task sees it.
 secrets_of() { echo "/proc/$(echo "$before" | xargs -n 1 | sed -n "s/^web\.$1=//p")/root/run/secrets/"; }
+# Checks that every task has the pair $1, and that clients are shown its serial number $2.
+expect_served() {
+    for slot in $slots; do
+        for kind in crt key; do
+            cmp -s "$(secrets_of "$slot")site.$kind" "$tls/$1.$kind" || die "site.$kind of web.$slot is not $1.$kind"
+        done
+    done
+    wait_for 50 all_serve "$2" || die "not every task serves $2: $(for _ in $slots; do served; done | xargs)"
+    shown "openssl s_client -connect 127.0.0.1:$port | openssl x509 -noout -serial   # $connections times"
+    echo "serial=$2"
+}
 
 has_one_generation() { [ "$(compgen -G "$(secrets_of "$1")..g*" | wc -l)" -eq 1 ]; }
 
-# Runs `secret update` while a client connects to one task after the other, and the kernel reports every change in the
-# tasks' secrets folders. Sets `code`, and leaves the files `progress`, `complaint`, `handshakes` and `changes`.
-watched_update() {
+# Runs `conclave secret` while a client connects again and again, and the kernel reports every change in the tasks'
+# secrets folders. Sets `code`, and leaves the files `progress`, `complaint`, `handshakes` and `changes`.
+watched() {
     # The wiping of a replaced generation would look like a change.
     for slot in $slots; do wait_for 200 has_one_generation "$slot" || die "web.$slot keeps an old generation"; done
     : >"$base/inotifywait.log"
     # shellcheck disable=SC2046
-    inotifywait -mr -e create,moved_to,modify --format '%w%f' $(for slot in $slots; do secrets_of "$slot"; done) \
+    inotifywait -m -e create,moved_to --format '%w%f' $(for slot in $slots; do secrets_of "$slot"; done) \
         >"$base/changes" 2>"$base/inotifywait.log" </dev/null &
     echo $! >"$base/inotifywait.pid"
     disown
     wait_for 100 grep -q established "$base/inotifywait.log" || die "inotifywait: $(cat "$base/inotifywait.log")"
-    shown "conclave secret update $* >progress"
-    (cd "$tls" && on m1 --timeout 60s secret update "$@") >"$base/progress" 2>"$base/complaint" &
+    shown "conclave secret $* >progress"
+    (cd "$tls" && on m1 --timeout 60s secret "$@") >"$base/progress" 2>"$base/complaint" &
     update=$!
     # The watch goes on for a while after the command, so that a late change is seen too.
-    rounds_after=3
-    while kill -0 $update 2>/dev/null || ((rounds_after-- > 0)); do
-        for slot in $slots; do served "$slot"; done
-    done >"$base/handshakes"
+    rounds_after=10
+    while kill -0 $update 2>/dev/null || ((rounds_after-- > 0)); do served; done >"$base/handshakes"
     wait $update
     code=$?
     stop_helper inotifywait TERM
@@ -203,77 +209,93 @@ expect_handshakes() {
 # How often the files of the task in slot $1 were swapped; they are links through `..data`, which one rename replaces.
 swaps() { grep -cxF "$(secrets_of "$1")..data" "$base/changes"; }
 
+# Checks that the watched command took the tasks from the serial number $1 to the pair $2, whose number is $3.
+expect_taken() {
+    [ $code -eq 0 ] || die "the rollout of $2.crt failed"
+    expect_handshakes "$1|$3"
+    # This also shows that the watch notices a swap, which `expect_refused` relies on.
+    for slot in $slots; do
+        [ "$(swaps "$slot")" -eq 1 ] || die "the files of web.$slot were swapped $(swaps "$slot") times, not once"
+    done
+    echo "each task got the certificate and the key by one rename"
+    expect_served "$2" "$3"
+    [ "$(on m1 secret usage site.crt --format '{{.Stage}}' | grep -cx notified)" -eq $tasks ] ||
+        die "the ledger does not show every task as notified"
+    same_pids web "$before"
+}
+rotate_to() {
+    printf 'secrets:\n  site.crt: %s.crt\n  site.key: %s.key\n' "$1" "$1" >"$tls/set.yaml"
+    shown "cat set.yaml"
+    cat "$tls/set.yaml"
+    watched update -f set.yaml --canary 1 --monitor 1s --wait
+}
+
+# Offers the file $2 as the secret $1. The canary must refuse it with nginx's words $3, and no other task may get it.
+expect_refused() {
+    watched update --canary 1 --monitor 1s --wait "$1" "$2"
+    [ $code -eq 11 ] || die "the exit code is $code, not 11"
+    canary=$(sed -n "s/.*why: task web\.\([0-9]*\) on .*: verify failed: .*$3.*/\1/p" "$base/complaint")
+    [ -n "$canary" ] || die "the command does not say which task refused $2, and why"
+    expect_handshakes 1002
+    for slot in $slots; do
+        changes=$(grep -F "$(secrets_of "$slot")" "$base/changes")
+        if [ "$slot" = "$canary" ]; then
+            [ -n "$changes" ] && [ "$(swaps "$slot")" -eq 0 ] && has_one_generation "$slot" ||
+                die "the canary web.$slot did not stage and drop $2: $changes"
+        else
+            [ -z "$changes" ] || die "web.$slot is not the canary, but its secrets folder changed: $changes"
+        fi
+    done
+    echo "only nginx -t in web.$canary saw $2; no task's files were swapped"
+}
+
 title "nginx with a certificate, $tasks tasks"
 # The keys are made in memory.
 mkdir "$tls" && mount -t tmpfs -o size=1m,mode=0700 tmpfs "$tls" || die "no memory could be mounted at $tls"
-make_certificate first 1001 && make_certificate second 1002 && make_certificate bad 0BAD || die "openssl failed"
-# nginx.conf is a secret too, and names the certificate and the key by relative paths. So `nginx -t` on a staged
-# generation tests the staged certificate, and not the one in use.
-(cd "$tls" && show secret create tls-cert first.crt && show secret create tls-key first.key) &&
-    show secret create nginx.conf Tools/Rotation/nginx.conf || die "secret create failed"
-# With -e, nginx -t also leaves its complaints in the task's own /tmp.
-# shellcheck disable=SC2016
-reaction='on-change=signal:HUP,verify=/usr/sbin/nginx -t -e /tmp/verify.log -c $CONCLAVE_SECRETS/nginx.conf'
-# Tasks on one host need different ports, so each task writes its own `listen` line before it becomes nginx.
-# shellcheck disable=SC2016
-create_service web --secret nginx.conf --secret "source=tls-cert,$reaction" --secret "source=tls-key,$reaction" \
-    --env "PORT=$port_prefix{{.Task.Slot}}" --process -- /bin/sh -c \
-    'echo "listen 127.0.0.1:$PORT ssl;" >/tmp/listen.conf && exec /usr/sbin/nginx -e stderr -c /run/secrets/nginx.conf'
-expect_served 1001
+make_certificate first 1001 && make_certificate second 1002 && make_certificate third 1003 || die "openssl failed"
+(cd "$tls" && show secret create site.crt first.crt && show secret create site.key first.key) ||
+    die "secret create failed"
+install -m 0644 Tools/Rotation/nginx.conf "$base/nginx.conf"
+shown "grep ssl $base/nginx.conf"
+grep ssl "$base/nginx.conf"
+create_service web --secret site.crt --secret site.key --verify 'nginx -t' --on-change signal:HUP \
+    --mount "type=bind,source=$base/nginx.conf,target=/etc/nginx/nginx.conf,readonly" --process -- nginx
 before=$(pids web)
+expect_served first 1001
 
 title "A new certificate and its key, by SIGHUP"
-printf 'secrets:\n  tls-cert: second.crt\n  tls-key: second.key\n' >"$tls/set.yaml"
-shown "cat set.yaml"
-cat "$tls/set.yaml"
-watched_update -f set.yaml --canary 1 --monitor 1s --wait
-[ $code -eq 0 ] || die "the rollout of the new certificate failed"
-expect_handshakes '1001|1002'
-# This also shows that the watch notices a swap, which the bad certificate's check relies on.
-for slot in $slots; do
-    [ "$(swaps "$slot")" -eq 1 ] || die "the files of web.$slot were swapped $(swaps "$slot") times, not once"
-done
-echo "each task got the certificate and the key by one rename"
-expect_served 1002
-show secret usage tls-cert
-[ "$(on m1 secret usage tls-cert --format '{{.Stage}}' | grep -cx notified)" -eq $tasks ] ||
-    die "the ledger does not show every task as notified"
-same_pids web "$before"
+rotate_to second
+expect_taken 1001 second 1002
+show secret usage site.crt
 
-title "A bad certificate: it does not belong to the key"
-watched_update --canary 1 --monitor 1s --wait tls-cert bad.crt
-[ $code -eq 11 ] || die "the exit code is $code, not 11"
-canary=$(sed -n 's/.*why: task web\.\([0-9]*\) on .*: verify failed: .*key values mismatch.*/\1/p' "$base/complaint")
-[ -n "$canary" ] || die "the command does not say which task refused the certificate, and why"
-expect_handshakes 1002
-for slot in $slots; do
-    folder=$(secrets_of "$slot")
-    changes=$(grep -F "$folder" "$base/changes")
-    complaints=$(on m1 exec "web.$slot" cat /tmp/verify.log) || die "nginx -t has never run in web.$slot"
-    cmp -s "${folder}tls-cert" "$tls/second.crt" || die "the file of web.$slot is not the good certificate"
-    if [ "$slot" = "$canary" ]; then
-        staged=$(echo "$complaints" | sed -n 's|.*"/run/secrets/\(\.\.[^/]*\)/tls-key".*key values mismatch.*|\1|p')
-        [ -n "$staged" ] && [ -n "$changes" ] || die "nginx -t has refused no staged generation in web.$slot"
-        echo "$changes" | grep -qvF "$folder$staged" && die "files of the canary web.$slot changed: $changes"
-        [ -e "$folder$staged" ] && die "the refused generation is still in web.$slot"
-        echo "web.$slot: the canary; nginx -t refused the staged folder $staged, which is gone; nothing else changed"
-    else
-        [ -z "$changes" ] || die "web.$slot is not the canary, but its secrets folder changed: $changes"
-        [ -z "$complaints" ] || die "web.$slot is not the canary, but nginx -t complained there: $complaints"
-        echo "web.$slot: nothing was staged, verified or swapped"
-    fi
-done
-show secret usage --nodes tls-cert
-holders=$(on m1 secret usage --nodes tls-cert --format '{{.Node}} {{.Versions}}' | awk '/v3$/ {print $1}' | xargs)
+title "Garbage as the certificate"
+echo garbage >"$tls/garbage.crt"
+expect_refused site.crt garbage.crt 'no start line'
+show secret usage --nodes site.crt
+holders=$(on m1 secret usage --nodes site.crt --format '{{.Node}} {{.Versions}}' | awk '/v3$/ {print $1}' | xargs)
 [ "$holders" = "$(on m1 service ps web --format '{{.Name}} {{.Node}}' | sed -n "s/^web\.$canary //p")" ] ||
-    die "the bad certificate was sent to these nodes, not only to the canary's: $holders"
-show secret history tls-cert
-expect_served 1002
-same_pids web "$before"
+    die "the garbage was sent to these nodes, not only to the canary's: $holders"
+
+title "A certificate that is cut short"
+head -c 300 "$tls/third.crt" >"$tls/cut.crt"
+expect_refused site.crt cut.crt 'bad end line'
+
+title "A key that does not belong to the certificate"
+expect_refused site.key third.key 'key values mismatch'
+expect_served second 1002
+
+title "The next good pair"
+rotate_to third
+expect_taken 1002 third 1003
+
+title "The way back, for both"
+watched rollback --set --monitor 1s --wait site.crt
+expect_taken 1003 second 1002
+show secret history site.crt
 
 title "Removing it all"
 show service rm web || die "service rm failed"
-for secret in db tls-cert tls-key nginx.conf; do
+for secret in db site.crt site.key; do
     shown "conclave secret rm $secret"
     wait_for 200 on m1 secret rm $secret || die "$secret could not be removed: $(on m1 secret rm $secret 2>&1)"
 done

@@ -89,6 +89,7 @@ extension Gateway {
             (shown.current, shown.holding, shown.using, shown.rollout) = use(of: secret, observed)
             shown.services = Self.shortened(store.users(of: secret.source))
             guard !list.references.isEmpty else { return shown }
+            shown.set = store.wayBack(of: secret)
             let exposures = store.exposures(of: secret.id)
             (shown.exposures, shown.exposedNodes) = (exposures.prefix(fitting: Page.bytes * 4), UInt64(exposures.count))
             return shown
@@ -125,6 +126,7 @@ extension Gateway {
             var shown = ShownConfig { $0.config = bare }
             (shown.current, shown.holding, shown.using, shown.rollout) = use(of: config, observed)
             shown.services = Self.shortened(store.users(of: config.source))
+            if !list.references.isEmpty { shown.set = store.wayBack(of: config) }
             return shown
         }
         return answer
@@ -160,9 +162,15 @@ extension Gateway {
 
     private func countTasks(of rollout: Rollout, in shown: inout ShownRollout, _ observed: Observations) {
         let sources = Set(rollout.steps.map(\.source))
-        for task in store.followers(of: rollout) where task.isActive && task.nodeID != .none {
-            shown.tasks += 1
+        // A task without a node comes first: the task that it is to replace only waits for it.
+        let active = store.followers(of: rollout).filter(\.isActive)
+        for task in active.filter({ $0.nodeID == .none }) + active.filter({ $0.nodeID != .none }) {
+            if task.nodeID != .none { shown.tasks += 1 }
             guard rollout.state == .rollingBack || rollout.batch(of: RolloutPosition(task)) != nil else { continue }
+            guard task.nodeID != .none else {
+                if shown.waiting.count < 4 { shown.waiting.append(store.trouble(of: task, Self.whyUnplaced(task))) }
+                continue
+            }
             shown.reached += 1
             switch store.uptake(of: sources, by: task, observed.status(of: task), ledger: observed.held[task.id] ?? [])
             {
@@ -172,6 +180,11 @@ extension Gateway {
                 if shown.waiting.count < 4 { shown.waiting.append(store.trouble(of: task, reason)) }
             }
         }
+    }
+
+    private static func whyUnplaced(_ task: StoredTask) -> String {
+        if let why = task.status?.error, !why.isEmpty { return "no node has room for its replacement: \(why)" }
+        return task.failures > 0 ? "its replacement waits for the restart delay" : "its replacement has no node yet"
     }
 
     private func listServices(_ list: ListObjects, _ page: inout Page, _ observed: Observations) throws(Failure)

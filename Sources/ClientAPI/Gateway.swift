@@ -75,6 +75,7 @@ extension Gateway {
     package func plan(
         _ request: Request, generator: inout some RandomNumberGenerator
     ) throws(Failure) -> Planned {
+        try request.operation?.checkLevel(store.level)
         switch request.operation {
         case .putSecret(let put):
             let command = CreateSecret {
@@ -205,7 +206,9 @@ extension Gateway {
 
     private static func checkChange(_ change: VersionChange, hasContent: Bool, hasSpec: Bool) throws(Failure) {
         guard !hasContent || !change.rollback else { throw Failure(.invalid, "a rollback takes no new value") }
-        guard hasContent || hasSpec || change.rollback || !change.note.isEmpty || change.expires != .zero else {
+        guard
+            hasContent || hasSpec || change.rollback || change.retire || !change.note.isEmpty || change.expires != .zero
+        else {
             throw Failure(.invalid, "nothing to change", try: "give a new value, or labels to add or remove")
         }
     }
@@ -254,8 +257,12 @@ extension Gateway {
             let current = store.currentVersion(of: held)
             planned.current = held[version: current]?.sealed
             // A registry login belongs to the user who deploys, so an older value may return.
-            if secret.spec?.labels["conclave.registry"] == nil {
-                planned.older = held.versions.filter { $0.number < current }
+            if secret.spec?.labels["conclave.registry"] == nil, secret.change?.force != true {
+                // A value that was taken back was never replaced, and neither was the one that a paused rollout leaves.
+                let isPaused = store.activeRollout(of: held)?.state == .paused
+                planned.older = held.versions.filter {
+                    $0.number < current && !$0.rolledBack && !(isPaused && $0.number == held.completed)
+                }
             }
             return planned
         case .config(let config):

@@ -72,7 +72,8 @@ extension RequestBook {
             let failure = Failure(
                 .conflict, "secret \(name) is newer than its file",
                 why: "the file has the value of version \(version), which has since been replaced",
-                try: "the newest value in the file; or to go back: conclave secret rollback \(name)@\(version)")
+                try: "the newest value in the file; or to go back: conclave secret rollback \(name)@\(version), "
+                    + "or deploy with --force")
             confirmLeader(for: asked, then: .refuse(failure))
         }
     }
@@ -98,6 +99,9 @@ extension RequestBook {
     private mutating func proposeCommand(
         _ command: Command, sealed: Bytes = Bytes(), for asked: OpenRequest, _ view: some RequestView
     ) {
+        do throws(Failure) { try view.store.checkHarmless(command, sealed: sealed, at: view.wallClock) } catch {
+            return confirmLeader(for: asked, then: .refuse(error))
+        }
         if case .previewChange? = asked.request.operation {
             let proposal = Proposal(command, for: asked.request, at: view.wallClock)
             return confirmLeader(for: asked, then: .preview(proposal, sealed: sealed))
@@ -115,7 +119,9 @@ extension RequestBook {
         proposedIDs.remove(asked.request.id)
         guard asked.isProposed else { return }
         switch result {
-        case .success(let applied): answerWithOutcome(asked, applied.outcome, at: applied.index, view)
+        case .success(let applied):
+            let warning = view.store.caveats(of: applied.changes)
+            answerWithOutcome(asked, applied.outcome, warning: warning, at: applied.index, view)
         case .failure(let failure) where failure.code == .notLeader && !asked.isForwarded: keepWaiting(asked)
         case .failure(let failure): failRequest(asked, failure)
         }
@@ -130,7 +136,7 @@ extension RequestBook {
     }
 
     private mutating func answerWithOutcome(
-        _ asked: OpenRequest, _ outcome: Outcome, at index: Index, _ view: some RequestView
+        _ asked: OpenRequest, _ outcome: Outcome, warning: String = "", at index: Index, _ view: some RequestView
     ) {
         // Outcomes are remembered, so none holds a token: the token is read from the store.
         if case .getJoinToken(let get)? = asked.request.operation, outcome.failure == nil {
@@ -147,6 +153,7 @@ extension RequestBook {
             $0.version = outcome.version
             $0.rolloutID = outcome.rolloutID
             $0.unchanged = outcome.unchanged
+            $0.warning = warning
         }
         answerRequest(asked, reply)
     }

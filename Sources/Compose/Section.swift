@@ -152,7 +152,7 @@ struct Section {
     mutating func words(_ key: String) -> [String]? {
         guard let node = node(key) else { return nil }
         guard case .scalar(let scalar) = node.content else { return texts(key) }
-        guard let words = ShellWords.split(scalar.text) else {
+        guard let words = ShellWords(scalar.text)?.words else {
             report.error(node.mark, "\(name(key)) has an unclosed quote or a trailing backslash")
             return nil
         }

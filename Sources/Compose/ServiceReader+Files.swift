@@ -18,6 +18,13 @@ extension ServiceReader {
                 ($0.target, $0.reaction, $0.version) = (target, reaction, pin)
             }
         }
+        // Alone, an x-timeout is the user's own key.
+        if section.node("x-verify") != nil || section.node("x-on-change") != nil {
+            var service = section
+            program.reaction = readReaction(&service)
+            section = service
+        }
+        program.dropEmptyReactions()
     }
 
     /// Reads each `name`, or `source`, `target`, `uid`, `gid`, `mode` and a reaction; sources become names in the cluster.
@@ -59,18 +66,27 @@ extension ServiceReader {
 
     private func readReaction(_ inner: inout Section) -> Reaction? {
         var reaction = Reaction()
-        if let text = inner.text("x-on-change"), !reaction.readOnChange(text, split: ShellWords.split) {
-            report.error(
-                inner.mark(of: "x-on-change"),
-                "\(inner.name("x-on-change")) must be none, restart, signal:NAME or exec:PATH ARG…")
+        func read(_ key: String, expected: String, _ body: (String) throws(Failure) -> Bool) {
+            guard let text = inner.text(key) else { return }
+            do throws(Failure) {
+                if try !body(text) { report.error(inner.mark(of: key), "\(inner.name(key)) must be \(expected)") }
+            } catch {
+                let advice = error.advice.isEmpty ? "" : "; put \(error.advice)"
+                report.error(inner.mark(of: key), "\(inner.name(key)): \(error.why)\(advice)")
+            }
+        }
+        read("x-on-change", expected: "none, restart, signal:NAME or exec:PATH ARG…") { text throws(Failure) in
+            try reaction.readOnChange(text, split: ReactionCommand.words)
         }
         if case .sequence? = inner.node("x-verify")?.content {
             reaction.verify = inner.texts("x-verify")
-        } else if let text = inner.text("x-verify"), !reaction.readVerify(text, split: ShellWords.split) {
-            report.error(inner.mark(of: "x-verify"), "\(inner.name("x-verify")) must be a program with its arguments")
+        } else {
+            read("x-verify", expected: "a program with its arguments") { text throws(Failure) in
+                try reaction.readVerify(text, split: ReactionCommand.words)
+            }
         }
         reaction.timeoutMilliseconds = inner.milliseconds("x-timeout") ?? 0
-        return reaction.unlessEmpty
+        return reaction
     }
 }
 

@@ -1,38 +1,68 @@
-/// Splits a line into words as a shell would, without any expansion.
-enum ShellWords {
+import Model
+import Text
+
+/// A command line, split into words as a shell would, without any expansion.
+package struct ShellWords {
+    /// One character of a word, and what protects it from a shell.
+    struct Letter: Equatable {
+        enum Quoting { case bare, double, literal }
+
+        let scalar: Unicode.Scalar
+        let quoting: Quoting
+    }
+
+    private(set) var letters: [[Letter]] = []
+    /// Whether a line break stands between two words, where a shell would begin a new command.
+    private(set) var hasSeveralLines = false
+
+    package var words: [String] { letters.map { String(String.UnicodeScalarView($0.map(\.scalar))) } }
+
     /// Returns `nil` for an unclosed quote or a trailing backslash.
-    static func split(_ line: String) -> [String]? {
-        var words: [String] = []
-        var word = String.UnicodeScalarView()
-        var isInWord = false
+    package init?(_ line: String) {
+        var word: [Letter]?
         var quote: Unicode.Scalar?
-        var isEscaped = false
+        var (isEscaped, isNewLine) = (false, false)
+        func append(_ scalar: Unicode.Scalar, _ quoting: Letter.Quoting) {
+            if word == nil { word = [] }
+            word?.append(Letter(scalar: scalar, quoting: quoting))
+        }
         for scalar in line.unicodeScalars {
             if isEscaped {
                 isEscaped = false
                 // A line continuation.
                 if scalar == "\n" { continue }
                 // In double quotes a backslash is literal except before these characters.
-                if quote == "\"", !"\"\\$`".unicodeScalars.contains(scalar) { word.append("\\") }
-                word.append(scalar)
-                isInWord = true
+                if quote == "\"", !"\"\\$`".unicodeScalars.contains(scalar) { append("\\", .literal) }
+                append(scalar, .literal)
             } else if scalar == "\\", quote != "'" {
                 isEscaped = true
             } else if let open = quote {
-                if scalar == open { quote = nil } else { word.append(scalar) }
+                if scalar == open { quote = nil } else { append(scalar, open == "'" ? .literal : .double) }
             } else if scalar == "'" || scalar == "\"" {
                 quote = scalar
-                isInWord = true
+                if word == nil { word = [] }
             } else if scalar.properties.isWhitespace {
-                if isInWord { words.append(String(word)) }
-                (word, isInWord) = (String.UnicodeScalarView(), false)
+                if let word { letters.append(word) }
+                word = nil
+                if scalar == "\n", !letters.isEmpty { isNewLine = true }
             } else {
-                word.append(scalar)
-                isInWord = true
+                append(scalar, .bare)
             }
+            if isNewLine, word != nil { hasSeveralLines = true }
         }
         guard quote == nil, !isEscaped else { return nil }
-        if isInWord { words.append(String(word)) }
-        return words
+        if let word { letters.append(word) }
+    }
+
+    /// The words of an option's value.
+    ///
+    /// - Throws: `invalid` for a quote that is not closed.
+    package static func split(_ text: String, of flag: String) throws(Failure) -> [String] {
+        guard let line = ShellWords(text) else {
+            throw Failure(
+                .invalid,
+                "invalid argument \"\(text.printable)\" for \"--\(flag)\" flag: a quote or backslash is not closed")
+        }
+        return line.words
     }
 }

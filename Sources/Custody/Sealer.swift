@@ -1,8 +1,8 @@
 import Bytes
+import Certificates
 import Model
 import Primitives
 import Sealing
-import Text
 import Wire
 
 /// Seals and opens values off the loop.

@@ -132,7 +132,7 @@ package struct Dispatcher {
         seenAt = now
         self.generator = generator
         let patience = store.hasJustBegunAnew ? max(lease * 2, .seconds(60)) : lease * 2
-        for (id, node) in store.nodes where node.status?.state == .ready { awaited[id] = now + patience }
+        for (id, node) in store.nodes where node.status?.mayHoldLease == true { awaited[id] = now + patience }
         firstLapse = awaited.isEmpty ? nil : now + patience
         arrivals = (now, now + patience + Self.arrivalTime * awaited.count)
     }

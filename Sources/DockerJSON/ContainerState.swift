@@ -14,6 +14,11 @@ package struct ContainerState: Equatable {
     package var error = ""
     /// The stop signal set by the user or the image; empty: TERM.
     package var stopSignal = ""
+    /// `NAME=value`, from the image and the service.
+    package var environment: [String] = []
+    /// Empty: `/`.
+    package var directory = ""
+    package var hostname = ""
 
     /// Reads the known fields of a response and ignores the rest.
     package init(dockerJSON answer: JSON) {
@@ -25,6 +30,9 @@ package struct ContainerState: Equatable {
         exitCode = Int32(clamping: state?["ExitCode"]?.integer ?? 0)
         ranOutOfMemory = state?["OOMKilled"]?.bool ?? false
         error = (state?["Error"]?.string ?? "").asReason
+        environment = answer["Config"]?["Env"]?.array?.compactMap(\.string) ?? []
+        directory = answer["Config"]?["WorkingDir"]?.string ?? ""
+        hostname = answer["Config"]?["Hostname"]?.string ?? ""
         let signal = answer["Config"]?["StopSignal"]
         stopSignal = signal?.string ?? signal?.integer.map { "\($0)" } ?? ""
     }

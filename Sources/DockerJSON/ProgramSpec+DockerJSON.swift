@@ -37,6 +37,7 @@ extension ProgramSpec {
                         "ConfigName": .string(reference.configName), "Version": JSON(reference.version),
                     ])
             })
+        if reaction != nil { object["Reaction"] = Self.adding(reaction, to: [:]) }
         return object
     }
 

@@ -24,13 +24,18 @@ extension Versioned {
             "Author": .string(version.actor?.authorText ?? ""), "Note": .string(version.note),
             "ExpiresAt": version.expires.dockerJSON, "Generated": .string(version.recipe),
             "PublicKey": .string(version.publicKeyText), "Credential": .string(version.credential.word),
-            "HookErr": .string(version.hook?.error ?? ""),
+            "HookErr": .string(version.hook?.error ?? ""), "Exposed": .bool(version.exposed),
         ]
     }
 
     private func state(of number: UInt64, current: UInt64, _ rollout: RolloutState) -> String {
         if number == completed { return current == number ? "current" : "being replaced" }
         if number == current { return "rolling out" }
+        if self[version: number]?.rolledBack == true,
+            number != newest?.number || rollout != .staged && rollout != .rollingBack
+        {
+            return RolloutState.rolledBack.word
+        }
         if number == standing?.previous { return standing?.overlapEnd == .zero ? "previous" : "overlapping" }
         guard number == newest?.number, [.staged, .rollingBack, .rolledBack].contains(rollout) else { return "" }
         return rollout.word

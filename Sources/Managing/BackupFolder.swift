@@ -52,10 +52,27 @@ struct BackupFolder: Sendable {
     /// The time until the latest backup that `recipient` can open is `every` old. A manager that did not store that
     /// backup waits a little longer, so that only one of several managers takes the next.
     func timeUntilDue(of every: Duration, for recipient: BackupRecipient, at now: Timestamp) -> Duration {
-        let newest = names.sorted().last { backupTime($0)! <= now && isSealed($0, to: recipient) }
-        guard let newest, let taken = backupTime(newest) else { return .zero }
-        let patience = newest.hasSuffix("-\(member).backup") ? .zero : min(every / 10, .seconds(300))
+        guard let newest = newestBackup(for: recipient, at: now), let taken = backupTime(newest) else { return .zero }
+        let patience = isOwn(newest) ? .zero : min(every / 10, .seconds(300))
         return max(.zero, every + patience - .milliseconds((now.rawValue - taken.rawValue) / 1_000_000))
+    }
+
+    /// The name of the latest backup that `recipient` can open.
+    func newestBackup(for recipient: BackupRecipient, at now: Timestamp) -> String? {
+        names.sorted().last { backupTime($0)! <= now && isSealed($0, to: recipient) }
+    }
+
+    func isOwn(_ name: String) -> Bool { name.hasSuffix("-\(member).backup") }
+
+    /// The backup whose keys this manager last knew; `nil` also for a backup from before a restore.
+    func recallKnown() -> BackupCoverage.Known? {
+        let known = (try? files.read("\(memory)-keys", limit: 8192))?.text.flatMap(BackupCoverage.Known.init)
+        return known.flatMap { backupTime($0.name) == nil ? nil : $0 }
+    }
+
+    /// A failure costs one more backup after the next start.
+    func rememberKnown(_ known: BackupCoverage.Known) {
+        try? files.replace("\(memory)-keys", with: Bytes(utf8: known.text), mode: 0o600)
     }
 
     private func isSealed(_ name: String, to recipient: BackupRecipient) -> Bool {
@@ -67,6 +84,7 @@ struct BackupFolder: Sendable {
     }
 
     struct Stored: Sendable {
+        var name: String
         var path: String
         /// Why a surplus backup could not be removed.
         var surplus: String?
@@ -76,7 +94,8 @@ struct BackupFolder: Sendable {
     func storeBackup(
         _ writer: BackupWriter, taken: Timestamp, for recipient: BackupRecipient
     ) throws(Failure) -> Stored {
-        let final = "\(path)/\(fileName(taken, "\(member)"))"
+        let finalName = fileName(taken, "\(member)")
+        let final = "\(path)/\(finalName)"
         let temporary = final + ".tmp"
         do throws(SystemError) {
             try prepareFolder()
@@ -92,7 +111,7 @@ struct BackupFolder: Sendable {
             throw Failure(.unspecified, "a backup can't be stored", why: "\(error)", try: "--backup-dir")
         }
         try? files.replace(memory, with: place, mode: 0o600)
-        var stored = Stored(path: final)
+        var stored = Stored(name: finalName, path: final)
         for name in surplusBackups(at: taken, for: recipient) {
             do throws(SystemError) { try files.remove("\(path)/\(name)") } catch { stored.surplus = "\(error)" }
         }

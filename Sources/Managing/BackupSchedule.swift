@@ -20,7 +20,8 @@ package struct BackupPlan: Equatable, Sendable {
     }
 }
 
-/// Carries out a `BackupTimetable`: stores a backup whenever this cluster's latest one in the folder is old enough.
+/// Carries out a `BackupTimetable`: stores a backup whenever this cluster's latest one in the folder is old enough, or
+/// lacks the keys that the workers come in with.
 ///
 /// A new backup counts once it was read back; only then are older ones removed, so the last good one always stays. The
 /// outcome is recorded in the cluster, for `status` on every manager.
@@ -29,6 +30,9 @@ final class BackupSchedule {
     private let plan: BackupPlan
     private let worker: any SerialWorker
     private var timetable: BackupTimetable
+    private var coverage = BackupCoverage()
+    /// The keys in use when the timetable was last told.
+    private var keys: BackupCoverage.Keys
     private let effects = EffectQueue<BackupTimetable.Effect>()
     /// `nil` before the start and after the stop.
     private var alarm: Alarm?
@@ -36,6 +40,7 @@ final class BackupSchedule {
     init(_ manager: Manager, _ plan: BackupPlan) {
         self.manager = manager
         self.plan = plan
+        keys = BackupCoverage.Keys(manager.store)
         worker = manager.environment.work.makeSerial("backups", bound: 4)
         timetable = BackupTimetable(every: plan.every, nodeName: manager.identity.name)
     }
@@ -50,6 +55,12 @@ final class BackupSchedule {
         worker.finishThread {}
     }
 
+    func storeChanged() {
+        guard keys.areOutdated(in: manager.store) else { return }
+        keys = BackupCoverage.Keys(manager.store)
+        stepTimetable(.keysTurned)
+    }
+
     private func stepTimetable(_ event: BackupTimetable.Event) {
         guard alarm != nil else { return }
         effects.runEffects(timetable.step(event, at: manager.environment.time.now), by: carryOut)
@@ -57,11 +68,7 @@ final class BackupSchedule {
 
     private func carryOut(_ effect: BackupTimetable.Effect) {
         switch effect {
-        case .checkFolder:
-            let (folder, plan, now) = (folder, plan, manager.environment.time.wallClock)
-            worker.submit({ folder.timeUntilDue(of: plan.every, for: plan.recipient, at: now) }) { [weak self] in
-                self?.stepTimetable(.dueIn($0))
-            }
+        case .checkFolder: checkFolder()
         case .readState: manager.member.readIndex { [weak self] in self?.stateConfirmed($0) }
         case .record(let note, let number):
             manager.submitRequest(.noteBackup(note), within: .seconds(30)) { [weak self] failure in
@@ -78,6 +85,30 @@ final class BackupSchedule {
             files: manager.environment.files, path: plan.directory, keep: plan.keep,
             cluster: "conclave-\(manager.identity.clusterID.short)", member: manager.identity.member,
             memory: "\(manager.stateDirectory)/backups")
+    }
+
+    private func checkFolder() {
+        let (folder, plan, now) = (folder, plan, manager.environment.time.wallClock)
+        let look = { @Sendable in
+            (
+                left: folder.timeUntilDue(of: plan.every, for: plan.recipient, at: now),
+                newest: folder.newestBackup(for: plan.recipient, at: now), known: folder.recallKnown()
+            )
+        }
+        worker.submit(look) { [weak self] found in
+            guard let self, alarm != nil else { return }
+            if coverage.known == nil { coverage.known = found.known }
+            stepTimetable(.dueIn(min(found.left, found.newest.flatMap(timeUntilKeysAreDue) ?? found.left)))
+        }
+    }
+
+    private func timeUntilKeysAreDue(newest: String) -> Duration? {
+        let place = manager.store.memberRows.count { $0.member < manager.identity.member }
+        let (folder, before) = (folder, coverage.known)
+        let left = coverage.timeUntilDue(
+            newest: newest, rank: folder.isOwn(newest) ? 0 : 1 + place, manager.store, at: manager.environment.time.now)
+        if let known = coverage.known, known != before { worker.submit({ folder.rememberKnown(known) }) {} }
+        return left
     }
 
     private func stateConfirmed(_ result: Result<Index, Failure>) {
@@ -98,6 +129,7 @@ final class BackupSchedule {
 
     private func storeBackup(_ source: BackupSource) {
         let (folder, recipient, generator) = (folder, plan.recipient, manager.environment.makeGenerator())
+        let keys = BackupCoverage.Keys(manager.store)
         worker.submit(
             { () -> Result<BackupFolder.Stored, Failure> in
                 do throws(Failure) {
@@ -105,7 +137,9 @@ final class BackupSchedule {
                     do throws(BackupError) { writer = try source.makeWriter(for: recipient, generator) } catch {
                         throw Failure(error, "--backup-key")
                     }
-                    return .success(try folder.storeBackup(writer, taken: source.head.taken, for: recipient))
+                    let stored = try folder.storeBackup(writer, taken: source.head.taken, for: recipient)
+                    folder.rememberKnown(BackupCoverage.Known(name: stored.name, keys: keys))
+                    return .success(stored)
                 } catch {
                     return .failure(error)
                 }
@@ -117,6 +151,7 @@ final class BackupSchedule {
                 case .success(let stored):
                     manager.logger.info("backup stored", ["file": stored.path, "index": "\(source.head.index)"])
                     if let why = stored.surplus { manager.logger.warning("an old backup can't be removed: \(why)") }
+                    coverage.known = BackupCoverage.Known(name: stored.name, keys: keys)
                     stepTimetable(.stored(index: source.head.index))
                 }
             })

@@ -73,9 +73,9 @@ extension Manager {
         case .transferLeadership: member.transferLeadership(to: nil)
         case .preview(let proposal, let sealed, let stream):
             do throws(Failure) {
-                let preview = try Preview.previewCommand(
+                let reply = try Preview.previewCommand(
                     proposal, sealed: sealed, in: store, observed: observations.tasks)
-                sendReply(Reply { ($0.index, $0.result) = (store.index, .preview(preview)) }, to: stream)
+                sendReply(reply, to: stream)
             } catch {
                 sendReply(Reply(failure: error), to: stream)
             }

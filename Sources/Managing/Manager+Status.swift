@@ -70,6 +70,7 @@ extension Manager {
                 "the audit trail is full, so its oldest records are dropped before \(audit.days) days are over: export them with conclave audit"
             )
         }
+        if store.isLastBackupOutdated { warnings.append(BackupRecord.outdatedWarning) }
         if store.cluster?.lock?.unseen == true {
             warnings.append("the managers are not locked until somebody has seen the key: conclave swarm unlock-key")
         } else if store.cluster?.lock?.previousKey.isEmpty == false {

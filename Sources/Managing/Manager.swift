@@ -296,6 +296,7 @@ extension Manager: MemberEvents {
         if store.level > FeatureLevel.lowest { host?.levelRaised(to: store.level) }
         stepNarrator(.applied(applied))
         leading?.storeChanged(applied.changes)
+        schedule?.storeChanged()
         purgeAlarm.awaitEndOfTurn()
         leadIfReady()
         stepWatchers(.storeChanged)
@@ -305,6 +306,7 @@ extension Manager: MemberEvents {
         if store.level > FeatureLevel.lowest { host?.levelRaised(to: store.level) }
         links.recheckAll()
         rememberManagers()
+        schedule?.storeChanged()
         stepWatchers(.storeChanged)
     }
 

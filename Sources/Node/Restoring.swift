@@ -122,8 +122,9 @@ final class Restoring {
         let (identity, keyring) = Founding.foundAnew(
             backup.store, cluster: backup.keys, name: place.name, address: place.address, at: now, from: &generator)
         var store = backup.store
+        let head = backup.head
         _ = consume backup
-        store.beginAnew(with: identity.row(keyring, availability: place.availability), at: now)
+        store.beginAnew(with: identity.row(keyring, availability: place.availability), from: head, at: now)
         try identity.writeLog(store, keyring, files, place.state, generator)
         return (identity, keyring)
     }

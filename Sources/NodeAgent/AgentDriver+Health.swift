@@ -20,7 +20,7 @@ extension AgentDriver {
                 case .exited(let code): .failed("exit code \(code)\(words)")
                 case .failed(let reason): .failed(reason)
                 case .timedOut: .failed("the health check took over \(limit.components.seconds) s")
-                case .unreachable: .unknown
+                case .unreachable, .noView: .unknown
                 }
             self?.stepAgent(.checked(id, number: number, result))
         }

@@ -11,6 +11,7 @@ extension AgentDriver {
         _ files: [PublishedFile], of id: TaskID, _ generation: UInt64, by action: TaskAction, tries: Int = 0
     ) {
         guard let launch = launches[id], agent.task(id)?.isLive == true else { return }
+        if case .checkCertificates = action { return performAction(action, in: id, generation) }
         do throws(SystemError) {
             if staged[id]?.generation != generation {
                 let owned = try plan.ownedFiles(files, of: launch.spec, uid: launch.uid, gid: launch.gid)
@@ -28,23 +29,85 @@ extension AgentDriver {
 
     /// Runs a command on the staged files or, without any, on those that the task sees.
     func performAction(_ action: TaskAction, in id: TaskID, _ generation: UInt64) {
-        let report = { [weak self] (result: CommandResult) in
-            self?.stepAgent(.runner(id, .actionEnded(generation: generation, result))) ?? ()
+        let report = { [weak self] (result: CommandResult, isSuspect: Bool) in
+            self?.reportAction(result, isSuspect: isSuspect, in: id, generation) ?? ()
         }
         switch action {
-        case .signal(let number):
-            report(CommandResult(failure: runner(of: id).signalTask(id, number) ? nil : "the program does not run"))
+        case .checkCertificates(let files): checkCertificates(files) { report($0, false) }
+        case .signal(let number): sendSignal(number, to: id, report)
         case .run(let words, let limit):
-            runProbe(commandLaunch(words, in: id), in: id, within: limit) { end, output in
-                let failure: String? =
-                    switch end {
-                    case .exited(0): nil
-                    case .exited(let code): "exit code \(code)"
-                    case .failed(let reason): "\(words.first ?? ""): \(reason)".abridged
-                    case .unreachable(let reason): reason.abridged
-                    case .timedOut: "it took over \(limit.milliseconds) ms"
-                    }
-                report(CommandResult(failure: failure, output: output))
+            runCommand(words, in: id, within: limit, inView: runner(of: id).showsStaged, report)
+        }
+    }
+
+    /// Takes an action's result, and whether the end of the task would explain its failure.
+    private typealias ActionReport = (CommandResult, _ isSuspect: Bool) -> Void
+
+    /// How long after a command's death the end of its task may show.
+    private static let endDelay = Duration.milliseconds(500)
+
+    /// A task that ends by itself takes its commands with it, which says nothing about the files. Such a failure is not
+    /// reported: the core drops the change when it learns of the end.
+    private func reportAction(_ result: CommandResult, isSuspect: Bool, in id: TaskID, _ generation: UInt64) {
+        let event = Agent.Event.runner(id, .actionEnded(generation: generation, result))
+        guard result.failure != nil, isSuspect || !runner(of: id).programRuns(id) else { return stepAgent(event) }
+        environment.time.after(Self.endDelay) { [weak self] in
+            if let self, runner(of: id).programRuns(id) { stepAgent(event) }
+        }
+    }
+
+    // MARK: - Signals
+
+    /// How long a program may take to set up its handlers: without a health check, a task counts as running at once.
+    private static let startAllowance = Duration.seconds(10)
+    private static let signalPause = Duration.milliseconds(100)
+    /// INT, QUIT, KILL and TERM, which are meant to end a program that has no handler.
+    private static let endingSignals: Set<Int32> = [SIGINT, SIGQUIT, SIGKILL, SIGTERM]
+    /// A process that has just woken from waiting for signals looks like one without a handler, so one look is too few.
+    private static let looksAtLoss = 3
+
+    private func sendSignal(_ number: Int32, to id: TaskID, losses: Int = 0, _ report: @escaping ActionReport) {
+        let forecast = runner(of: id).forecastSignal(number, to: id)
+        let isStarting = forecast.age < Self.startAllowance
+        func lookAgain(losses: Int) {
+            environment.time.after(Self.signalPause) { [weak self] in
+                if self?.agent.task(id)?.isLive == true { self?.sendSignal(number, to: id, losses: losses, report) }
+            }
+        }
+        switch forecast.effect {
+        case .lost where isStarting || losses + 1 < Self.looksAtLoss: lookAgain(losses: losses + 1)
+        case .lost(let reason): report(CommandResult(failure: reason.abridged), false)
+        case .unhandled where isStarting && !Self.endingSignals.contains(number): lookAgain(losses: 0)
+        case .received, .unhandled:
+            let isSent = runner(of: id).signalTask(id, number)
+            report(CommandResult(failure: isSent ? nil : "the program does not run"), !isSent)
+        }
+    }
+
+    // MARK: - Commands
+
+    /// - Parameter inView: whether a verification is shown the staged files at the task's own paths. Otherwise it can
+    ///   find them only through a variable, and one that names none would judge the old files.
+    private func runCommand(
+        _ words: [String], in id: TaskID, within limit: Duration, inView: Bool, _ report: @escaping ActionReport
+    ) {
+        var launch = commandLaunch(words, in: id)
+        if let folders = staged[id]?.folders {
+            let namesFolder = FileTree.allCases.contains { tree in words.contains { $0.contains(tree.variable) } }
+            guard inView || namesFolder else { return report(CommandResult(isDeferred: true), false) }
+            if inView { launch.staged = folders }
+        }
+        runProbe(launch, in: id, within: limit) { [weak self] end, output in
+            func fail(_ reason: String, isSuspect: Bool) {
+                report(CommandResult(failure: reason.abridged, output: output), isSuspect)
+            }
+            switch end {
+            case .exited(0): report(CommandResult(output: output), false)
+            case .exited(let code): fail("exit code \(code)", isSuspect: code >= 128)
+            case .failed(let reason): fail("\(words.first ?? ""): \(reason)", isSuspect: true)
+            case .unreachable(let reason): fail(reason, isSuspect: true)
+            case .timedOut: fail("it took over \(limit.milliseconds) ms", isSuspect: false)
+            case .noView: self?.runCommand(words, in: id, within: limit, inView: false, report)
             }
         }
     }
@@ -54,7 +117,7 @@ extension AgentDriver {
         var launch = ExecLaunch()
         launch.arguments = words
         for tree in FileTree.allCases {
-            let name = "CONCLAVE_\(tree.rawValue.uppercased())"
+            let name = tree.variable
             let seen = runner(of: id).folder(of: tree, in: launches[id] ?? TaskLaunch())
             let folder = staged[id]?.folders[tree].map { "\(seen)/\($0)" } ?? seen
             launch.environment.append("\(name)=\(folder)")
@@ -66,4 +129,9 @@ extension AgentDriver {
         }
         return launch
     }
+}
+
+extension FileTree {
+    /// The variable that tells a command where the tree's files are.
+    fileprivate var variable: String { "CONCLAVE_\(rawValue.uppercased())" }
 }

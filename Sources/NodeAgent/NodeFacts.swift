@@ -35,6 +35,7 @@ package enum NodeFacts {
             if let reason = runner.unavailable { description.attributes.set("\(runner.name)-unavailable", reason) }
         }
         description.runners = runners.filter { $0.unavailable == nil }.map { $0.name }
+        description.showsStaged = runners.allSatisfy { $0.unavailable != nil || $0.showsStaged }
     }
 
     /// The attribute that names the Linux distribution, such as `Debian GNU/Linux 12 (bookworm)`.

@@ -28,6 +28,8 @@ final class Probe {
         case exited(Int32)
         /// The program never ran.
         case failed(String)
+        /// The program never ran, since the task can't be shown staged files.
+        case noView
         case timedOut
         /// The task could not be reached, which is not its fault.
         case unreachable(String)
@@ -54,6 +56,7 @@ final class Probe {
             if done != nil { tail.appendOutput(bytes) }
             event.wipe()
         case .ended(let code): endProbe(.exited(code))
+        case .failed(ExecLaunch.noView, _): endProbe(.noView)
         case .failed(_, let reason): endProbe(.failed(reason))
         case .unreachable(let reason): endProbe(.unreachable(reason))
         }

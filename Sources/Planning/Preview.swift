@@ -12,16 +12,19 @@ package struct Preview {
 
     private static let mostRows = 2048
 
+    /// - Returns: the reply to a request for the preview.
     /// - Throws: the refusal that the command would get.
     package static func previewCommand(
         _ proposal: Proposal, sealed: Bytes, in store: ReplicatedStore, observed: [TaskID: TaskStatus]
-    ) throws(Failure) -> ChangePreview {
+    ) throws(Failure) -> Reply {
         let (after, changes) = try store.previewing(proposal, sealed: sealed)
         var preview = Preview(
             before: store, view: PlanView(store: after, observed: observed, time: proposal.time, begun: proposal.time))
         var seen: Set<Change.Object> = []
         for change in changes where seen.insert(change.object).inserted { preview.addChange(change) }
-        return preview.preview
+        return Reply {
+            ($0.index, $0.result, $0.warning) = (store.index, .preview(preview.preview), after.caveats(of: changes))
+        }
     }
 
     private mutating func addChange(_ change: Change) {

@@ -13,6 +13,15 @@ struct RolloutSupervisor {
         var tasks: [StoredTask] = []
     }
 
+    /// Where a position that the rollout has reached stands.
+    private struct Verdict {
+        var isBehind = false
+        var failure: TaskTrouble?
+        var ends = TaskEnds.Verdict.none
+
+        var hasFinished: Bool { if case .passed = ends { failure == nil } else { false } }
+    }
+
     private let rollout: Rollout
     private let view: PlanView
     private let sources: Set<Source>
@@ -91,7 +100,7 @@ struct RolloutSupervisor {
         return verifying + swapping + restarting + starting
     }
 
-    /// Whether a task runs and its end would count against a version; see `isCasualty`.
+    /// Whether a task runs and its end would count against a version; see `TaskEnds`.
     private func isSound(_ task: StoredTask) -> Bool {
         let proven = view.status(task).since.adding(milliseconds: RestartPolicy().effectiveWindowMilliseconds)
         return view.runs(task) && (task.failures == 0 || proven <= view.time)
@@ -108,22 +117,27 @@ struct RolloutSupervisor {
         let stages =
             zip(reached, verdicts).map { one, verdict -> Batches.Stage in
                 if verdict.isBehind || one.batch.settled == .zero && !isSettled { return .underWay }
-                let starts = one.place.tasks.filter(\.isPlaced).map { monitorStart(of: $0, in: one.batch) }
+                let starts = one.place.tasks.filter(\.isPlaced).map {
+                    monitorStart(of: $0, in: one.batch, isWatched: verdict.ends.isOpen)
+                }
                 return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
             } + dirty.map { _ in .dirty }
         let failures = verdicts.compactMap(\.failure)
-        // Only a live task vouches for a version: one that has failed may never have seen it.
-        let tried = zip(reached, verdicts).filter { $1.failure == nil && $0.place.tasks.contains(where: isWitness) }
-            .map(\.0.batch.index)
+        // A task vouches for a version if it lives, or has started and finished with it. Any other may never have seen it.
+        let tried = zip(reached, verdicts).filter { one, verdict in
+            if case .passed(hasTried: true) = verdict.ends { return verdict.failure == nil }
+            return verdict.failure == nil && one.place.tasks.contains(where: isWitness)
+        }.map(\.0.batch.index)
+        let isUntried = tried.isEmpty && !verdicts.contains(where: \.hasFinished)
         let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
-        if batches.isTooMany(failures: failures.count, stages), let first = failures.first {
+        // Whatever share may fail, a version that no task has taken must not become the one that tasks start with.
+        let isRefusedByAll = isUntried && dirty.isEmpty && isSettled
+        if batches.isTooMany(failures: failures.count, stages) || isRefusedByAll, let first = failures.first {
             progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
             progress.message = "task \(first.task) on \(first.node): \(first.reason)"
         } else if dirty.isEmpty, isSettled {
             // A resume is a later attempt than the last batch, and lets the rollout complete untried.
-            if canary > 0, tried.isEmpty, failures.isEmpty, last >= rollout.attempt,
-                services.contains(where: isFollower)
-            {
+            if canary > 0, isUntried, last >= rollout.attempt, services.contains(where: isFollower) {
                 (progress.state, progress.message) = (.paused, "no task is left to be the canary")
             } else {
                 progress.state = batches.isMonitored(stages) ? .completed : .monitoring
@@ -160,25 +174,40 @@ struct RolloutSupervisor {
 
     /// A task that replaces a sound one is monitored for the whole time again. A restart after a failure is not, or a
     /// position that keeps failing within the allowed ratio would hold the rollout for ever.
-    private func monitorStart(of task: StoredTask, in batch: RolloutBatch) -> Timestamp {
+    ///
+    /// - Parameter isWatched: whether the task replaces one whose end proved nothing.
+    private func monitorStart(of task: StoredTask, in batch: RolloutBatch, isWatched: Bool = false) -> Timestamp {
         let status = view.status(task)
         let started = status.state == .running ? status.since : status.started
-        return task.failures == 0 && !view.isAhead(started)
+        return (task.failures == 0 || isWatched) && !view.isAhead(started)
             ? max(settleTime(of: batch), started) : settleTime(of: batch)
     }
 
-    private mutating func judgePlace(_ place: Place, in batch: RolloutBatch) -> (isBehind: Bool, failure: TaskTrouble?)
-    {
+    private mutating func judgePlace(_ place: Place, in batch: RolloutBatch) -> Verdict {
         var verdict = judgeLiveTasks(of: place)
-        if verdict.failure == nil, let task = place.tasks.first(where: { isCasualty($0, of: batch) }) {
-            let error = task.status?.error ?? ""
-            verdict.failure = view.store.trouble(of: task, "it ended: " + (error.isEmpty ? "exit code 0" : error))
+        verdict.ends = TaskEnds(rollout: rollout, batch: batch, view: view).judge(place.tasks) { task in
+            let end = monitorStart(of: task, in: batch).adding(milliseconds: rollout.pace.effectiveMonitorMilliseconds)
+            return batch.settled == .zero || view.status(task).since <= end
+        } others: {
+            places.first { $0.position.serviceID == place.position.serviceID }?.tasks ?? []
+        }
+        switch verdict.ends {
+        case .none, .passed: break
+        case .open(let task): if awaitsReplacement(of: task, in: place) { verdict.isBehind = true }
+        case .failed(let task, let reason): verdict.failure = verdict.failure ?? view.store.trouble(of: task, reason)
         }
         return verdict
     }
 
-    private mutating func judgeLiveTasks(of place: Place) -> (isBehind: Bool, failure: TaskTrouble?) {
-        var verdict: (isBehind: Bool, failure: TaskTrouble?) = (false, nil)
+    /// A replacement is waited for through its restart delay, and then as long as any task without a node.
+    private mutating func awaitsReplacement(of ended: StoredTask, in place: Place) -> Bool {
+        guard ended.desired != .remove, !place.tasks.contains(where: \.isPlaced) else { return false }
+        let due = place.tasks.filter(\.isActive).map(\.startAfter).reduce(view.status(ended).since, max)
+        return batches.isBefore(due.adding(milliseconds: PlanLimits.pendingMilliseconds))
+    }
+
+    private mutating func judgeLiveTasks(of place: Place) -> Verdict {
+        var verdict = Verdict()
         for task in place.tasks where task.isAlive && view.loss(task) != .gone {
             guard task.isPlaced else {
                 if isAwaited(task, in: place) { verdict.isBehind = true }
@@ -209,16 +238,6 @@ struct RolloutSupervisor {
                 (view.isAhead(since) ? view.begun : since).adding(milliseconds: PlanLimits.pendingMilliseconds))
     }
 
-    /// Whether a task ended by itself while its batch was monitored. One that was failing before says nothing.
-    private func isCasualty(_ task: StoredTask, of batch: RolloutBatch) -> Bool {
-        guard RestartSupervisor.endedByItself(task), let status = task.status,
-            task.meta?.revision ?? .zero > max(batch.index, rollout.attempt), !view.store.isOutdated(task)
-        else { return false }
-        let end = monitorStart(of: task, in: batch).adding(milliseconds: rollout.pace.effectiveMonitorMilliseconds)
-        guard batch.settled == .zero || status.since <= end else { return false }
-        return task.failures == 0 || RestartSupervisor.wasHealthy(task, RestartPolicy())
-    }
-
     // MARK: - Back
 
     private mutating func superviseRollback() {
@@ -229,7 +248,7 @@ struct RolloutSupervisor {
         progress.state = .rolledBack
         progress.troubles = verdicts.compactMap(\.failure).prefix(StoreLimits.troubles).map { trouble in
             var trouble = trouble
-            trouble.reason = "while rolling back: \(trouble.reason)".abridged
+            trouble.reason = "\(Rollout.failedBack): \(trouble.reason)".abridged
             return trouble
         }
     }

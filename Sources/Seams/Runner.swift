@@ -46,7 +46,31 @@ package struct ExecLaunch: Hashable, Sendable {
     /// A terminal of this size; `nil`: three pipes.
     package var terminal: WindowSize?
     package var wantsInput = false
+    /// A staged generation, as `TaskFiles.stageFiles` names it, that this program alone finds in place of the task's
+    /// files; empty: none. Only for a runner that `showsStaged`, and with the task's own user.
+    package var staged: [FileTree: String] = [:]
     package init() {}
+
+    /// The code of `ExecEvent.failed` if this task can't be shown a staged generation after all.
+    package static let noView: Int32 = 124
+}
+
+/// What a signal would do to a task's program at this moment.
+package struct SignalForecast: Equatable, Sendable {
+    package enum Effect: Equatable, Sendable {
+        /// The program has a handler for it, or waits for it.
+        case received
+        /// The program shows no handler, so the signal may end it.
+        case unhandled
+        /// The kernel would drop it; with the reason, and what to do.
+        case lost(String)
+    }
+
+    package var effect: Effect
+    /// For how long the program has run.
+    package var age: Duration
+
+    package init(_ effect: Effect, age: Duration = .zero) { (self.effect, self.age) = (effect, age) }
 }
 
 /// A program that runs inside a task. After its last event all calls are without effect.
@@ -81,6 +105,8 @@ package protocol Runner: AnyObject {
     var unavailable: String? { get }
     /// The features that this host has or lacks, for the node's attributes, sorted: ("cgroup", "v1").
     var attributes: [(name: String, value: String)] { get }
+    /// Whether `exec` can show a program a staged generation at the task's own paths.
+    var showsStaged: Bool { get }
     /// Starts the runner, before any other call: removes an earlier agent's leftovers of all tasks except `tasks`, and
     /// calls `changed` whenever `unavailable` changes.
     func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void)
@@ -102,6 +128,9 @@ package protocol Runner: AnyObject {
     func stopTask(_ task: TaskID, grace: Duration)
     /// Sends a signal to the task's program; `false`: it does not run.
     func signalTask(_ task: TaskID, _ number: Int32) -> Bool
+    func forecastSignal(_ number: Int32, to task: TaskID) -> SignalForecast
+    /// `false`: the task's program has ended, although the event may be yet to come.
+    func programRuns(_ task: TaskID) -> Bool
     /// The path at which a task sees the folder of `tree`.
     func folder(of tree: FileTree, in launch: TaskLaunch) -> String
     /// Kills the task with all its processes.
@@ -117,6 +146,12 @@ package protocol Runner: AnyObject {
 }
 
 extension Runner {
+    package var showsStaged: Bool { false }
+
+    package func forecastSignal(_ number: Int32, to task: TaskID) -> SignalForecast { SignalForecast(.received) }
+
+    package func programRuns(_ task: TaskID) -> Bool { true }
+
     package func folder(of tree: FileTree, in launch: TaskLaunch) -> String { tree.folder }
 
     package func refreshFiles(of task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {

@@ -5,13 +5,15 @@ import Wire
 package enum GlobalNodes {
     /// A node counts even while its engine is down: its task keeps running, or waits for the engine and says so.
     ///
-    /// - Parameter task: the service's active task on the node, if any: a paused node keeps it, but gets no new one.
+    /// - Parameter task: the service's active task on the node, if any: a node that is paused, or unheard since a
+    ///   restore, keeps it, but gets no new one.
     package static func includes(_ node: Node, _ spec: TaskSpec, _ constraints: [Constraint], task: StoredTask?) -> Bool
     {
         let hadRunner =
             task?.nodeID == node.id && task?.spec?.runner == spec.runner
             || spec.container != nil && node.description?.attributes[NodeDescription.engineAttribute] != nil
-        guard node.status?.state == .ready, node.hasRunner(for: spec) || hadRunner else { return false }
+        let isThere = node.status?.state == .ready || node.status?.isUnheard == true && task != nil
+        guard isThere, node.hasRunner(for: spec) || hadRunner else { return false }
         switch node.spec?.availability {
         case .drain: return false
         case .pause where task == nil: return false

@@ -55,6 +55,8 @@ struct Indexes: Sendable {
     var secretsWithDueHooks = Shelf<SecretID, Present>()
     /// By `warnsFrom` of the completed version.
     var expiring = Shelf<Joint<Timestamp, Source>, Present>()
+    /// By `set` of the completed version.
+    var sets = Shelf<Joint<Index, Source>, Present>()
 
     mutating func replace(_ old: Node?, _ new: Node?) {
         if let old { nodesByName[Joint(old.name.folded, old.id)] = nil }
@@ -97,7 +99,9 @@ struct Indexes: Sendable {
         for (object, mark) in [(old, nil), (new, Present())] {
             guard let object else { continue }
             if object.releaseTime != nil { releasable[object.source] = mark }
-            if let time = object[version: object.completed]?.warnsFrom { expiring[Joint(time, object.source)] = mark }
+            guard let completed = object[version: object.completed] else { continue }
+            if let time = completed.warnsFrom { expiring[Joint(time, object.source)] = mark }
+            if completed.set != .zero { sets[Joint(completed.set, object.source)] = mark }
         }
     }
 

@@ -150,6 +150,7 @@ extension StoredTask {
         var task = self
         task.spec?.program = try Placeholders(self, store.service(serviceID), on: store.node(nodeID))
             .filled(program, charging: &allowance)
+        task.spec?.program?.spreadReaction()
         return task
     }
 }

@@ -20,9 +20,9 @@ extension NodeObservation {
         switch presence {
         case .awaited: return nil
         case .absent:
-            guard row.status?.state == .ready else { return nil }
+            guard row.status?.mayHoldLease == true else { return nil }
             corrected.state = .down
-            corrected.message = "heartbeat failure"
+            corrected.message = row.status?.isUnheard == true ? row.status?.message ?? "" : "heartbeat failure"
         case .registered(let address, let claimed):
             // Apply keeps the row's description when the node gives none.
             let isDescribed = claimed == nil || claimed == row.description

@@ -51,7 +51,9 @@ extension ReplicatedStore {
     /// manager that already has a row keeps its spec.
     ///
     /// Bug: `canBeginAnew` does not hold.
-    package mutating func beginAnew(with manager: Node, at time: Timestamp) {
+    ///
+    /// - Parameter backup: the backup that the store was read from, whose own record names the backup before it.
+    package mutating func beginAnew(with manager: Node, from backup: BackupHead? = nil, at time: Timestamp) {
         let founder = manager.member
         let epoch = nextCertificateEpoch
         let last = cluster?.lastMember ?? .none
@@ -76,11 +78,18 @@ extension ReplicatedStore {
         configuration = Configuration(voters: [founder])
         for var node in allNodes where node.id != manager.id {
             node.restored = true
+            if node.status?.state == .ready { node.status = .unheard(since: time) }
+            indexes.replace(nodes[node.id], node)
             nodes[node.id] = node
         }
         (cluster.lastMember, cluster.managersRevision) = (founder, index)
         cluster.certificateEpoch = epoch
         cluster.issuingKeys = []
+        if let backup {
+            var record = cluster.backups ?? BackupRecord()
+            (record.stored, record.storedIndex) = (backup.taken, backup.index)
+            cluster.backups = record
+        }
         // The old cluster may have gone on to stage keys, which this manager may hold.
         cluster.keyState?.lastEpoch += 1 << 16
         put(cluster, at, spec: false)
@@ -104,7 +113,21 @@ extension ReplicatedStore {
 
 // MARK: - Backups
 
+extension BackupRecord {
+    /// The warning of `status` while `isLastBackupOutdated` holds.
+    package static let outdatedWarning =
+        "the last backup can't take the workers back, since keys were rotated or a manager left after it: "
+        + "conclave backup create"
+}
+
 extension ReplicatedStore {
+    /// Whether the last stored backup lacks the keys that the cluster's workers come in with.
+    package var isLastBackupOutdated: Bool {
+        guard let record = cluster?.backups, record.stored != .zero, record.storedIndex < keyState?.turned ?? .zero
+        else { return false }
+        return indexes.workerRows > 0
+    }
+
     /// Records the latest backup outcome of each kind, so that anyone can see how old it is.
     mutating func recordBackup(_ command: NoteBackup, _ at: Circumstances) throws(Failure) -> Outcome {
         guard var cluster else { throw Failure(.unavailable, "This node is not part of a swarm") }

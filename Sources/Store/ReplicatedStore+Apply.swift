@@ -190,6 +190,12 @@ extension ReplicatedStore {
         guard var cluster, command.level > level, command.level <= FeatureLevel.own else {
             throw Failure(.conflict, "the cluster can't go from level \(level) to level \(command.level)")
         }
+        // Earlier levels did not record which entry turned a key, but each turn asked for a purge.
+        if level < FeatureLevel.sets, command.level >= FeatureLevel.sets, max(cluster.linkEpoch, cluster.rootEpoch) > 1,
+            let purge = cluster.keyState?.purge
+        {
+            cluster.keyState?.turned = purge
+        }
         cluster.level = command.level
         put(cluster, at, spec: false)
         return Self.successOutcome(cluster.id, at)

@@ -45,9 +45,11 @@ extension ReplicatedStore {
         }
         if case .publishStack = command { deeds += deployedObjects(at) }
         for change in changes where change.isNewState {
-            guard case .rollout(let id) = change.object, let state = rollouts[id]?.state else { continue }
-            if state == .completed { deeds.append(deed("rollout.complete", change.object, at)) }
-            if state == .rolledBack { deeds.append(deed("rollout.rollback", change.object, at)) }
+            guard case .rollout(let id) = change.object, let rollout = rollouts[id],
+                rollout.state == .completed || rollout.state == .rolledBack
+            else { continue }
+            let action = rollout.state == .completed ? "rollout.complete" : "rollout.rollback"
+            deeds.append(deed(action, change.object, at, at.level >= FeatureLevel.sets ? Self.detail(rollout) : ""))
         }
         return deeds
     }
@@ -58,6 +60,8 @@ extension ReplicatedStore {
         case .bootstrap(let bootstrap):
             return AuditRecord("cluster.create", at, detail: "on \(bootstrap.node?.name ?? "")")
         case .createSecret(let create): return deed("secret.create", .secret(create.id), at, else: create.spec?.name)
+        case .updateSecret(let update) where update.change?.retire == true && at.level >= FeatureLevel.sets:
+            return deed("secret.retire", .secret(update.id), at)
         case .updateSecret(let update):
             return deed(
                 update.change?.rollback == true ? "secret.rollback" : "secret.update", .secret(update.id), at, version)
@@ -99,6 +103,8 @@ extension ReplicatedStore {
             return turn.activated == 0 ? nil : AuditRecord("keys.rotate", at, detail: "epoch \(turn.activated)")
         case .changeCluster(let change) where change.unlocked != .none:
             return deed("node.unlock", .node(change.unlocked), at)
+        case .changeCluster(let change) where !change.compromised.isEmpty && at.level >= FeatureLevel.sets:
+            return AuditRecord("node.compromised", at, name: change.compromised)
         case .changeCluster(let change): return AuditRecord("cluster.update", at, detail: Self.detail(change))
         case .raiseLevel(let raise): return AuditRecord("cluster.upgrade", at, detail: "level \(raise.level)")
         case .observeNodes, .approveMember, .changeTasks, .stagePiece, .renewNode, .hookResult: return nil
@@ -152,6 +158,13 @@ extension ReplicatedStore {
     }
 
     private static func word(_ role: Role?) -> String { role == .manager ? "manager" : "worker" }
+
+    /// The versions and, for a rollback, its cause; never what a program printed.
+    private static func detail(_ rollout: Rollout) -> String {
+        let steps = rollout.steps.prefix(8).map { "\($0.name) v\($0.from) → v\($0.to)" }
+        let versions = (steps + (rollout.steps.count > 8 ? ["…"] : [])).joined(separator: ", ")
+        return rollout.state == .completed ? versions : "\(versions); \(rollout.message.withoutProgramOutput)"
+    }
 
     private static func detail(_ spec: NodeSpec?) -> String {
         guard let spec else { return "" }

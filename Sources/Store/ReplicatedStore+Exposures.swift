@@ -17,9 +17,7 @@ extension ReplicatedStore {
 
     /// A test of whether one of `ids` may ever have held a value of a secret. A manager has had the keys to all of them.
     package func exposedSecrets(to ids: Set<NodeID>) -> (SecretID) -> Bool {
-        if ids.contains(where: { nodes[$0]?.wasManager ?? (exposures[Joint(.none, $0)] != nil) }) {
-            return { _ in true }
-        }
+        if ids.contains(where: wasManager) { return { _ in true } }
         // A task from before exposures were recorded has none.
         let named = Set(ids.flatMap(tasks(on:)).flatMap(\.spec.secretIDs))
         return { [exposures] secret in named.contains(secret) || ids.contains { exposures[Joint(secret, $0)] != nil } }
@@ -37,6 +35,23 @@ extension ReplicatedStore {
         }
         return found.isEmpty ? [try findNode(reference).id] : found
     }
+
+    /// Marks the versions that a compromised node may have held. No secret counts as changed.
+    mutating func markExposed(to reference: String, _ at: Circumstances) throws(Failure) -> Outcome {
+        let ids = try findExposedNodes(reference)
+        let (isExposed, heldAll) = (exposedSecrets(to: ids), ids.contains(where: wasManager))
+        for var secret in allSecrets where isExposed(secret.id) {
+            let ranges = ids.flatMap { exposures[Joint(secret.id, $0)]?.versions ?? [] }
+            for (place, version) in secret.versions.enumerated()
+            where heldAll || ranges.isEmpty || ranges.contains(where: { $0.contains(version.number) }) {
+                secret.versions[place].exposed = true
+            }
+            shelve(secret)
+        }
+        return Outcome { $0.revision = at.index }
+    }
+
+    private func wasManager(_ id: NodeID) -> Bool { nodes[id]?.wasManager ?? (exposures[Joint(.none, id)] != nil) }
 
     mutating func recordExposures(to source: Source) {
         guard case .secret = source else { return }
@@ -76,10 +91,14 @@ extension Node {
     fileprivate var wasManager: Bool { role == .manager || roleSince != .zero }
 }
 
+extension VersionRange {
+    fileprivate func contains(_ number: UInt64) -> Bool { first <= number && number <= last }
+}
+
 extension Exposure {
     /// Returns whether the version is new; 0 is no version.
     fileprivate mutating func addVersion(_ number: UInt64) -> Bool {
-        guard number != 0, !versions.contains(where: { $0.first <= number && number <= $0.last }) else { return false }
+        guard number != 0, !versions.contains(where: { $0.contains(number) }) else { return false }
         var joined: [VersionRange] = []
         for range in (versions + [VersionRange { ($0.first, $0.last) = (number, number) }]).sorted(by: {
             $0.first < $1.first

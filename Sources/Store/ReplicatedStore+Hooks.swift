@@ -48,8 +48,24 @@ extension ReplicatedStore {
     private func unneededCredentials(of object: some Versioned) -> [StoredVersion] {
         let old = object.oldCredentials
         guard !old.isEmpty else { return [] }
-        let pinned = pinnedVersions(of: object.source)
-        return old.filter { !pinned.contains($0.number) }
+        let needed = pinnedVersions(of: object.source).union(keptCredentials(of: object).map(\.version))
+        return old.filter { !needed.contains($0.number) }
+    }
+
+    /// Makes `retire` due for every credential of a secret that nothing uses, so that the secret can be removed.
+    mutating func retireCredentials(of id: SecretID, _ at: Circumstances) throws(Failure) -> Outcome {
+        guard var secret = secrets[id] else { throw Self.notFound("secret", id) }
+        try checkUnused(secret, at)
+        guard !secret.versions.contains(where: { $0.credential == .preparing }) else {
+            throw Failure(.conflict, "the prepare hook of \(secret.name) has not ended", try: "again in a moment")
+        }
+        leaveRollout(secret, at)
+        secret.standing?.rolloutID = .none
+        for version in secret.versions where version.mayHaveCredential {
+            secret[version: version.number]?.hook = HookStatus { ($0.state, $0.since) = (.retiring, at.index) }
+        }
+        put(secret, at, spec: false)
+        return Self.successOutcome(id, at)
     }
 
     /// Ends the overlap and makes `retire` due, for the versions whose time is over.
@@ -125,6 +141,7 @@ extension Secret {
 
 extension StoredVersion {
     fileprivate var hasDueHook: Bool { credential == .preparing || credential == .retiring }
+    fileprivate var mayHaveCredential: Bool { credential == .prepared || credential == .doubtful }
 }
 
 extension Versioned {
@@ -136,8 +153,8 @@ extension Versioned {
     fileprivate var overlapEnd: Timestamp? { standing.flatMap { $0.overlapEnd == .zero ? nil : $0.overlapEnd } }
 
     /// The versions other than the completed one whose credentials may exist.
-    fileprivate var oldCredentials: [StoredVersion] {
+    var oldCredentials: [StoredVersion] {
         guard !hook.isEmpty else { return [] }
-        return versions.filter { $0.number != completed && ($0.credential == .prepared || $0.credential == .doubtful) }
+        return versions.filter { $0.number != completed && $0.mayHaveCredential }
     }
 }

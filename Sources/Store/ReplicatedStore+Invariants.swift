@@ -60,7 +60,9 @@ extension ReplicatedStore {
         guard let first = numbers.first, first > 0, zip(numbers, numbers.dropFirst()).allSatisfy({ $0 < $1 }) else {
             return "S6: the versions of \(object.source.kind) \(object.name) do not ascend"
         }
-        guard let completed = object[version: object.completed], completed.credential != .retiring else {
+        guard let completed = object[version: object.completed],
+            completed.credential != .retiring || users(of: object.source).isEmpty
+        else {
             return "S12: the completed version of \(object.source.kind) \(object.name) is gone or is being retired"
         }
         return nil

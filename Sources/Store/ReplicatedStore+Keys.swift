@@ -81,6 +81,9 @@ extension ReplicatedStore {
             default: break
             }
         }
+        if at.level >= FeatureLevel.sets, state.stagedKeys.contains(where: { $0.kind == .link || $0.kind == .root }) {
+            state.turned = at.index
+        }
         state.stagedEpoch = 0
         state.purge = at.index
     }
@@ -148,6 +151,9 @@ extension ReplicatedStore {
             throw Failure(.unavailable, "the leader has not listed the cluster's keys yet", try: "again in a second")
         }
         if command.unlocked != .none { return try recordUnlock(of: command.unlocked, at) }
+        if !command.compromised.isEmpty, at.level >= FeatureLevel.sets {
+            return try markExposed(to: command.compromised, at)
+        }
         var spec = cluster.spec ?? ClusterSpec()
         var command = command
         // A leader of level 3 passes on this field without knowing it, and so does not apply it.

@@ -56,8 +56,9 @@ extension ReplicatedStore {
         var outcome = outcome
         outcome.version = update.target.version
         guard update.isAsked else { return outcome }
-        let spec = change.map { $0.rollout ?? RolloutSpec() }
-        (outcome.rolloutID, outcome.unchanged) = rollOut([update.target], spec, at)
+        var spec = change.map { $0.rollout ?? RolloutSpec() }
+        if at.level >= FeatureLevel.sets { spec?.rollback = change?.rollback == true }
+        (outcome.rolloutID, outcome.unchanged) = rollOut([update.target] + update.along, spec, at)
         // The same content again makes no revision, and the next update may expect the one that is answered.
         if outcome.unchanged, let meta = versioned(update.target.source)?.meta { outcome.revision = meta.specRevision }
         return outcome
@@ -79,9 +80,11 @@ extension ReplicatedStore {
         guard !moving.isEmpty else {
             return (objects.lazy.compactMap { [self] in activeRollout(of: $0.object)?.id }.first ?? .none, true)
         }
-        if moving.count == 1, var rollout = activeRollout(of: moving[0].object),
-            moving[0].to == moving[0].object.completed,
-            rollout.state.isForward, rollout.steps.count == 1, rollout.steps[0].to != moving[0].to
+        if var rollout = activeRollout(of: moving[0].object), rollout.state.isForward,
+            rollout.steps.count == 1 || spec.rollback && at.level >= FeatureLevel.sets,
+            moving.allSatisfy({ object, to in
+                to == object.completed && rollout.steps[object.source].map { $0.to != to } == true
+            })
         {
             reverseRollout(&rollout, Rollout.askedBack, at)
             putRollout(rollout, at)
@@ -92,7 +95,7 @@ extension ReplicatedStore {
         }
         guard spec.stage || isWatched else {
             for (object, to) in moving {
-                completeVersion(to, of: object.source, Rollout { $0.spec = spec }, at)
+                completeVersion(to, of: object.source, Rollout { $0.spec = spec }, isOfSet: moving.count > 1, at)
                 if versioned(object.source)?.meta?.revision != at.index { amend(object.source, at) { _ in } }
             }
             return (.none, false)
@@ -269,24 +272,29 @@ extension ReplicatedStore {
         abandonVersions(of: rollout, at)
     }
 
-    /// The credentials of a rollout's new versions outlive it by the overlap, like any that tasks have used.
+    /// The credentials of a rollout's new versions outlive it like any that tasks have used.
     private mutating func abandonVersions(of rollout: Rollout, _ at: Circumstances) {
         let end = at.time.adding(milliseconds: rollout.batches.isEmpty ? 0 : rollout.spec?.overlapMilliseconds ?? 0)
         for step in rollout.steps {
             amend(step.source) { object in
                 let after = max(end, object[version: step.to]?.hook?.retireAfter ?? .zero)
                 object[version: step.to]?.hook?.retireAfter = after
+                guard at.level >= FeatureLevel.sets, step.to != step.from else { return }
+                if rollout.state == .rollingBack { object[version: step.to]?.rolledBack = true }
+                if !rollout.batches.isEmpty { object.keepCredential(of: step.to, rollout.spec, at) }
             }
         }
     }
 
     private mutating func completeRollout(_ rollout: inout Rollout, _ at: Circumstances) {
         rollout.state = .completed
-        for step in rollout.steps { completeVersion(step.to, of: step.source, rollout, at) }
+        let isOfSet = rollout.steps.count { $0.to != $0.from } > 1
+        for step in rollout.steps { completeVersion(step.to, of: step.source, rollout, isOfSet: isOfSet, at) }
     }
 
-    private mutating func completeVersion(_ number: UInt64, of source: Source, _ rollout: Rollout?, _ at: Circumstances)
-    {
+    private mutating func completeVersion(
+        _ number: UInt64, of source: Source, _ rollout: Rollout?, isOfSet: Bool = false, _ at: Circumstances
+    ) {
         guard var object = versioned(source) else { return }
         var standing = object.standing ?? Standing()
         if number != object.completed {
@@ -294,6 +302,11 @@ extension ReplicatedStore {
             (standing.previous, standing.completed) = (object.completed, number)
             standing.overlapEnd = overlap == 0 ? .zero : at.time.adding(milliseconds: overlap)
             object[version: standing.previous]?.hook?.retireAfter = standing.overlapEnd
+            if at.level >= FeatureLevel.sets {
+                object[version: number]?.rolledBack = false
+                if isOfSet { object[version: number]?.joinSet(replacing: standing.previous, at) }
+                object.keepCredential(of: standing.previous, rollout?.spec, at)
+            }
         }
         standing.rolloutID = rollout?.id ?? .none
         object.standing = standing

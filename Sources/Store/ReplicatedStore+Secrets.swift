@@ -30,6 +30,9 @@ extension ReplicatedStore {
     }
 
     mutating func updateSecret(_ command: UpdateSecret, _ at: Circumstances) throws(Failure) -> Outcome {
+        if command.change?.retire == true, at.level >= FeatureLevel.sets {
+            return try retireCredentials(of: command.id, at)
+        }
         let update = try changeSecret(command, at)
         return rollOut(update, command.change, Self.successOutcome(command.id, at), at)
     }
@@ -205,7 +208,7 @@ extension ReplicatedStore {
         return Set(names).sorted()
     }
 
-    private func checkUnused(_ object: some Versioned, _ at: Circumstances) throws(Failure) {
+    func checkUnused(_ object: some Versioned, _ at: Circumstances) throws(Failure) {
         let (kind, name) = (object.source.kind, object.name)
         let users = Set(users(of: object.source) + firstLevelUsers(of: object.source, at).map(\.name)).sorted()
         let tasks = tasks(using: object.source)

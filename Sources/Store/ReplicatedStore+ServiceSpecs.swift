@@ -81,6 +81,13 @@ extension ReplicatedStore {
             }
             if at.isOfFirstLevel { continue }
             // A task is given each secret and config once.
+            if reference.pin == 0, let object = versioned(reference.source),
+                [.retiring, .retired].contains(object[version: object.completed]?.credential)
+            {
+                throw Failure(
+                    .conflict, "secret \(name) has no valid credential", why: "secret rm --retire has retired it",
+                    try: "conclave secret update --wait \(name), with a new value")
+            }
             guard pins.updateValue(reference.pin, forKey: reference.source) ?? reference.pin == reference.pin else {
                 throw Failure(
                     .invalid, "a service can't have two versions of \(kind) \(name)",

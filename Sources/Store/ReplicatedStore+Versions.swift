@@ -1,6 +1,6 @@
 import Bytes
+import Certificates
 import Model
-import Text
 import Wire
 
 // MARK: - Which version a task has
@@ -51,7 +51,10 @@ extension ReplicatedStore {
             (due.version, due.attempt) = (step.to, rollout.attempt)
             guard step.to != step.from else { return due }
             due.previous = rollout.spec?.overlapMilliseconds ?? 0 > 0 ? step.from : 0
-            due.trial = task.spec.files.contains { $0.source == source && $0.reaction?.verify.isEmpty == false }
+            due.trial = task.spec.files.contains {
+                $0.source == source && $0.reaction?.verify.isEmpty == false
+                    || $0.reaction?.verify == [Reaction.certificateCheck]
+            }
         } else if let deployed = rollout.steps[source]?.version(deployedWith: task.serviceID) {
             due.version = deployed
         }
@@ -95,6 +98,8 @@ struct VersionUpdate {
     var target: SourceVersion
     /// Whether the command names a version or brings content, rather than only settings.
     var isAsked: Bool
+    /// The other versions that a rollback asks for.
+    var along: [SourceVersion] = []
 }
 
 extension ReplicatedStore {
@@ -111,7 +116,8 @@ extension ReplicatedStore {
             )
         case .data(let data):
             version.data = data.copied()
-            version.expires = Timestamp(rawValue: UInt64(clamping: CertificateEnd.find(in: data) ?? 0))
+            let end = at.level >= FeatureLevel.sets ? CertificateEnd.find(in: data) : CertificateEnd.findFirst(in: data)
+            version.expires = Timestamp(rawValue: UInt64(clamping: end ?? 0))
         }
         version.recipe = change?.recipe ?? ""
         version.annotate(change)
@@ -124,8 +130,10 @@ extension ReplicatedStore {
     ) throws(Failure) -> VersionUpdate {
         try Self.checkChange(change)
         var number = currentVersion(of: object)
-        if change?.rollback == true {
-            number = try rollbackTarget(of: object, change?.version ?? 0)
+        var along: [SourceVersion] = []
+        if let change, change.rollback {
+            number = try rollbackTarget(of: object, change.version)
+            if at.level >= FeatureLevel.sets { along = try rollbackTargets(change.along, beside: object.source) }
         } else if let content {
             number = try addVersion(content, to: &object, change, at)
         }
@@ -140,7 +148,8 @@ extension ReplicatedStore {
                 try: "conclave \(object.source.kind) history \(object.name)")
         }
         return VersionUpdate(
-            target: SourceVersion(object.source, number), isAsked: content != nil || change?.rollback == true)
+            target: SourceVersion(object.source, number), isAsked: content != nil || change?.rollback == true,
+            along: along)
     }
 
     private func addVersion(
@@ -171,19 +180,6 @@ extension ReplicatedStore {
     package func repeatableVersions(of object: some Versioned) -> [StoredVersion] {
         let numbers = [object.completed, currentVersion(of: object), object.newest?.number]
         return object.versions.filter { !object.hook.isEmpty || numbers.contains($0.number) }
-    }
-
-    private func rollbackTarget(of object: some Versioned, _ asked: UInt64) throws(Failure) -> UInt64 {
-        let (kind, completed) = (object.source.kind, object.completed)
-        if asked == 0, activeRollout(of: object) != nil { return completed }
-        let before = object.standing.map(\.previous).flatMap { $0 == 0 ? nil : $0 } ?? completed &- 1
-        guard let version = object[version: asked == 0 ? before : asked] else {
-            throw Failure(
-                .notFound,
-                "\(kind) \(object.name) has no " + (asked == 0 ? "earlier version to go back to" : "version \(asked)"),
-                try: "conclave \(kind) history \(object.name)")
-        }
-        return version.number
     }
 
     /// Keeps the newest `keep` versions, and every version that is in use or whose credential may exist.
@@ -242,7 +238,7 @@ extension StoredVersion {
     }
 
     /// Values are compared by their keyed digests, and never opened.
-    fileprivate func hasSameContent(as other: StoredVersion) -> Bool {
+    func hasSameContent(as other: StoredVersion) -> Bool {
         guard !sealed.isEmpty else { return data == other.data }
         guard let digest = try? ValueEnvelope.decode(sealed).digest, !digest.isEmpty else { return false }
         return digest == (try? ValueEnvelope.decode(other.sealed).digest)

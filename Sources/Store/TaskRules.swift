@@ -19,7 +19,10 @@ enum TaskRules {
             throw Failure(
                 .invalid, "a service can have at most \(StoreLimits.references) references to secrets and configs")
         }
-        for reference in Optional(task).files { try checkReaction(of: reference) }
+        try checkReaction(program.reaction, of: "the service")
+        for reference in Optional(task).files {
+            try checkReaction(reference.reaction, of: "\(reference.source.kind) \(reference.name)")
+        }
         try checkHealthCheck(program.health)
         for ulimit in program.ulimits { try checkUlimit(ulimit) }
         for name in program.capabilitiesAdded + program.capabilitiesDropped { try checkCapability(capability: name) }
@@ -100,12 +103,10 @@ enum TaskRules {
         }
     }
 
-    private static func checkReaction(of reference: SourceReference) throws(Failure) {
-        guard let reaction = reference.reaction else { return }
+    private static func checkReaction(_ reaction: Reaction?, of owner: @autoclosure () -> String) throws(Failure) {
+        guard let reaction else { return }
         func refusal(_ why: String, try advice: String = "") -> Failure {
-            Failure(
-                .invalid, "invalid on-change or verify for \(reference.source.kind) \(reference.name)", why: why,
-                try: advice)
+            Failure(.invalid, "invalid on-change or verify for \(owner())", why: why, try: advice)
         }
         guard [reaction.restart, !reaction.signal.isEmpty, !reaction.command.isEmpty].count(where: \.self) <= 1 else {
             throw refusal("a change can be followed by only one of signal, exec and restart")

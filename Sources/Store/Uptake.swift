@@ -33,7 +33,7 @@ extension ReplicatedStore {
                 uptake = .behind("its node has not reported \(reference.name)@\(due.version)")
             }
         }
-        return uptake
+        return status.state == .starting ? .behind("it is still starting") : uptake
     }
 
     /// A live task that may still need an old version of `source`; `nil`: there is none, and old versions may go.

@@ -27,6 +27,10 @@ extension Agent {
         let reacts = change.new.contains { held.files.references(to: $0.source).contains { $0.reaction != nil } }
         // Nothing can be run in a task, or sent to it, before it has a process.
         if held.phase == .starting, reacts || !held.files.unnotified.isEmpty { return nil }
+        let checked = change.new.filter { !$0.returning && !change.isBeforeStart }
+        let commands = FileChange.verifications(for: checked.flatMap { held.files.references(to: $0.source) })
+        // A verification may need what the program makes while it starts.
+        guard commands.isEmpty || held.isReady else { return nil }
         held.isStale = false
         held.dropUnneededValues()
         guard held.change?.versions != versions || held.needsWrite else { return nil }
@@ -39,8 +43,7 @@ extension Agent {
         } else if isShown, held.change == nil, !held.needsWrite {
             finishSwap(change, of: &held, at: now, &effects)
         } else {
-            let checked = change.new.filter { !$0.returning && !change.isBeforeStart }
-            let jobs = FileChange.verifications(for: checked.flatMap { held.files.references(to: $0.source) })
+            let jobs = certificateCheck(of: held, versions, changed: checked.map(\.source)) + commands
             // A generation that is replaced on its way may have been shown in part.
             held.needsWrite = held.needsWrite || held.change != nil
             verifyOrPublish(change, jobs, files, of: &held, &effects)
@@ -90,7 +93,8 @@ extension Agent {
             })
         if !held.isStale { held.dropUnneededValues() }
         let jobs =
-            FileChange.verifications(for: held.files.unverified.flatMap(held.files.references(to:)))
+            certificateCheck(of: held, change.versions, changed: held.files.unverified)
+            + FileChange.verifications(for: held.files.unverified.flatMap(held.files.references(to:)))
             + FileChange.notices(for: held.files.unnotified.flatMap(held.files.references(to:)))
         notifyOrConfirm(change, jobs, of: &held, at: now, &effects)
     }
@@ -101,47 +105,55 @@ extension Agent {
     ) {
         held.change = nil
         if let job = jobs.first {
-            guard held.phase == .running, !held.isStopping else { return held.isStale = true }
+            guard held.isReady, !held.isStopping else { return held.isStale = true }
             held.change = change
             held.change?.step = .notifying(jobs)
+            if !job.verifies { held.change?.hasNotice = true }
             return effects.append(.notify(held.task.id, generation: held.generation, job.action))
         }
         guard held.files.hasUnconfirmed else { return }
         // An interval of half a minute would let a rollout end before the first check.
-        let hasChanged = !change.new.isEmpty && !change.isBeforeStart
+        let hasChanged = !change.new.isEmpty && !change.isBeforeStart || change.hasNotice
         if hasChanged { held.confirmingCheck = held.health?.checkSoon(at: now) }
         if held.confirmingCheck == nil { held.files.confirmShown() }
     }
 
     mutating func actionEnded(in id: TaskID, _ result: CommandResult, at now: Moment, _ effects: inout [Effect]) {
-        guard var held = tasks[id], let change = held.change else { return }
+        guard var held = tasks[id], var change = held.change else { return }
         switch change.step {
         case .publishing: return
         case .notifying(let jobs):
             for source in jobs[0].sources {
                 let isLast = !jobs.dropFirst().contains { $0.sources.contains(source) }
                 if jobs[0].verifies {
-                    held.files.markVerifiedAfterStart(source, result, isLast: isLast, at: time)
+                    let result = result.culprits?.contains(source) == false ? CommandResult() : result
+                    held.files.markVerifiedInPlace(source, result, isLast: isLast, at: time)
                 } else {
                     held.files.markNotified(source, result, isLast: isLast, at: time)
                 }
             }
-            notifyOrConfirm(change, Array(jobs.dropFirst()), of: &held, at: now, &effects)
+            // A program is not told to load what its verification has refused.
+            let refused = Set(jobs[0].verifies && result.failure != nil ? jobs[0].sources : [])
+            let rest = jobs.dropFirst().filter { refused.isDisjoint(with: $0.sources) }
+            notifyOrConfirm(change, rest, of: &held, at: now, &effects)
         case .verifying(let jobs, let files):
             let isWanted =
                 !held.isStopping && change.new.allSatisfy { held.files.wanted[$0.source]?.version == $0.version }
             if isWanted, result.failure == nil {
                 let rest = Array(jobs.dropFirst())
+                if result.isDeferred { change.deferred += jobs[0].sources }
                 let passed = change.new.filter { new in
-                    jobs[0].sources.contains(new.source) && !rest.contains { $0.sources.contains(new.source) }
+                    jobs[0].sources.contains(new.source) && !change.deferred.contains(new.source)
+                        && !rest.contains { $0.sources.contains(new.source) }
                 }
-                held.files.editOffered(passed) { ($0.stage, $0.verified, $0.output) = (.verified, time, result.output) }
+                held.files.markVerified(passed, result, at: time)
                 verifyOrPublish(change, rest, files, of: &held, &effects)
             } else {
                 // The files of one rollout change together; those of another need not suffer.
-                let attempts = Set(change.new.filter { jobs[0].sources.contains($0.source) }.map(\.attempt))
+                let culprits = result.culprits ?? jobs[0].sources
+                let attempts = Set(change.new.filter { culprits.contains($0.source) }.map(\.attempt))
                 let refused = change.new.filter { attempts.contains($0.attempt) }
-                if isWanted { held.files.refuse(refused, result, for: jobs[0].sources[0]) }
+                if isWanted { held.files.refuse(refused, result, for: culprits[0]) }
                 (held.change, held.isStale) = (nil, true)
                 effects.append(.discard(id))
             }
@@ -159,7 +171,7 @@ extension Agent {
 
     // MARK: - Contents
 
-    private func content(of source: Source, _ version: UInt64, for held: HeldTask) -> PublishedFile.Content? {
+    func content(of source: Source, _ version: UInt64, for held: HeldTask) -> PublishedFile.Content? {
         switch source {
         case .secret(let id): return held.value(of: id, version).map(PublishedFile.Content.secret)
         case .config(let id):

@@ -51,7 +51,10 @@ extension Agent {
         }
         switch verdict {
         case .unchanged: return
-        case .healthy: if !held.isStopping { setTaskState(id, .running, "started") }
+        case .healthy:
+            guard !held.isStopping else { return }
+            setTaskState(id, .running, "started")
+            advanceTask(id, at: now, &effects)
         case .unhealthy(let why):
             watched.removeAll { $0 == id }
             guard !held.isStopping else { return }

@@ -9,7 +9,7 @@ struct FileChange: Sendable {
         /// The first command is running.
         case verifying([Job], [PublishedFile])
         case publishing
-        /// Includes the verification of versions that the program started with.
+        /// Includes the verification of versions that the files show already.
         case notifying([Job])
     }
 
@@ -28,11 +28,16 @@ struct FileChange: Sendable {
     var step = Step.publishing
     /// Whether the program has yet to start, so that nothing can be verified now and no notice is needed.
     var isBeforeStart = false
+    /// The files whose verification this host can run only after the swap.
+    var deferred: [Source] = []
+    /// Whether the program has been sent a notice.
+    var hasNotice = false
 
     var isPublishing: Bool { if case .publishing = step { true } else { false } }
 
     static func verifications(for references: [SourceReference]) -> [Job] {
-        jobs(for: references) { $0.verify.isEmpty ? nil : .run($0.verify, limit: $0.effectiveTimeout) }
+        let commanded = references.filter { !$0.reaction.checksCertificates }
+        return jobs(for: commanded) { $0.verify.isEmpty ? nil : .run($0.verify, limit: $0.effectiveTimeout) }
             .map { Job(action: $0.action, sources: $0.sources, verifies: true) }
     }
 
@@ -62,6 +67,8 @@ struct FileChange: Sendable {
 package enum TaskAction: Equatable, Sendable {
     case signal(Int32)
     case run([String], limit: Duration)
+    /// Carried out by the agent's driver itself.
+    case checkCertificates([ComparedFile])
 }
 
 /// How a `TaskAction` ended.
@@ -70,6 +77,12 @@ package struct CommandResult: Equatable, Sendable {
     package var failure: String?
     /// The end of its output, without values.
     package var output: String
+    /// The files that a verification failed for; `nil`: all that asked for it.
+    package var culprits: [Source]?
+    /// A verification did not run, since this host can't show it the new files before the task sees them.
+    package var isDeferred: Bool
 
-    package init(failure: String? = nil, output: String = "") { (self.failure, self.output) = (failure, output) }
+    package init(failure: String? = nil, output: String = "", isDeferred: Bool = false) {
+        (self.failure, self.output, self.isDeferred) = (failure, output, isDeferred)
+    }
 }

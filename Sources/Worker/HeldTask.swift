@@ -66,6 +66,9 @@ package struct HeldTask: Sendable {
         }
     }
 
+    /// Whether the task's program runs, and has passed its health check if it has one.
+    var isReady: Bool { phase == .running && health?.isHealthy != false }
+
     /// Whether the task has not ended: nothing would wipe a value that arrived later.
     var mayHoldValues: Bool { phase != .cleaning && phase != .cleaned }
 
@@ -133,7 +136,7 @@ struct OpeningKey: Hashable, Sendable {
 
 /// A file of a task's generation.
 package struct PublishedFile: Sendable {
-    package enum Content: Sendable {
+    package enum Content: Equatable, Sendable {
         case secret(SecretBox)
         case config(Bytes)
     }

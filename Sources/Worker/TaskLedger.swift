@@ -31,11 +31,12 @@ package struct TaskLedger: Sendable {
         sources = references.map(\.source).filter { seen.insert($0).inserted }
     }
 
-    /// The files whose versions on trial the program started with, and that no verification has judged.
+    /// The files that show versions on trial which no verification has judged: the program started with them, or this
+    /// host can't verify them before the swap.
     var unverified: [Source] {
         sources.filter { source in
             guard let want = wanted[source], want.trial, let line = shownLines[source] else { return false }
-            return line.version == want.version && line.atStart && line.verified == .zero && line.stage != .failed
+            return line.version == want.version && line.verified == .zero && line.stage != .failed
         }
     }
 
@@ -120,6 +121,13 @@ package struct TaskLedger: Sendable {
         }
     }
 
+    mutating func markVerified(_ versions: [SourceVersion], _ result: CommandResult, at time: Timestamp) {
+        editOffered(versions) { ($0.stage, $0.verified, $0.output) = (.verified, Self.stamp(time), result.output) }
+    }
+
+    /// Zero would mean that the verification is still to be done.
+    private static func stamp(_ time: Timestamp) -> Timestamp { max(time, Timestamp(rawValue: 1)) }
+
     /// Keeps the task on what it shows, for `versions`, until other versions or a higher attempt are wanted.
     ///
     /// - Parameter culprit: the file whose verification failed.
@@ -153,12 +161,13 @@ package struct TaskLedger: Sendable {
                 }
                 (line.stage, line.error, line.swapped, line.atStart) = (.swapped, "", time, atStart)
             } else if line.stage == .failed, line.attempt < version.attempt {
-                if line.atStart { (line.stage, line.error) = (.swapped, "") } else { oweNotice(of: [source]) }
+                if line.atStart || line.verified == .zero { (line.stage, line.error) = (.swapped, "") }
+                if !line.atStart { oweNotice(of: [source]) }
             }
             if owed.contains(source) {
                 (line.stage, line.error, line.confirmed, line.atStart) = (.swapped, "", false, false)
             }
-            if version.trial, line.atStart, line.verified == .zero { line.confirmed = false }
+            if version.trial, line.verified == .zero { line.confirmed = false }
             line.attempt = max(line.attempt, version.attempt)
             shownLines[source] = line
             if line != old { changed.insert(source) }
@@ -180,14 +189,16 @@ package struct TaskLedger: Sendable {
     }
 
     /// - Parameter isLast: whether no other verification of the same file follows.
-    mutating func markVerifiedAfterStart(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
+    mutating func markVerifiedInPlace(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
         guard var line = shownLines[source], line.stage != .failed else { return }
         line.output = result.output
         if let failure = result.failure {
-            (line.stage, line.error) = (.failed, "verify failed after the start: \(failure)")
+            (line.stage, line.error) = (
+                .failed, "verify failed after the \(line.atStart ? "start" : "swap"): \(failure)"
+            )
+            owed.remove(source)
         } else if isLast {
-            // Zero would mean that it is still to be done.
-            line.verified = max(time, Timestamp(rawValue: 1))
+            line.verified = Self.stamp(time)
         }
         shownLines[source] = line
         changed.insert(source)

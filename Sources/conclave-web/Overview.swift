@@ -158,7 +158,7 @@ extension Overview {
                 now.seconds < (rollout.meta?.updated.seconds ?? 0) + 86_400
             else { return nil }
             return Problem(
-                tone: .warning, text: "\(rollout.name) was rolled back: \(rollout.message.withoutProgramOutput)",
+                tone: .warning, text: "\(rollout.failureText): \(rollout.message.withoutProgramOutput)",
                 advice:
                     "conclave \(rollout.steps.first?.source.kind ?? "secret") rollout inspect --pretty \(rollout.id.short)"
             )
@@ -264,7 +264,7 @@ extension Overview {
         let names = Dictionary(reading.sources.map { ($0.object.source, $0.object.name) }) { first, _ in first }
         let rows = tasks.compactMap { shown -> [Cell]? in
             guard let task = shown.task, !task.hasEnded else { return nil }
-            let held = shown.held.compactMap { held in names[held.source].map { "\($0) v\(held.version)" } }
+            let held = shown.held.compactMap { held in names[held.source].map { "\($0) \(held.holdingText)" } }
             return [
                 Cell(task.slot > 0 ? task.name : task.serviceName),
                 Cell(task.state.dockerWord.lowercased(), task.state == .running ? .good : .busy), Cell(shown.nodeName),

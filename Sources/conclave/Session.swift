@@ -42,9 +42,17 @@ final class Session {
     /// The next request makes a new connection.
     func dropConnection() { connected = nil }
 
-    /// Asks the daemon; a failure in the reply is thrown.
+    /// Asks the daemon; a failure in the reply is thrown, and its warnings are printed.
     func askDaemon(_ operation: Operation) throws(Failure) -> Reply {
-        try client().sendRequest(operation, stale: parsed.has("stale"))
+        // A leader of an earlier version would drop what it does not know, and report a success.
+        if operation.level > FeatureLevel.lowest,
+            case .status(let status)? = try askDaemon(.getStatus(GetStatus())).result, status.leader != .none
+        {
+            try operation.checkLevel(status.level)
+        }
+        let reply = try client().sendRequest(operation, stale: parsed.has("stale"))
+        for line in reply.warning.split(separator: "\n") { printWarning(String(line)) }
+        return reply
     }
 
     // MARK: - Output

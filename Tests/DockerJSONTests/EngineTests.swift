@@ -31,10 +31,11 @@ import Wire
     @Test func `a container's state is read, with its error on one line`() throws {
         let said =
             #"{"Id":"2d64","State":{"Status":"exited","ExitCode":137,"OOMKilled":true,"Error":"no memory\n"},"#
-            + #""Config":{"StopSignal":2}}"#
+            + #""Config":{"StopSignal":2,"Env":["A=b"],"WorkingDir":"/srv","Hostname":"web"}}"#
         let state = ContainerState(dockerJSON: try JSON.read(said))
         #expect(state.id == "2d64" && state.exitCode == 137 && state.ranOutOfMemory)
         #expect(state.error == "no memory" && state.stopSignal == "2")
+        #expect(state.environment == ["A=b"] && state.directory == "/srv" && state.hostname == "web")
         #expect(state.hasRun && !state.isRunning && !state.isPassing)
     }
 

@@ -66,6 +66,60 @@ struct BackupsTests {
         #expect(!isLeaked)
     }
 
+    @Test func `a manager's departure outdates a backup, and the one that replaces it takes the worker back`() throws {
+        let cluster = try TestCluster("outdated")
+        defer { cluster.tearDown() }
+        let (files, folder) = (try Files(cluster), cluster.base.appending(path: "stored").path)
+        func stored() -> [String] {
+            ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).filter { $0.hasSuffix(".backup") }
+                .sorted().map { "\(folder)/\($0)" }
+        }
+        func rehearsal(_ path: String) throws -> String {
+            try cluster.conclave("m1", "backup", "rehearse", "--key", files.key, path).all
+        }
+        try cluster.start("m1")
+        let publicKey = try cluster.must("m1", "backup", "keygen", files.key)
+        cluster.stop("m1")
+        try cluster.start("m1", ["--backup-dir", folder, "--backup-key", publicKey])
+        try cluster.form(managers: ["m1", "m2"], workers: ["w1"])
+        try cluster.must(
+            "m1", "service", "create", "-d", "--name", "web", "--mode", "global", "--constraint", "node.hostname==w1",
+            "--process", "--", "/bin/sleep", "1000000")
+        try cluster.waitRunning("m1", "web", 1)
+        func tasks() throws -> [String] {
+            try cluster.conclave("m1", "service", "ps", "web", "--format", "{{.ID}} {{.DesiredState}}").lines
+        }
+        let before = try tasks()
+        try cluster.waitUntil("the first backup is stored") { stored().count == 1 }
+
+        try cluster.must("m1", "node", "demote", "m2")
+        let warning = "can't take the workers back"
+        try cluster.waitUntil("the backup is replaced") {
+            try stored().count == 2 && !cluster.must("m1", "status").contains(warning)
+        }
+        #expect(try rehearsal(stored()[0]).contains(warning) && !rehearsal(stored()[1]).contains(warning))
+        try cluster.waitKeysSettled("m1")
+
+        cluster.signal("w1", SIGSTOP)
+        cluster.kill("m1")
+        try FileManager.default.removeItem(at: cluster.state("m1"))
+        try cluster.start("m1")
+        try cluster.must("m1", "backup", "restore", "--key", files.key, stored()[1])
+        try cluster.waitReady("m1", ["m1"])
+        #expect(try cluster.must("m1", "node", "inspect", "w1", "--format", "{{.Status.State}}") == "unknown")
+        #expect(try tasks() == before && !cluster.must("m1", "status").contains(warning))
+        cluster.signal("w1", SIGCONT)
+        try cluster.waitReady("m1", ["w1"])
+        try cluster.waitRunning("m1", "web", 1)
+        #expect(try tasks() == before)
+
+        // Without a schedule, the warning stays until somebody creates a backup.
+        try cluster.must("m1", "swarm", "rotate-keys", "--link", "--detach")
+        try cluster.waitUntil("status warns") { try cluster.must("m1", "status").contains("OUTDATED") }
+        try cluster.must("m1", "backup", "create", "--to", publicKey, files.backup)
+        #expect(try !cluster.must("m1", "status").contains(warning))
+    }
+
     @Test func `one manager of three continues alone when the others are lost for good`() throws {
         let cluster = try TestCluster("force")
         defer { cluster.tearDown() }

@@ -28,6 +28,10 @@ final class FakeRunner: Runner {
     var cleanUpFailures = 0
     var execution: FakeExecution?
     var readings: [FakeReading] = []
+    var showsStaged = false
+    var forecast = SignalForecast(.received)
+    var forecasts = 0
+    var isRunning = true
 
     init(_ time: any Time) { self.time = time }
 
@@ -59,6 +63,11 @@ final class FakeRunner: Runner {
         log.append("signal \(number)")
         return true
     }
+    func forecastSignal(_ number: Int32, to task: TaskID) -> SignalForecast {
+        forecasts += 1
+        return forecast
+    }
+    func programRuns(_ task: TaskID) -> Bool { isRunning }
     func killTask(_ task: TaskID) { log.append("kill") }
     func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution {
         let made = FakeExecution(launch, events)

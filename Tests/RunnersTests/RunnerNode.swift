@@ -73,6 +73,20 @@ class RunnerNode<R: Runner> {
         try files[launch.task]!.replace([file], in: tree, now: host.time.now)
     }
 
+    /// Stages a generation in which each of `values` is at its place; a verification with the result sees it.
+    func stage(_ values: [(place: FilePlace, value: String)], for launch: TaskLaunch) throws -> [FileTree: String] {
+        var names: [FileTree: String] = [:]
+        for tree in FileTree.allCases {
+            let staged = values.filter { $0.place.tree == tree }.map {
+                TaskFile(path: $0.place.path, content: secret($0.value), uid: launch.uid, gid: launch.gid, mode: 0o444)
+            }
+            let number = try files[launch.task]!.stage(staged, in: tree, now: host.time.now)
+            try files[launch.task]!.linkToItself(number, in: tree)
+            names[tree] = Generations.name(number)
+        }
+        return names
+    }
+
     /// Removes the old generations as if their retention had expired.
     func removeOldGenerations(of launch: TaskLaunch) {
         files[launch.task]?.collect(now: host.time.now + SecretsFileSystem.retention)
@@ -179,8 +193,9 @@ class RunnerNode<R: Runner> {
 }
 
 extension ExecLaunch {
-    init(_ script: String) {
+    init(_ script: String, staged: [FileTree: String] = [:]) {
         self.init()
+        self.staged = staged
         arguments = ["/bin/sh", "-c", script]
     }
 }

@@ -98,6 +98,35 @@ private final class KeyHand {
 
     // MARK: Keys
 
+    @Test func `a backup is outdated by a link key or a root, also by one that turned before level 6`() {
+        for kind in [KeyKind.payload, .link, .root] {
+            let keys = KeyHand()
+            func noteBackup() { keys.run(.noteBackup(NoteBackup(.stored, index: keys.store.index))) }
+            noteBackup()
+            keys.replaceKey(kind)
+            keys.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.sets }))
+            #expect(!keys.store.isLastBackupOutdated)
+            keys.addNode(7)
+            #expect(keys.store.isLastBackupOutdated == (kind != .payload))
+            noteBackup()
+            #expect(!keys.store.isLastBackupOutdated)
+            keys.replaceKey(kind)
+            #expect(keys.store.isLastBackupOutdated == (kind != .payload))
+        }
+    }
+
+    @Test func `a ready node of a restored cluster is awaited, and down once its time is up`() {
+        let keys = KeyHand()
+        keys.addNode(7)
+        let ready = NodeObservation { ($0.id, $0.status) = (keys.row(7).id, NodeStatus { $0.state = .ready }) }
+        keys.run(.observeNodes(ObserveNodes { $0.nodes = [ready] }))
+        let founder = Node { ($0.id, $0.member) = (NodeID(high: 5, low: 2), MemberID(1001)) }
+        keys.hand.store.beginAnew(with: founder, at: .zero)
+        #expect(keys.store.countNodes(where: \.isReady) == 0 && keys.row(7).status?.mayHoldLease == true)
+        #expect(NodeObservation(correcting: keys.row(7), to: .awaited, at: .zero) == nil)
+        #expect(NodeObservation(correcting: keys.row(7), to: .absent, at: .zero)?.status?.state == .down)
+    }
+
     @Test func `a step that does not fit the keys' state is refused and changes nothing`() {
         it.turn { $0.staged = [name(.root, 2)] }
         let before = it.cluster

@@ -1,4 +1,5 @@
 import CommandLine
+import Compose
 import Foundation
 import Model
 import Testing

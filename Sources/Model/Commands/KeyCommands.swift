@@ -114,6 +114,8 @@ public struct ChangeCluster: Message {
     public var unlocked = NodeID.none
     /// Up to 3,660; 0: unchanged. Ignored below level 4.
     public var auditDays: UInt32 = 0
+    /// A node, which may have been removed, whose versions are marked as exposed; nothing else changes. Level 6.
+    public var compromised = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -131,6 +133,7 @@ public struct ChangeCluster: Message {
         try coder.uint32(8, "seen_unlock_epoch", &seenUnlockEpoch)
         try coder.bytes(9, "unlocked", &unlocked)
         try coder.uint32(10, "audit_days", &auditDays)
+        try coder.string(11, "compromised", &compromised)
         try coder.unknown(&unknown)
     }
 }

@@ -353,6 +353,8 @@ public struct ShownSecret: Message {
     public var exposedNodes: UInt64 = 0
     /// The state of the latest rollout.
     public var rollout = RolloutState.unspecified
+    /// The way back for the set that it was last changed with, itself included; empty in a list of all.
+    public var set: [RolloutStep] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -368,6 +370,7 @@ public struct ShownSecret: Message {
         try coder.messages(6, "exposures", &exposures)
         try coder.uint64(7, "exposed_nodes", &exposedNodes)
         try coder.enumeration(8, "rollout", &rollout)
+        try coder.messages(9, "set", &set)
         try coder.unknown(&unknown)
     }
 }
@@ -399,6 +402,8 @@ public struct ShownConfig: Message {
     public var holding: UInt64 = 0
     public var using: UInt64 = 0
     public var rollout = RolloutState.unspecified
+    /// The way back for the set that it was last changed with, itself included; empty in a list of all.
+    public var set: [RolloutStep] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -412,6 +417,7 @@ public struct ShownConfig: Message {
         try coder.uint64(4, "holding", &holding)
         try coder.uint64(5, "using", &using)
         try coder.enumeration(6, "rollout", &rollout)
+        try coder.messages(7, "set", &set)
         try coder.unknown(&unknown)
     }
 }

@@ -40,6 +40,8 @@ public struct KeyState: Message {
     public var wanted: [KeyKind] = []
     /// Each manager turns its log key once it has applied this entry, which made something obsolete.
     public var purge = Index.zero
+    /// The entry that last put a link key or a root in use: an older backup can't take the workers back. Level 6.
+    public var turned = Index.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -52,6 +54,7 @@ public struct KeyState: Message {
         try coder.uint32(3, "staged_epoch", &stagedEpoch)
         try coder.enumerations(4, "wanted", &wanted)
         try coder.uint64(5, "purge", &purge)
+        try coder.uint64(6, "turned", &turned)
         try coder.unknown(&unknown)
     }
 }

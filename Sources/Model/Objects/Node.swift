@@ -42,6 +42,8 @@ public struct NodeDescription: Message {
     public var runners: [String] = []
     /// What the node's operator should know, a sentence each.
     public var warnings: [String] = []
+    /// Whether a verification finds the new files at the paths that the task uses.
+    public var showsStaged = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -59,6 +61,7 @@ public struct NodeDescription: Message {
         try coder.enumeration(8, "protection", &protection)
         try coder.strings(9, "runners", &runners)
         try coder.strings(10, "warnings", &warnings)
+        try coder.bool(11, "shows_staged", &showsStaged)
         try coder.unknown(&unknown)
     }
 }

@@ -212,6 +212,8 @@ public struct ProgramSpec: Message {
     public var capabilitiesDropped: [String] = []
     /// Extra lines for `/etc/hosts`: `address name`.
     public var hosts: [String] = []
+    /// For each secret and config, as far as it has no verification, on-change or time limit of its own. Level 6.
+    public var reaction: Reaction?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -240,6 +242,7 @@ public struct ProgramSpec: Message {
         try coder.strings(19, "capabilities_added", &capabilitiesAdded)
         try coder.strings(20, "capabilities_dropped", &capabilitiesDropped)
         try coder.strings(21, "hosts", &hosts)
+        try coder.message(22, "reaction", &reaction)
         try coder.unknown(&unknown)
     }
 }

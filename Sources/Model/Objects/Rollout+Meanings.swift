@@ -25,6 +25,9 @@ extension Rollout {
     /// The message of a rollout that is rolled back because a user asked for the old version.
     package static let askedBack = "the completed version was asked for again"
 
+    /// How the reason of a trouble begins if the task failed to return to the completed version.
+    package static let failedBack = "while rolling back"
+
     /// The names of the first secrets and configs, for people.
     public var name: String {
         steps.prefix(3).map(\.name).joined(separator: ",") + (steps.count > 3 ? ",…" : "")
@@ -100,6 +103,16 @@ extension DeliveryStage {
 }
 
 extension HeldVersion {
+    /// The version in the task's file, and what has gone wrong: `v1, refused v2`.
+    package var holdingText: String {
+        guard shown != 0 else { return "none yet" }
+        if stage != .failed { return "v\(shown)" }
+        if shown != version {
+            return "v\(shown), \(error.hasPrefix("verify") ? "refused" : "could not take") v\(version)"
+        }
+        return "v\(shown), but its \(error.hasPrefix("verify") ? "verify" : "on-change") failed"
+    }
+
     /// Whether `version` has come as far as `level`. A program that started with it needs no notice.
     public func hasReached(_ level: DeliveryStage) -> Bool {
         stage != .failed && (stage.rawValue >= level.rawValue || atStart)

@@ -51,6 +51,11 @@ public struct RolloutSpec: Message {
     public var overlapMilliseconds: UInt64 = 0
     /// The rollout waits until it is resumed.
     public var stage = false
+    /// An old credential is retired even if a program that is told of no change may have read it; an overlap implies
+    /// that. Ignored below level 6.
+    public var retiresUntold = false
+    /// Set by apply: a user asked for earlier versions. Level 6.
+    public var rollback = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -62,6 +67,8 @@ public struct RolloutSpec: Message {
         try coder.uint32(2, "canary", &canary)
         try coder.uint64(3, "overlap_ms", &overlapMilliseconds)
         try coder.bool(4, "stage", &stage)
+        try coder.bool(5, "retires_untold", &retiresUntold)
+        try coder.bool(6, "rollback", &rollback)
         try coder.unknown(&unknown)
     }
 }
@@ -80,6 +87,12 @@ public struct VersionChange: Message {
     /// For `rollback`; 0: the version that was completed before the one in use.
     public var version: UInt64 = 0
     public var rollout: RolloutSpec?
+    /// For `rollback`: other secrets and configs that go back in the same rollout. Level 6.
+    public var along: [SourceVersion] = []
+    /// Allows a version that a compromised node held, or an ended certificate in place of a valid one.
+    public var force = false
+    /// Retires every credential of a secret that nothing uses, before it is removed. Level 6.
+    public var retire = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -93,6 +106,9 @@ public struct VersionChange: Message {
         try coder.bool(4, "rollback", &rollback)
         try coder.uint64(5, "version", &version)
         try coder.message(6, "rollout", &rollout)
+        try coder.messages(7, "along", &along)
+        try coder.bool(8, "force", &force)
+        try coder.bool(9, "retire", &retire)
         try coder.unknown(&unknown)
     }
 }

@@ -70,6 +70,14 @@ public struct StoredVersion: Message {
     public var publicKey = Bytes()
     /// Absent without hooks.
     public var hook: HookStatus?
+    /// Its last rollout was taken back. Level 6.
+    public var rolledBack = false
+    /// A compromised node may have held it. Level 6.
+    public var exposed = false
+    /// The entry that last completed it together with versions of other secrets or configs; 0: none did. Level 6.
+    public var set = Index.zero
+    /// The version that it replaced in that entry.
+    public var replaced: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -87,6 +95,10 @@ public struct StoredVersion: Message {
         try coder.string(8, "recipe", &recipe)
         try coder.bytes(9, "public_key", &publicKey)
         try coder.message(10, "hook", &hook)
+        try coder.bool(11, "rolled_back", &rolledBack)
+        try coder.bool(12, "exposed", &exposed)
+        try coder.uint64(13, "set", &set)
+        try coder.uint64(14, "replaced", &replaced)
         try coder.unknown(&unknown)
     }
 }

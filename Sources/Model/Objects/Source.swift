@@ -59,7 +59,7 @@ package struct SourceReference: Sendable {
     /// 0: the reference follows the rollouts.
     package let pin: UInt64
     package let target: FileTarget?
-    package let reaction: Reaction?
+    package fileprivate(set) var reaction: Reaction?
 
     package init(_ secret: SecretReference) {
         (source, name, pin) = (.secret(secret.secretID), secret.secretName, secret.version)
@@ -73,10 +73,15 @@ package struct SourceReference: Sendable {
 }
 
 extension TaskSpec? {
-    /// The secrets, then the configs, that a task sees as files; one source may have several.
+    /// The secrets, then the configs, that a task sees as files; one source may have several. Each has the reaction
+    /// that applies to it.
     package var files: [SourceReference] {
-        (self?.program?.secrets ?? []).map(SourceReference.init)
+        var files =
+            (self?.program?.secrets ?? []).map(SourceReference.init)
             + (self?.program?.configs ?? []).map(SourceReference.init)
+        guard let shared = self?.program?.reaction else { return files }
+        for place in files.indices { files[place].reaction = shared.overridden(by: files[place].reaction) }
+        return files
     }
 
     /// The files, then the credentials for the image's registry.

@@ -18,7 +18,7 @@ package struct ValueEnvelope: Message {
     package var valueEpoch: UInt32 = 0
     /// A digest of the value and its secret's ID, keyed by a payload key; 16 bytes. Empty for a token.
     package var digest = Bytes()
-    /// The end of the first certificate in the value; 0: there is none.
+    /// When the certificates in the value end; 0: there is none.
     package var certificateEnd = Timestamp.zero
     /// The public half of a generated key pair; 32 bytes.
     package var publicKey = Bytes()

@@ -38,6 +38,9 @@ public struct HookStatus: Message {
     public var retireAfter = Timestamp.zero
     /// Why `retire` last failed; at most 256 bytes.
     public var error = ""
+    /// `retire` waits for the tasks that were created before this entry and are told of no change; 0: it does not.
+    /// Level 6.
+    public var keptUntil = Index.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -49,6 +52,7 @@ public struct HookStatus: Message {
         try coder.uint64(2, "since", &since)
         try coder.uint64(3, "retire_after", &retireAfter)
         try coder.string(4, "error", &error)
+        try coder.uint64(5, "kept_until", &keptUntil)
         try coder.unknown(&unknown)
     }
 }
@@ -93,6 +97,8 @@ public struct Reaction: Message {
     public var restart = false
     /// How long `verify` and `command` may each take; 0: 30 s.
     public var timeoutMilliseconds: UInt64 = 0
+    /// The file has no on-change, even if its service has one.
+    public var silent = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -105,6 +111,7 @@ public struct Reaction: Message {
         try coder.strings(3, "command", &command)
         try coder.bool(4, "restart", &restart)
         try coder.uint64(5, "timeout_ms", &timeoutMilliseconds)
+        try coder.bool(6, "silent", &silent)
         try coder.unknown(&unknown)
     }
 }

@@ -52,6 +52,17 @@ struct ContainerLayout {
 
     private var directBinds: [Bind] { folders + files.map { ($0.source, $0.target) } }
 
+    /// The mounts that show the `staged` generation in place of the present one, folders first.
+    func binds(showing staged: [FileTree: String]) -> [Bind] {
+        let trees = FileTree.allCases.compactMap { tree -> Bind? in
+            guard let name = staged[tree], let bind = folders.first(where: { $0.target == treeFolders[tree] }) else {
+                return nil
+            }
+            return ("\(bind.source)/\(name)", bind.target)
+        }
+        return trees + files.compactMap { file in staged[file.tree].map { (file.path(in: $0), file.target) } }
+    }
+
     /// The mounts that the engine is asked for.
     var binds: [Bind] {
         guard let memory, let prefix = detourPrefix else { return directBinds }

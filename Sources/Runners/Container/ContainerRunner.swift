@@ -22,6 +22,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
         package var stateDirectory: String
         /// `false`: mounted files are replaced as on a kernel before 6.5, so that tests cover that path on any kernel.
         var mountsBeneath = true
+        /// `false`: as on a kernel before 5.12.
+        package var showsStaged = Kernel.mountsViews
 
         package init(stateDirectory: String) {
             self.stateDirectory = stateDirectory
@@ -52,6 +54,8 @@ package final class ContainerRunner: Runner, TaskKeeper {
     package var attributes: [(name: String, value: String)] {
         finder.engine.map { [(name: NodeDescription.engineAttribute, value: "\($0.socket)")] } ?? []
     }
+
+    package var showsStaged: Bool { options.showsStaged && engine?.sharesKernel != false }
 
     /// The engine, once it has been found; requests fail while it is unavailable.
     var engine: Engine? { finder.engine }
@@ -99,6 +103,17 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     package func stopTask(_ task: TaskID, grace: Duration) { tasks[task]?.stop(grace: grace) }
     package func signalTask(_ task: TaskID, _ number: Int32) -> Bool { tasks[task]?.signal(number) ?? false }
+    package func programRuns(_ task: TaskID) -> Bool { tasks[task]?.liveProgram != nil }
+
+    package func forecastSignal(_ number: Int32, to task: TaskID) -> SignalForecast {
+        // Under a runtime with a kernel of its own, the host's process is not the program.
+        guard let task = tasks[task], let program = task.liveProgram, engine?.sharesKernel != false else {
+            return SignalForecast(.received)
+        }
+        let role: SignalReceiver.Role = task.launch.spec.program?.usesInit == true ? .engineInit : .first
+        return SignalReceiver(pid: program.pid, startTime: program.startTime, role: role).forecast(number)
+    }
+
     package func folder(of tree: FileTree, in launch: TaskLaunch) -> String {
         ContainerLayout(launch).treeFolders[tree] ?? tree.folder
     }
@@ -107,6 +122,11 @@ package final class ContainerRunner: Runner, TaskKeeper {
     package func exec(
         _ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void
     ) -> any Execution {
+        guard launch.staged.isEmpty else {
+            let session = ExecSession(host: host, events: events)
+            session.startVerification(launch, in: tasks[task], engine)
+            return session
+        }
         let session = ContainerExec(launch, host: host, events: events)
         session.createExec(in: tasks[task], engine)
         return session

@@ -18,7 +18,7 @@ final class ContainerTask: KeptTask {
     }
 
     let launch: TaskLaunch
-    private let layout: ContainerLayout
+    let layout: ContainerLayout
     let mountedFiles: MountedFiles
     /// The engine's ID of the container; `nil`: the container is not known to exist.
     var id: String? { record?.id }
@@ -61,6 +61,8 @@ final class ContainerTask: KeptTask {
     }
 
     var isRunning: Bool { state == .running }
+    /// The container's process 1, while it lives.
+    var liveProgram: (any ProcessHandle)? { signal(0) ? program : nil }
 
     /// The source of a task's output.
     enum Output {

@@ -14,12 +14,16 @@ package final class Engine {
 
     let socket: SocketAddress
     let isPodman: Bool
+    /// Whether the engine's default runtime makes ordinary processes of this kernel, unlike gVisor or Kata.
+    private(set) var sharesKernel = true
     private let prefix: String
     private let network: any Network
     private let time: any Time
 
     /// The API version that these requests are written for.
     private static let version = APIVersion(1, 41)
+    /// The runtimes that are known to share the host's kernel.
+    private static let plainRuntimes = ["runc", "crun", "youki", "nvidia"]
     /// An engine under load is slow, but not silent for this long.
     package static let silence = Duration.seconds(60)
     /// A pull reports progress whenever it receives data.
@@ -75,8 +79,11 @@ package final class Engine {
                     return done(.failure(.refused(status: 200, reason)))
                 }
                 let oldest = APIVersion(answer["MinAPIVersion"]?.string ?? "") ?? version
-                let isPodman = answer["Components"]?.array?.contains { $0["Name"] == "Podman Engine" } ?? false
-                done(.success(Engine(socket: socket, oldest: oldest, isPodman: isPodman, network: network, time: time)))
+                let parts = answer["Components"]?.array?.compactMap { $0["Name"]?.string } ?? []
+                let isPodman = parts.contains("Podman Engine")
+                let engine = Engine(socket: socket, oldest: oldest, isPodman: isPodman, network: network, time: time)
+                engine.sharesKernel = parts.contains { part in plainRuntimes.contains { part.contains($0) } }
+                done(.success(engine))
             case .failure(let error): done(.failure(error))
             }
         }

@@ -34,7 +34,11 @@ struct MountedFile: Equatable {
     /// The path on the host that the engine mounts.
     var source: String { "\(folder)/\(Self.mountedPin)" }
     private var folder: String { "\(memory)/\(Self.parent)/\(number)" }
-    private var current: String { "\(memory)/\(place.tree.rawValue)/..data/\(place.path)" }
+    private var current: String { path(in: "..data") }
+    var tree: FileTree { place.tree }
+
+    /// The path on the host of the file in a generation of its tree.
+    func path(in generation: String) -> String { "\(memory)/\(tree.rawValue)/\(generation)/\(place.path)" }
 
     /// Makes `source` the file of the current generation. Only for a container that has not started.
     func prepareSource() throws(RunnerError) {

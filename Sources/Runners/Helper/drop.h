@@ -170,6 +170,19 @@ static void filter_system_calls(const struct drop *drop) {
     if (result < 0) fail(drop, "cannot filter system calls", result, 125);
 }
 
+/// Cuts the bounding set down to the capabilities in `kept`, and empties the ambient set.
+static void restrict_capabilities(const struct drop *drop, word kept) {
+    long result;
+    for (word capability = 0; capability < 64; capability++) {
+        if (kept >> capability & 1) continue;
+        result = CALL5(prctl, PR_CAPBSET_DROP, capability, 0, 0, 0);
+        if (result == -EINVAL && capability > CAP_SYSLOG) break;  // Past the last one that this kernel knows.
+        if (result < 0) fail(drop, "cannot reduce the bounding set", result, 125);
+    }
+    result = CALL5(prctl, PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0);
+    if (result < 0) fail(drop, "cannot empty the ambient set", result, 125);
+}
+
 /// After this the process has one user, one group, no capability and no way to get one.
 static void give_up_privileges(const struct drop *drop) {
     long result;
@@ -178,13 +191,7 @@ static void give_up_privileges(const struct drop *drop) {
                 SECBIT_NO_CAP_AMBIENT_RAISE_LOCKED;
     if ((result = CALL5(prctl, PR_SET_SECUREBITS, bits, 0, 0, 0)) < 0)
         fail(drop, "cannot set the secure bits", result, 125);
-    for (word capability = 0; capability < 64; capability++) {
-        result = CALL5(prctl, PR_CAPBSET_DROP, capability, 0, 0, 0);
-        if (result == -EINVAL && capability > CAP_SYSLOG) break;  // Past the last one that this kernel knows.
-        if (result < 0) fail(drop, "cannot empty the bounding set", result, 125);
-    }
-    result = CALL5(prctl, PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0);
-    if (result < 0) fail(drop, "cannot empty the ambient set", result, 125);
+    restrict_capabilities(drop, 0);
     if ((result = CALL2(setgroups, drop->group_count, drop->groups)) < 0)
         fail(drop, "cannot change the groups", result, 125);
     if ((result = CALL3(setresgid, drop->gid, drop->gid, drop->gid)) < 0)
@@ -245,17 +252,34 @@ __attribute__((noreturn)) static void execute(const struct drop *drop, char **en
     fail(drop, "the program cannot be executed", worst, 126);
 }
 
-__attribute__((noreturn)) static void drop_and_execute(const struct drop *drop, char **inherited) {
-    long result;
-    char **environment = read_environment(drop, inherited);
-    for (int at = 0; at < drop->cgroup_count; at++) {
-        if ((result = CALL3(write, drop->cgroups[at], "0\n", 2)) < 0)
-            fail(drop, "cannot join the task's cgroup", result, 125);
+/// `files` are open `cgroup.procs` files.
+static void join_cgroups(const struct drop *drop, const int *files, int count) {
+    for (int at = 0; at < count; at++) {
+        long result = CALL3(write, files[at], "0\n", 2);
+        if (result < 0) fail(drop, "cannot join the task's cgroup", result, 125);
     }
+}
+
+static void set_limits(const struct drop *drop) {
     for (int at = 0; at < drop->limit_count; at++) {
-        result = CALL4(prlimit64, 0, drop->limit_kinds[at], &drop->limits[at], 0);
+        long result = CALL4(prlimit64, 0, drop->limit_kinds[at], &drop->limits[at], 0);
         if (result < 0) fail(drop, "cannot set a resource limit", result, 125);
     }
+}
+
+/// Runs as the task's user, so a folder that only root may enter is refused here.
+__attribute__((noreturn)) static void execute_in_directory(const struct drop *drop, char **environment) {
+    long result = drop->directory == 0 ? 0 : CALL1(chdir, drop->directory);
+    if (result < 0) fail(drop, "cannot enter the working directory", result, 125);
+    // The kernel clears this setting when the user changes, so it comes last.
+    if (drop->dies_with_parent) CALL5(prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+    execute(drop, environment);
+}
+
+__attribute__((noreturn)) static void drop_and_execute(const struct drop *drop, char **inherited) {
+    char **environment = read_environment(drop, inherited);
+    join_cgroups(drop, drop->cgroups, drop->cgroup_count);
+    set_limits(drop);
     reset_process();
     // Only the three standard descriptors pass into the program. Before Linux 5.11 there is no flag, so close by hand.
     if (CALL3(close_range, 3, ~0u, 4 /* CLOSE_RANGE_CLOEXEC */) < 0) {
@@ -264,12 +288,7 @@ __attribute__((noreturn)) static void drop_and_execute(const struct drop *drop, 
     leave_keyring(drop);
     give_up_privileges(drop);
     filter_system_calls(drop);
-    // Runs as the task's user, so a folder that only root may enter is refused here.
-    if (drop->directory != 0 && (result = CALL1(chdir, drop->directory)) < 0)
-        fail(drop, "cannot enter the working directory", result, 125);
-    // The kernel clears this setting when the user changes, so it comes last.
-    if (drop->dies_with_parent) CALL5(prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
-    execute(drop, environment);
+    execute_in_directory(drop, environment);
 }
 
 /// Exits with a child's exit code, as a shell would report it.

@@ -2,7 +2,8 @@
 // the child, and forwards signals.
 //
 // With `terminal` the child gets a terminal of the sandbox's own /dev/pts, so that `tty` and `ttyname` work;
-// this process then carries bytes between it and its own standard descriptors.
+// this process then carries bytes between it and its own standard descriptors. With the options of `view.h` the child
+// sees staged files.
 
 enum { PUMP_BYTES = 16384, DRAIN_ROUNDS = 64 };
 
@@ -120,12 +121,24 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
     leave_like(status);
 }
 
+enum { TASK_NAMESPACES = CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWNET };
+
+static void join_namespaces(const struct drop *drop, int task, word kinds) {
+    long result = CALL2(setns, task, kinds);
+    if (result == -ESRCH) fail(drop, "the task has ended", 0, 125);
+    if (result < 0) fail(drop, "cannot join the task's namespaces", result, 125);
+}
+
+/// Lets the program reopen its pipes as /dev/stdout and the like, as a server does that logs there.
+static void share_streams(void) {
+    for (int each = 0; each < 3; each++) CALL2(fchmod, each, each == 0 ? 0444 : 0222);
+}
+
 __attribute__((noreturn)) static void enter_main(char **words, char **environment) {
     struct drop drop;
     int task = -1, control = -1, terminal = 0, master = -1, slave = -1, ok = 1;
     struct window window = {24, 80, 0, 0};
     const char *value;
-    long result;
     drop_defaults(&drop);
     drop.report = 2;
     drop.dies_with_parent = 1;
@@ -137,15 +150,17 @@ __attribute__((noreturn)) static void enter_main(char **words, char **environmen
             window.rows = (unsigned short)number(&value, &ok);
             if (*value++ != 'x') ok = 0;
             else window.columns = (unsigned short)number(&value, &ok);
-        } else if (!drop_option(&drop, *words)) ok = 0;
+        } else if (!view_option(*words) && !drop_option(&drop, *words)) ok = 0;
         if (!ok) fail(&drop, "an option of the helper is wrong", 0, 125);
     }
     if (*words == 0 || words[1] == 0 || drop.has_user != 3 || task < 0)
         fail(&drop, "task, user or command is missing", 0, 125);
     drop.command = words + 1;
 
-    result = CALL2(setns, task, CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWNET);
-    if (result < 0) fail(&drop, "the task has ended", result == -ESRCH ? 0 : result, 125);
+    copy_staged(&drop);
+    join_namespaces(&drop, task, TASK_NAMESPACES);
+    show_staged(&drop);
+    share_streams();
     CALL1(chdir, "/");
     if (terminal) {
         master = open_terminal(&drop, &slave);

@@ -3,6 +3,7 @@
 //   start OPTION… -- PATH WORD…     outside, first: hides other tasks' files, opens the spec's mounts, becomes bwrap
 //   init  OPTION… -- PROGRAM ARG…   process 1 of the sandbox: runs PROGRAM without any privilege, keeps its log
 //   enter OPTION… -- PROGRAM ARG…   joins a task's namespaces, runs PROGRAM without any privilege, and waits
+//   join  OPTION… -- PROGRAM ARG…   joins a container, runs PROGRAM on staged files with process 1's rights, and waits
 //   watch OPTION…                   waits for a task's end, then wipes and unmounts its files if the agent did not
 //   replace OPTION…                 replaces a file that is mounted into a container; has exit codes of its own
 //   hook  OPTION… -- PROGRAM        on a manager: runs PROGRAM without any privilege, and ends all that it leaves
@@ -13,7 +14,10 @@
 #include "drop.h"
 #include "mounts.h"
 #include "init.h"
+#include "view.h"
 #include "enter.h"
+#include "mimic.h"
+#include "join.h"
 #include "watch.h"
 #include "replace.h"
 #include "start.h"
@@ -26,6 +30,7 @@ __attribute__((noreturn, used)) void enter_program(word *stack) {
     if (count >= 2 && same(words[1], "start")) start_main(words + 2, environment);
     if (count >= 2 && same(words[1], "init")) init_main(words + 2, environment);
     if (count >= 2 && same(words[1], "enter")) enter_main(words + 2, environment);
+    if (count >= 2 && same(words[1], "join")) join_main(words + 2, environment);
     if (count >= 2 && same(words[1], "watch")) watch_main(words + 2);
     if (count >= 2 && same(words[1], "replace")) replace_main(words + 2);
     if (count >= 2 && same(words[1], "hook")) hook_main(words + 2, environment);

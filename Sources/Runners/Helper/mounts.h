@@ -23,6 +23,18 @@ static long open_without_links(long folder, const char *path) {
     return CALL4(openat2, folder, path, &how, sizeof how);
 }
 
+/// Opens `path` as the task whose mounts this process has joined would, but through no link of /proc.
+static long open_in_root(const char *path) {
+    struct open_how how = {.flags = O_PATH, .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
+    long file = -EAGAIN;
+    // Any rename or mount on the host makes the kernel give up a path with `..` in one of its links.
+    for (int tries = 0; file == -EAGAIN && tries < 100; tries++) file = CALL4(openat2, AT_FDCWD, path, &how, sizeof how);
+    return file;
+}
+
+/// Whether an error of `open_in_root` means that the task has nothing at the path.
+static int leads_nowhere(long error) { return error == -ENOENT || error == -ENOTDIR || error == -ELOOP || error == -EXDEV; }
+
 /// A detached copy of `path` with all its submounts, or an error.
 static long copy_tree(const char *path) {
     long source = open_without_links(AT_FDCWD, path);

@@ -62,11 +62,8 @@ __attribute__((noreturn)) static void replace_main(char **words) {
     long descriptors = or_leave(CALL3(openat, AT_FDCWD, "/proc/self/fd", O_PATH | O_DIRECTORY));
     or_leave(CALL2(setns, task, CLONE_NEWNS));
 
-    struct open_how how = {.flags = O_PATH, .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS};
-    long old = -EAGAIN;
-    // Any rename or mount on the host makes the kernel give up a path with `..` in one of its links.
-    for (int tries = 0; old == -EAGAIN && tries < 100; tries++) old = CALL4(openat2, AT_FDCWD, target, &how, sizeof how);
-    if (old == -ENOENT || old == -ENOTDIR || old == -ELOOP || old == -EXDEV) leave(TARGET_IS_FOREIGN);
+    long old = open_in_root(target);
+    if (leads_nowhere(old)) leave(TARGET_IS_FOREIGN);
     struct statx found = facts_of(or_leave(old)), ours = facts_of(file < 0 ? link : file);
     if (found.stx_dev_major != ours.stx_dev_major || found.stx_dev_minor != ours.stx_dev_minor) leave(TARGET_IS_FOREIGN);
     if (!(found.stx_attributes & STATX_ATTR_MOUNT_ROOT)) leave(TARGET_IS_LINK);

@@ -3,12 +3,26 @@ import Glibc
 import Model
 import Seams
 
-/// An additional program inside a task: the helper's `enter`, with pipes to it.
+/// An additional program inside a task: the helper's `enter` or `join`, with pipes to it.
 ///
-/// The helper joins the task's namespaces, and its child joins the control group before it drops all privileges. A
+/// The helper joins the task's namespaces and control groups, and the program gets no more rights than the task. A
 /// terminal belongs to the sandbox, and the helper relays its bytes, so this class only ever sees pipes. When the
 /// control pipe closes, because the client or the daemon is gone, the helper kills the program.
 final class ExecSession: Execution {
+    /// How the helper gets into a task.
+    struct Entry {
+        /// The helper's mode, and the options that depend on the kind of task.
+        var words: [String]
+        /// The process whose namespaces are joined.
+        var process: any ProcessHandle
+        /// The control groups' lists of members, which the helper gets as descriptors.
+        var groupFiles: [String] = []
+        var environment: [String]
+        var directory: String?
+        /// The host's paths that the program finds in place of the task's files: `Helper/view.h`.
+        var view: [(source: String, target: String)]
+    }
+
     private enum Child {
         static let task: Descriptor = 3
         static let control: Descriptor = 4
@@ -16,7 +30,7 @@ final class ExecSession: Execution {
         static let firstGroup: Descriptor = 6
     }
 
-    private let runner: ProcessRunner
+    private let host: any Host
     private var events: ((ExecEvent) -> Void)?
     private var helper: (any ProcessHandle)?
     private var control: (any Connection)?
@@ -29,24 +43,25 @@ final class ExecSession: Execution {
     private var code: Int32?
     private var reason: String?
     private var isReported = false
+    private var isKilled = false
 
     /// How long the program's children may write after its end: time for a filter to finish.
     private static let outputGrace = Duration.milliseconds(500)
+    /// How long the helper may take to end after `kill`: a task can lead it into a file system that never answers.
+    private static let killGrace = Duration.seconds(5)
 
-    init(runner: ProcessRunner, events: @escaping (ExecEvent) -> Void) {
-        self.runner = runner
+    init(host: any Host, events: @escaping (ExecEvent) -> Void) {
+        self.host = host
         self.events = events
     }
 
-    private var processes: any Processes { runner.host.processes }
+    private var processes: any Processes { host.processes }
 
-    func startExec(_ launch: ExecLaunch, in task: SandboxedTask?) {
-        guard let task, let reaper = task.liveReaper else { return refuse("the task is not running") }
-        let uid = launch.uid ?? task.record.uid
-        guard uid != 0 || runner.options.allowsRoot else { return refuse("user 0 is not allowed on this node") }
+    func startExec(_ launch: ExecLaunch, through entry: Entry) {
+        guard !isKilled else { return refuse("the program was killed before it started") }
         guard let program = launch.arguments.first, !program.isEmpty else { return refuse("no command is specified") }
         do {
-            try spawn(launch, task, reaper, uid: uid, gid: launch.gid ?? task.record.gid)
+            try spawn(launch, entry)
         } catch {
             // Streams that were opened before the failure must not deliver events after it.
             control?.abort()
@@ -57,12 +72,10 @@ final class ExecSession: Execution {
         }
     }
 
-    private func spawn(
-        _ launch: ExecLaunch, _ task: SandboxedTask, _ reaper: any ProcessHandle, uid: UInt32, gid: UInt32
-    ) throws(SystemError) {
+    private func spawn(_ launch: ExecLaunch, _ entry: Entry) throws(SystemError) {
         var theirs: [Descriptor] = []
         var ours: [Descriptor] = []
-        var descriptors: [(child: Descriptor, ours: Descriptor)] = [(child: Child.task, ours: reaper.pidfd)]
+        var descriptors: [(child: Descriptor, ours: Descriptor)] = [(child: Child.task, ours: entry.process.pidfd)]
         defer { for each in theirs { processes.closeDescriptor(each) } }
         func pipe(as child: Descriptor, reading: Bool) throws(SystemError) -> Descriptor {
             let made = try processes.openPipe()
@@ -77,14 +90,12 @@ final class ExecSession: Execution {
             let errors = try pipe(as: 2, reading: false)
             let orders = try pipe(as: Child.control, reading: true)
             let report = try pipe(as: Child.report, reading: false)
-            var words = ["conclave-exec", "enter", "task=\(Child.task)", "control=\(Child.control)"]
-            words += ["uid=\(uid)", "gid=\(gid)", "report=\(Child.report)"]
-            // A different user does not get the task's supplementary groups.
-            if launch.uid == nil { words += task.record.groups.map { "group=\($0)" } }
-            words += ResourceLimits.options(task.launch.spec.program?.ulimits ?? []) ?? []
+            var words = ["conclave-exec"] + entry.words
+            words += ["task=\(Child.task)", "control=\(Child.control)", "report=\(Child.report)"]
+            words += entry.view.flatMap { ["staged=\($0.source)", "at=\($0.target)"] }
             if let size = launch.terminal { words.append("terminal=\(size.rows)x\(size.columns)") }
-            if let directory = launch.directory ?? task.launch.directory { words.append("directory=\(directory)") }
-            for (offset, file) in task.groupFiles.enumerated() {
+            if let directory = launch.directory ?? entry.directory { words.append("directory=\(directory)") }
+            for (offset, file) in entry.groupFiles.enumerated() {
                 let group = try processes.openFile(file, append: true)
                 theirs.append(group)
                 let child = Child.firstGroup + Int32(offset)
@@ -92,16 +103,16 @@ final class ExecSession: Execution {
                 words.append("cgroup=\(child)")
             }
             var request = SpawnRequest(
-                program: try Helper.path(on: runner.host), arguments: words + ["--"] + launch.arguments,
+                program: try Helper.path(on: host), arguments: words + ["--"] + launch.arguments,
                 // The helper is static, so no environment variable can affect it.
-                environment: TaskAccount(uid: uid, gid: gid).addingHome(to: Self.environment(launch, task.launch)))
+                environment: Self.environment(launch, over: entry.environment))
             request.directory = "/"
             request.descriptors = descriptors
             let spawned = try processes.spawn(request)
             helper = spawned
             spawned.onExit { status in
                 self.code = status.code ?? 125
-                self.runner.host.time.after(Self.outputGrace) { [weak self] in self?.limitOutputs() }
+                self.host.time.after(Self.outputGrace) { [weak self] in self?.limitOutputs() }
                 self.finishIfComplete()
             }
             ours = [input, output, errors, orders, report]
@@ -164,6 +175,8 @@ final class ExecSession: Execution {
     func resumeOutput() { for output in outputs { output.resume() } }
 
     func kill() {
+        isKilled = true
+        if code == nil { host.time.after(Self.killGrace) { [weak self] in _ = try? self?.helper?.signal(SIGKILL) } }
         control?.close()
         // Without a reader the rest of the output would hold up the end.
         for output in outputs { output.abort() }
@@ -207,25 +220,25 @@ final class ExecSession: Execution {
         self.events = nil
         control?.abort()
         standardInput?.abort()
-        runner.host.time.atEndOfTurn { [reason] in
+        host.time.atEndOfTurn { [reason] in
             events(reason.map { .failed(code: code, reason: $0) } ?? .ended(code: code))
         }
     }
 
-    private func refuse(_ reason: String) { deliverFinalEvent(.failed(code: 125, reason: reason)) }
+    func refuse(_ reason: String) { deliverFinalEvent(.failed(code: 125, reason: reason)) }
 
-    private func deliverFinalEvent(_ event: ExecEvent) {
-        runner.host.time.atEndOfTurn {
+    func deliverFinalEvent(_ event: ExecEvent) {
+        host.time.atEndOfTurn {
             self.events?(event)
             self.events = nil
         }
     }
 
     /// The task's environment overridden by `launch`'s, plus `TERM` if there is a terminal.
-    private static func environment(_ launch: ExecLaunch, _ task: TaskLaunch) -> [String] {
+    private static func environment(_ launch: ExecLaunch, over task: [String]) -> [String] {
         func key(_ word: String) -> Substring { word.prefix { $0 != "=" } }
         let mine = Set(launch.environment.map { key($0) })
-        var words = task.environment.filter { !mine.contains(key($0)) } + launch.environment
+        var words = task.filter { !mine.contains(key($0)) } + launch.environment
         if launch.terminal != nil, !words.contains(where: { $0.hasPrefix("TERM=") }) { words.append("TERM=xterm") }
         return words
     }

@@ -22,6 +22,8 @@ package final class ProcessRunner: Runner, TaskKeeper {
         package var logBytes = LogFile.usualBytes
         package var registry = DaemonRegistry()
         package var bubblewrap = ["/usr/bin/bwrap", "/usr/local/bin/bwrap", "/bin/bwrap"]
+        /// `false`: as on a kernel before 5.12, so that tests cover that path on any kernel.
+        package var showsStaged = Kernel.mountsViews
 
         package init(stateDirectory: String) {
             self.stateDirectory = stateDirectory
@@ -66,6 +68,8 @@ package final class ProcessRunner: Runner, TaskKeeper {
             (name: "runner", value: name),
         ]
     }
+
+    package var showsStaged: Bool { options.showsStaged }
 
     // MARK: - Runner
 
@@ -122,6 +126,13 @@ package final class ProcessRunner: Runner, TaskKeeper {
 
     package func signalTask(_ task: TaskID, _ number: Int32) -> Bool { tasks[task]?.signal(number) ?? false }
 
+    package func forecastSignal(_ number: Int32, to task: TaskID) -> SignalForecast {
+        tasks[task]?.liveProgram.map { SignalReceiver(pid: $0.pid, startTime: $0.startTime).forecast(number) }
+            ?? SignalForecast(.received)
+    }
+
+    package func programRuns(_ task: TaskID) -> Bool { tasks[task]?.liveProgram != nil }
+
     package func killTask(_ task: TaskID) {
         tasks[task]?.kill()
     }
@@ -129,9 +140,32 @@ package final class ProcessRunner: Runner, TaskKeeper {
     package func exec(
         _ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void
     ) -> any Execution {
-        let session = ExecSession(runner: self, events: events)
-        session.startExec(launch, in: tasks[task])
+        let session = ExecSession(host: host, events: events)
+        do {
+            session.startExec(launch, through: try entry(for: launch, into: tasks[task]))
+        } catch {
+            session.refuse("\(error)")
+        }
         return session
+    }
+
+    private func entry(for launch: ExecLaunch, into task: SandboxedTask?) throws(RunnerError) -> ExecSession.Entry {
+        guard let task, let reaper = task.liveReaper else { throw .refused("the task is not running") }
+        let (uid, gid) = (launch.uid ?? task.record.uid, launch.gid ?? task.record.gid)
+        guard uid != 0 || options.allowsRoot else { throw .refused("user 0 is not allowed on this node") }
+        var words = ["enter", "uid=\(uid)", "gid=\(gid)"]
+        // A different user does not get the task's supplementary groups.
+        if launch.uid == nil { words += task.record.groups.map { "group=\($0)" } }
+        words += ResourceLimits.options(task.launch.spec.program?.ulimits ?? []) ?? []
+        let folders = [(FileTree.secrets, task.launch.secretsDirectory), (.configs, task.launch.configsDirectory)]
+        return ExecSession.Entry(
+            words: words, process: reaper, groupFiles: task.groupFiles,
+            environment: TaskAccount(uid: uid, gid: gid).addingHome(to: task.launch.environment),
+            directory: task.launch.directory,
+            view: folders.compactMap { tree, folder in
+                guard let folder, let name = launch.staged[tree] else { return nil }
+                return ("\(folder)/\(name)", tree.folder)
+            })
     }
 
     package func logs(

@@ -31,6 +31,7 @@ final class SandboxedTask: KeptTask {
     private(set) var reaper: (any ProcessHandle)?
     /// `reaper`, while its descriptor is valid: a handle is closed when its process ends.
     var liveReaper: (any ProcessHandle)? { (try? reaper?.signal(0)) == true ? reaper : nil }
+    var liveProgram: (any ProcessHandle)? { signal(0) ? program : nil }
     private unowned let runner: ProcessRunner
     private let events: (TaskEvent) -> Void
     private var state = State.new

@@ -102,6 +102,7 @@ package final class MemoryTaskFiles: TaskFiles {
             for tree in FileTree.allCases {
                 let number = try system.stage(files.filter { $0.tree == tree }, in: tree, now: time.now)
                 staged[task, default: [:]][tree] = number
+                try system.linkToItself(number, in: tree)
             }
         } catch {
             discardStagedFiles(task)

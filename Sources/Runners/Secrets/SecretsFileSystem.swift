@@ -125,6 +125,14 @@ package final class SecretsFileSystem {
         return try trees[index(tree)].stage(files, in: try Folder(path(of: tree)))
     }
 
+    /// Lets the staged generation `number` stand in for the folder of `tree`: paths through `..data` or through the
+    /// generation's own name then lead to its files too.
+    func linkToItself(_ number: UInt64, in tree: FileTree) throws(RunnerError) {
+        let name = Generations.name(number)
+        let generation = try Folder(path(of: tree)).folder(name)
+        for link in ["..data", name] { try generation.link(link, to: ".") }
+    }
+
     /// Atomically makes the staged generation `number` the one that the task reads. After a failure the generation must
     /// be staged again.
     package func flip(to number: UInt64, in tree: FileTree, now: Moment) throws(RunnerError) {

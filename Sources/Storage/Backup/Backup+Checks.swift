@@ -65,7 +65,7 @@ extension Backup {
         manager.memberState = .voter
         var store = store
         let (services, secrets) = (store.services.count, store.secrets.count)
-        store.beginAnew(with: manager, at: head.taken)
+        store.beginAnew(with: manager, from: head, at: head.taken)
         let identity = LogIdentity(
             cluster: head.clusterID, member: manager.member, incarnation: Incarnation(random: &generator))
         let keys = LogKeys([LogKey(id: 1, secret: SecretBox(Random.secret(32, from: &generator)))])

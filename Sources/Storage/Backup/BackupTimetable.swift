@@ -11,7 +11,9 @@ package struct BackupTimetable {
     package enum Event {
         /// The first event, and the answer to `wakeAt`.
         case wake
-        /// The answer to `checkFolder`: the time until the folder's latest backup is too old.
+        /// The cluster has a new link key or root, so the folder is checked again at once.
+        case keysTurned
+        /// The answer to `checkFolder`: the time until the folder needs a new backup.
         case dueIn(Duration)
         /// The answers to `readState`. The driver stores a state that it has read, and then reports the outcome.
         case stateRead
@@ -61,6 +63,8 @@ package struct BackupTimetable {
     private var failures = 0
     /// Consecutive attempts at a due backup that found no leader, or no complete state.
     private var missed = 0
+    /// Whether keys have turned since the state was read for the backup that is being stored.
+    private var isOvertaken = false
 
     package init(every: Duration, nodeName: String) {
         self.every = every
@@ -82,11 +86,17 @@ package struct BackupTimetable {
             state = .checking
             return resendOutcome(at: now) + [.checkFolder]
         case (_, .wake): return resendOutcome(at: now)
+        case (.resting, .keysTurned):
+            state = .checking
+            return [.checkFolder]
+        case (_, .keysTurned):
+            isOvertaken = true
+            return []
         case (.checking, .dueIn(let left)):
             state = left > .zero ? .resting(until: now + min(left, Self.longestSleep)) : .reading
             return left > .zero ? [] : [.readState]
         case (.reading, .stateRead):
-            (state, missed) = (.storing, 0)
+            (state, missed, isOvertaken) = (.storing, 0, false)
             return []
         case (.reading, .stateUnreadable(let why)):
             missed = (missed + 1) % Self.patience
@@ -94,7 +104,7 @@ package struct BackupTimetable {
             state = .resting(until: now + .seconds(1))
             return []
         case (.storing, .stored(let index)):
-            (state, failures) = (.resting(until: now + min(every, Self.longestSleep)), 0)
+            (state, failures) = (.resting(until: isOvertaken ? now : now + min(every, Self.longestSleep)), 0)
             return [recordOutcome(NoteBackup(.stored, index: index))]
         case (.storing, .failed(let why)): return backupFailed(why, at: now)
         case (_, .recordRefused(let number, let why)):

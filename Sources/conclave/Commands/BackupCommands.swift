@@ -116,18 +116,33 @@ enum BackupCommands {
 
             Without FILE the command creates a new backup and tests that one; nothing is written to disk. The test does \
             everything that a restore does: it starts a cluster from the backup, reads that cluster's log back, checks \
-            every invariant and decrypts every value. "conclave status" shows when a backup was last tested.
+            every invariant and decrypts every value. "conclave status" shows when a backup was last tested. The \
+            command warns if the running cluster has newer keys than FILE, which then can't take the workers back.
             """,
         flags: [keyFile, passphraseFile], arguments: [Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
         let path = session.parsed.arguments.first
         let backup = if let path { try readBackup(path, session) } else { try takeFreshBackup(session) }
         let (head, values) = (backup.head, try backup.openAllValues())
+        let cluster = backup.store.cluster ?? Cluster()
         var generator = SecureGenerator()
         try backup.rehearseRestore(random: &generator)
         session.print("restorable as of \(moment(head.taken)), entry \(head.index): \(values) values open")
-        recordBackup(NoteBackup(.rehearsed, index: head.index, taken: head.taken), session, of: head.clusterID)
+        let news = NoteBackup(.rehearsed, index: head.index, taken: head.taken)
+        let isRecorded = recordBackup(news, session, of: head.clusterID)
+        if path != nil, isRecorded { warnOfNewerKeys(than: cluster, session) }
         return 0
+    }
+
+    private static func warnOfNewerKeys(than saved: Cluster, _ session: Session) {
+        guard case .status(let status)? = try? session.askDaemon(.getStatus(GetStatus())).result, let keys = status.keys
+        else {
+            return session.printNote("the cluster did not answer, so its keys were not compared with the backup's")
+        }
+        guard keys.linkEpoch > saved.linkEpoch || keys.rootEpoch > saved.rootEpoch else { return }
+        session.printNote(
+            "warning: this backup can't take the workers back, since keys were rotated or a manager left after it; "
+                + "they would have to leave and join again. Create a new one: conclave backup create")
     }
 
     /// A new backup of the running cluster, sealed in transit to a key that exists only in this process.
@@ -171,15 +186,18 @@ enum BackupCommands {
             if let portion = rest.take() { return portion }
             return try input.nextChunk()
         }
-        let joined = try SwarmCommands.joinedNode(reply, session)
+        session.printWarning(reply.warning)
+        let joined = try SwarmCommands.joinedNode(reply)
         session.print(
             """
             The cluster is restored: current node (\(joined.nodeID)) is its only manager.
 
             Workers reconnect by themselves if this node has the address of one of the old managers,
             or once they are restarted with: conclaved --peer OLD-MANAGER=\(joined.workerToken?.address ?? "")
-            They can't if keys were rotated, or a manager left, after the backup was taken.
-            On such a worker, and on each further manager, leave the old cluster and join this one:
+            "conclave node ls" shows a worker as Unknown until it is back, and as Down after a minute.
+            Workers can't return if the link key or the root was rotated, or a manager left, after the backup was taken.
+            Remove such a worker here with "conclave node rm". On it, and on each further manager, leave the old
+            cluster and join this one:
 
                 conclave swarm leave --force
                 conclave swarm join --token … \(joined.workerToken?.address ?? "")
@@ -302,7 +320,8 @@ extension BackupCommands {
     }
 
     /// Records the backup in the cluster, for `status`. The backup is still good if this fails.
-    private static func recordBackup(_ news: NoteBackup, _ session: Session, of cluster: ClusterID? = nil) {
+    @discardableResult
+    private static func recordBackup(_ news: NoteBackup, _ session: Session, of cluster: ClusterID? = nil) -> Bool {
         do throws(Failure) {
             if let cluster {
                 var status = GetStatus()
@@ -310,13 +329,16 @@ extension BackupCommands {
                 guard case .status(let own)? = try session.askDaemon(.getStatus(status)).result,
                     own.clusterID == cluster
                 else {
-                    return session.printNote(
+                    session.printNote(
                         "the backup is of another cluster, so this cluster's status does not record the test")
+                    return false
                 }
             }
             _ = try session.askDaemon(.noteBackup(news))
+            return true
         } catch {
             session.printNote("the cluster's status does not record this backup: \(error.message)")
+            return false
         }
     }
 }

@@ -72,7 +72,7 @@ enum ConfigCommands {
             throw .unexpected
         }
         var listing = Listing([
-            .id, .name(), .init("Version", "VERSION"), .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT"),
+            .id, .name(), .init("Version", "VERSION"), .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole),
             .init("Expires", "EXPIRES"), .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
         ])
         for shown in answer.configs {

@@ -16,7 +16,8 @@ enum SecretCommands {
             A secret has a name and numbered versions of its value. A task reads the value from a file in /run/secrets, which exists \
             only in memory. No command takes a value as an argument or prints one.
             """,
-        commands: ([create, inspect, list, remove, update] + VersionCommands(kind: "secret").all).sorted {
+        commands: ([create, inspect, list, SecretRemoval.command, update] + VersionCommands(kind: "secret").all).sorted
+        {
             $0.name < $1.name
         }, refusedCommands: DockerHabits.secret)
 
@@ -39,6 +40,7 @@ enum SecretCommands {
         flags: [
             Flags.label, RolloutFlags.keep, RolloutFlags.generate, RolloutFlags.hook,
             .truth("or-update", nil, "If the secret exists, give it this value as \"secret update\" does"),
+            RolloutFlags.force,
         ] + RolloutFlags.version,
         refused: RefusedFlags.value, arguments: [Argument("SECRET"), Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
@@ -168,7 +170,7 @@ enum SecretCommands {
         }
         var listing = Listing([
             .id, .name(), .init("Driver", "DRIVER"), .init("Version", "VERSION"),
-            .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT"), .init("Expires", "EXPIRES"),
+            .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole), .init("Expires", "EXPIRES"),
             .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
         ])
         for shown in answer.secrets {
@@ -204,35 +206,6 @@ enum SecretCommands {
         }
     }
 
-    private static let remove: Verb = Verb(
-        "rm", aliases: ["remove"], "Remove secrets",
-        discussion: """
-            Remove secrets.
-
-            A secret can't be removed while a service uses it. If only the tasks of removed services still use the \
-            secret, the command waits for those tasks to end, for at most --timeout.
-
-            Each manager then replaces its log key, so that nothing on its disk opens the value. The command waits up to \
-            5 seconds for that, and names the managers that have not done it yet.
-            """,
-        examples: [Example("conclave secret rm db-password", "Remove a secret with all its versions")],
-        flags: [.truth("detach", "d", "Do not wait until the managers have erased the values from their disks")],
-        arguments: [Argument("SECRET", .several, offering: [.secrets])]
-    ) { session throws(Failure) in
-        let limit = try session.removalLimit()
-        var removed = Index.zero
-        defer { session.awaitPurge(through: removed) }
-        return session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
-            let hook = (try? findSecret(reference, session))?.secret?.hook ?? ""
-            removed = max(removed, try session.removeWhenUnused(.deleteSecret(.named(reference)), until: limit))
-            session.print(reference)
-            if !hook.isEmpty {
-                session.printWarning(
-                    "the credential of \(reference) is still valid: its hook \(hook) did not retire it")
-            }
-        }
-    }
-
     static func findSecret(_ reference: String, _ session: Session) throws(Failure) -> ShownSecret {
         guard case .secrets(let list)? = try session.askDaemon(.listSecrets(session.objectRequest(reference))).result,
             let shown = list.secrets.first
@@ -258,6 +231,7 @@ enum SecretCommands {
                     "\(object["HeldBy"]?["Current"]?.integer ?? 0) of \(object["HeldBy"]?["Tasks"]?.integer ?? 0) tasks"
                 ),
                 ("Services", (object["Services"]?.array ?? []).compactMap(\.string).joined(separator: ", ")),
-            ] + Showing.selectedVersion(in: object)) + Showing.pretty(labels: spec["Labels"])
+            ] + (spec["Hook"]?.string.map { [("Hook", $0)] } ?? []) + Showing.selectedVersion(in: object))
+            + Showing.pretty(labels: spec["Labels"])
     }
 }

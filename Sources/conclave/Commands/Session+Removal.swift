@@ -21,13 +21,18 @@ extension Session {
             var isTold = false
             // Polls with reads: each refused removal would add an entry to the log.
             while ContinuousClock.now < limit, case let users = try servicesUsing(operation), !users.isEmpty {
-                if users.contains(where: { (try? ServiceCommands.findService($0, self)) != nil }) { throw error }
+                if hasService(of: users) { throw error }
                 if !isTold { printNote("Waiting for the tasks of \(users.joined(separator: ", ")) to end") }
                 isTold = true
                 usleep(100_000)
             }
             return try askDaemon(operation).index
         }
+    }
+
+    /// Whether one of the services exists, rather than only its last tasks.
+    func hasService(of names: [String]) -> Bool {
+        names.contains { (try? ServiceCommands.findService($0, self)) != nil }
     }
 
     /// Waits briefly until no manager's disk opens the secrets that were removed, and names the managers whose disks do.
@@ -51,6 +56,7 @@ extension Session {
     private func servicesUsing(_ operation: Operation) throws(Failure) -> [String] {
         switch operation {
         case .deleteSecret(let delete): return try SecretCommands.findSecret(delete.reference, self).services
+        case .replaceSecret(let retire): return try SecretCommands.findSecret(retire.reference, self).services
         case .deleteConfig(let delete): return try ConfigCommands.findConfig(delete.reference, self).services
         default: return []
         }

@@ -40,6 +40,7 @@ enum StackCommands {
             files, ignore, .truth("prune", nil, "Remove services that are no longer in the compose files"),
             .truth("wait", nil, "Wait until the tasks run"), .truth("detach", "d", "Do not wait (the default)"),
             .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
+            .truth("force", nil, "Allow an older value of a secret, an ended certificate or an exposed value"),
         ] + RolloutFlags.pace, arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in
         let stack = session.parsed.arguments[0]

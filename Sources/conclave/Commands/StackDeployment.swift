@@ -60,12 +60,13 @@ struct StackDeployment {
 
     /// Sends all pieces, which stay invisible until they are published.
     private mutating func stagePieces() throws(Failure) {
+        let change = session.parsed.has("force") ? VersionChange { $0.force = true } : nil
         for item in definition.secrets where item.source != .external {
             var put = PutSecret()
             var spec = SecretSpec()
             spec.name = item.name
             for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
-            put.spec = spec
+            (put.spec, put.change) = (spec, change)
             try naming(piece: "secret \(item.name)") { () throws(Failure) in
                 put.value = try value(item)
                 try upload.stagePiece(.secret(put))
@@ -76,7 +77,7 @@ struct StackDeployment {
             var spec = ConfigSpec()
             spec.name = item.name
             for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
-            put.spec = spec
+            (put.spec, put.change) = (spec, change)
             try naming(piece: "config \(item.name)") { () throws(Failure) in
                 put.data = try data(item)
                 try upload.stagePiece(.config(put))

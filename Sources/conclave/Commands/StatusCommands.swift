@@ -3,6 +3,7 @@ import Client
 import CommandLine
 import DockerJSON
 import Model
+import Store
 import Text
 import Wire
 
@@ -68,9 +69,10 @@ enum StatusCommands {
     // MARK: - Showing
 
     /// `3 hours ago, restorable as of 2 days ago`, and why the last one failed.
-    static func backups(_ record: BackupRecord?, _ ago: (Timestamp) -> String) -> String {
+    static func backups(_ record: BackupRecord?, isOutdated: Bool = false, _ ago: (Timestamp) -> String) -> String {
         guard let record else { return "never: conclave backup create" }
         var parts = [record.stored == .zero ? "never" : ago(record.stored)]
+        if isOutdated { parts.append("OUTDATED: it can't take the workers back") }
         parts.append(record.restorable == .zero ? "never rehearsed" : "restorable as of \(ago(record.restorable))")
         if record.failed != .zero { parts.append("failed \(ago(record.failed)): \(record.failure)") }
         return parts.joined(separator: ", ")
@@ -120,10 +122,12 @@ enum StatusCommands {
         head += diskProblems(status)
         // Only the leader has these counts: without a leader, a manager may not even have applied its own log.
         guard let keys = status.keys else { return Showing.block(head) + leaderlessTable(status) }
+        let isOutdated = status.warnings.contains(BackupRecord.outdatedWarning)
         head += [
             ("Nodes", "\(status.nodesReady) of \(status.nodes) ready"),
             ("Services", "\(status.services), \(status.tasksRunning) tasks running"),
-            ("Secrets", "\(status.secrets)"), ("Last backup", backups(status.backups, session.ago)),
+            ("Secrets", "\(status.secrets)"),
+            ("Last backup", backups(status.backups, isOutdated: isOutdated, session.ago)),
             ("Lock", lockText(keys)), ("Keys", keysText(keys)),
         ]
         var table = Table(["MEMBER", "NAME", "ADDRESS", "STATUS", "LAG", "VERSION"])

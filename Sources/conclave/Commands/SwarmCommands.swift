@@ -49,7 +49,7 @@ enum SwarmCommands {
         request.availability = try NodeCommands.availability(session.parsed.text("availability"))
         request.name = session.parsed.text("name") ?? ""
         request.settings = try ClusterSettings.change(session, isNewCluster: true)
-        let joined = try joinedNode(try session.askDaemon(.initCluster(request)), session)
+        let joined = try joinedNode(try session.askDaemon(.initCluster(request)))
         session.print("Swarm initialized: current node (\(joined.nodeID)) is now a manager.\n")
         if let token = joined.workerToken {
             session.print("To add a worker to this swarm, run the following command:\n")
@@ -131,7 +131,7 @@ enum SwarmCommands {
         request.name = session.parsed.text("name") ?? ""
         Output.leaveOnInterrupt(
             saying: "\nThe daemon keeps trying to join until --timeout is over; see \"conclave status\".\n")
-        let joined = try joinedNode(try session.askDaemon(.joinCluster(request)), session)
+        let joined = try joinedNode(try session.askDaemon(.joinCluster(request)))
         guard !joined.pending else {
             session.print(
                 """
@@ -234,10 +234,9 @@ enum SwarmCommands {
         return "This token is shown only once; \(parts.joined(separator: "; "))."
     }
 
-    /// The joined node in a reply; prints the daemon's warning about its address, if any.
-    static func joinedNode(_ reply: Reply, _ session: Session) throws(Failure) -> Joined {
+    /// The joined node in a reply.
+    static func joinedNode(_ reply: Reply) throws(Failure) -> Joined {
         guard case .joined(let joined)? = reply.result else { throw .unexpected }
-        session.printWarning(reply.warning)
         return joined
     }
 

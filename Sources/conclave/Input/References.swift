@@ -1,4 +1,5 @@
 import CommandLine
+import Compose
 import Model
 import Text
 import Wire
@@ -36,7 +37,7 @@ struct FileReference {
         for piece in text.split(separator: ",", omittingEmptySubsequences: false).map(String.init) {
             let isField = piece.drop { $0.isLetter || $0 == "-" }.hasPrefix("=") || piece.hasPrefix("verify:")
             if let last = fields.last, last.hasPrefix("verify") || last.hasPrefix("on-change=exec:"),
-                !isField || words(last) == nil
+                !isField || ShellWords(last) == nil
             {
                 fields[fields.count - 1] += "," + piece
             } else {
@@ -45,8 +46,6 @@ struct FileReference {
         }
         return fields
     }
-
-    private static func words(_ line: String) -> [String]? { try? ShellWords.split(line, of: "") }
 
     private mutating func applyReferenceField(_ field: String) throws(Failure) {
         let field = field.hasPrefix("verify:") ? "verify=" + field : field
@@ -60,17 +59,8 @@ struct FileReference {
         case "uid": target.uid = parts[1]
         case "gid": target.gid = parts[1]
         case "mode": (target.mode, doubt) = (try Self.mode(parts[1]), Quantities.doubt(aboutMode: parts[1]))
-        case "on-change":
-            guard reaction.readOnChange(parts[1], split: Self.words) else {
-                throw Failure(
-                    .invalid, "invalid on-change in \(kind) request: \(parts[1].printable)",
-                    try: "none, restart, signal:NAME (such as HUP or USR1), or exec:PATH ARG…")
-            }
-        case "verify":
-            guard reaction.readVerify(parts[1], split: Self.words) else {
-                throw Failure(
-                    .invalid, "invalid verify in \(kind) request: \(parts[1].printable)", try: "verify=PATH ARG…")
-            }
+        case "on-change": try reaction.setOnChange(parts[1], in: "\(kind) request")
+        case "verify": try reaction.setVerify(parts[1], in: "\(kind) request")
         case "timeout":
             guard let nanoseconds = try? Moments.read(duration: parts[1]), nanoseconds >= 1_000_000 else {
                 throw Failure(.invalid, "invalid timeout in \(kind) request: \(parts[1].printable)", try: "timeout=30s")
@@ -112,14 +102,14 @@ struct FileReference {
         SecretReference {
             $0.secretName = source
             $0.target = target
-            ($0.version, $0.reaction) = (version, reaction.unlessEmpty)
+            ($0.version, $0.reaction) = (version, reaction == Reaction() ? nil : reaction)
         }
     }
 
     var config: ConfigReference {
         ConfigReference {
             $0.configName = source
-            ($0.version, $0.reaction) = (version, reaction.unlessEmpty)
+            ($0.version, $0.reaction) = (version, reaction == Reaction() ? nil : reaction)
             $0.target = target
         }
     }

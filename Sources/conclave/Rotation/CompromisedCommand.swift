@@ -12,7 +12,8 @@ enum CompromisedCommand {
             The node is drained first, so that it is sent no new value. A secret whose current value was generated gets \
             another of the same kind; any other gets the kind that --generate names or, if it has hooks, a password. No \
             task gets the value before "conclave secret rollout resume". The other secrets, and services with pins, are \
-            listed for you; the exit code is then 10. A node that was a manager could open every secret, and must be \
+            listed for you; the exit code is then 10. Going back to a version that the node held needs --force from then on. \
+            A node that was a manager could open every secret, and must be \
             demoted first.
             """,
         examples: [Example("conclave node compromised w3", "Stage the rollouts")],
@@ -24,6 +25,7 @@ enum CompromisedCommand {
         change.rollout?.stage = true
         change.note = "node \(reference) was compromised".prefix(bytes: StoreLimits.noteBytes)
         let node = try drainNode(reference, isDry: isDry, session)
+        if !isDry { try markVersions(heldBy: reference, session) }
         let list = ListObjects { $0.filters = [Filter { ($0.key, $0.values) = ("node", [reference]) }] }
         guard case .secrets(let exposed)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
         var table = Table(["SECRET", "ACTION"])
@@ -52,6 +54,14 @@ enum CompromisedCommand {
         left += try warnOfPins(to: Set(exposed.secrets.compactMap { $0.secret?.id }), session)
         adviseNextSteps(for: node, staged: staged, session)
         return code != 0 ? code : left > 0 || isDry && !exposed.secrets.isEmpty ? Session.changesPending : 0
+    }
+
+    private static func markVersions(heldBy node: String, _ session: Session) throws(Failure) {
+        do throws(Failure) {
+            _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.compromised = node }))
+        } catch  where error.code == .unimplemented {
+            session.printWarning("the versions are not marked as exposed until every manager is upgraded")
+        }
     }
 
     /// Returns how many references no rollout will move.

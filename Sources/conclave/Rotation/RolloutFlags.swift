@@ -13,6 +13,9 @@ enum RolloutFlags {
         "hook", nil, "name", "Hooks on the managers that make and remove the value's credential")
     static let wait = Flag.truth("wait", nil, "Follow the rollout to its end; exit with code 11 if it is rolled back")
 
+    static let force = Flag.truth(
+        "force", nil, "Allow a certificate that has ended, or a value that a compromised node held")
+
     static let version: [Flag] = [
         .text("note", nil, "string", "Note for the history"),
         .text(
@@ -38,7 +41,7 @@ enum RolloutFlags {
     static let all: [Flag] =
         pace + [
             .truth("stage", nil, "Only store the version; \"conclave secret rollout resume\" begins its rollout"), wait,
-            Flags.dryRun,
+            force, Flags.dryRun,
         ]
 
     /// For `secret update` and `config update`.
@@ -69,6 +72,7 @@ enum RolloutFlags {
         }
         spec.pace = try UpdateFlags.changed(nil, prefix: "", session)
         spec.overlapMilliseconds = try session.milliseconds("overlap") ?? 0
+        spec.retiresUntold = parsed.isGiven("overlap") && spec.overlapMilliseconds == 0
         return spec
     }
 
@@ -77,7 +81,7 @@ enum RolloutFlags {
             ($0.note, $0.recipe) = (session.parsed.text("note") ?? "", session.parsed.text("generate") ?? "")
         }
         if session.parsed.isGiven("generate") { _ = try Recipe(change.recipe) }
-        change.rollout = try rolloutSpec(session)
+        (change.rollout, change.force) = (try rolloutSpec(session), session.parsed.has("force"))
         guard let text = session.parsed.text("expires") else { return change }
         let days = text.hasSuffix("d") ? UInt16(text.dropLast()).map { Int64($0) * 86_400_000_000_000 } : nil
         let life = days ?? (try? Moments.read(duration: text))

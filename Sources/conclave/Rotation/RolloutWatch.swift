@@ -9,6 +9,7 @@ import Wire
 struct RolloutWatch {
     private var block = RedrawnBlock()
     private var lastLine = ""
+    private var waiting: (reason: String, due: ContinuousClock.Instant?) = ("", nil)
 
     /// Follows the rollout until it ends or waits for an operator; at most for `--timeout`, if that was given.
     ///
@@ -45,7 +46,11 @@ struct RolloutWatch {
         }
         switch last.state {
         case .completed: return 0
-        case .rolledBack where isAsked: return 0
+        case .rolledBack where isAsked:
+            guard last.hasFailedBack else { return 0 }
+            let why = "a task has not taken the earlier version"
+            session.reportFailure(Failure(.unspecified, "the rollback of \(last.name) failed", why: why, try: inspect))
+            return Convergence.rolledBack
         case .rolledBack where !last.reachesAll && last.steps.allSatisfy({ $0.from == $0.to }):
             let advice = "repair the hook, then: conclave secret update \(last.name)"
             session.reportFailure(
@@ -53,7 +58,7 @@ struct RolloutWatch {
             return Convergence.rolledBack
         case .rolledBack:
             session.reportFailure(
-                Failure(.unspecified, "\(last.name) was rolled back", why: last.message, try: inspect))
+                Failure(.unspecified, last.failureText, why: last.message, try: inspect))
             if last.message.hasSuffix("non-zero exit (\(128 + SIGHUP))") {
                 session.printNote("that is how a program ends on HUP if it has no handler; on-change=restart suits it")
             }
@@ -69,7 +74,7 @@ struct RolloutWatch {
     }
 
     static func describe(_ trouble: TaskTrouble) -> String {
-        "task \(trouble.task) on \(trouble.node): \(trouble.reason)"
+        "task \(trouble.task)\(trouble.node.isEmpty ? "" : " on \(trouble.node)"): \(trouble.reason)"
     }
 
     private mutating func showRollout(_ shown: ShownRollout, _ session: Session) {
@@ -80,6 +85,15 @@ struct RolloutWatch {
         let line = JSON.object(shown.progressMembers).text
         if line != lastLine { session.print(line) }
         lastLine = line
+        noteLongWait(shown.waiting.first.map(Self.describe) ?? "", session)
+    }
+
+    /// Says once what the rollout waits for, when the reason has lasted: the lines of JSON have only numbers.
+    private mutating func noteLongWait(_ reason: String, _ session: Session) {
+        if reason != waiting.reason { waiting = (reason, .now + .seconds(10)) }
+        guard !reason.isEmpty, let due = waiting.due, due <= .now else { return }
+        session.printNote("waiting for \(reason)")
+        waiting.due = nil
     }
 
     /// The steps, a bar of the tasks that have taken them, and what the rollout waits for.
@@ -93,6 +107,6 @@ struct RolloutWatch {
         var state = "\(rollout.state.word) [\(bar)] \(shown.confirmed)/\(shown.tasks) tasks"
         if shown.batches > 0, rollout.state != .rollingBack { state += ", batch \(shown.batches)" }
         if shown.failed > 0 { state += ", \(shown.failed) failed" }
-        return (steps + [state] + shown.waiting.map { "  \($0.task) on \($0.node): \($0.reason)" }).map(\.printable)
+        return (steps + [state] + shown.waiting.map { "  " + describe($0).dropFirst("task ".count) }).map(\.printable)
     }
 }

@@ -11,6 +11,8 @@ struct VersionCommands: Sendable {
         var object: any Versioned
         var current: UInt64
         var rollout: RolloutState
+        /// The way back for the set that it was last changed with.
+        var set: [RolloutStep]
         var exposures: [Exposure] = []
     }
 
@@ -19,9 +21,10 @@ struct VersionCommands: Sendable {
 
     var all: [Verb] { [history, rollback, RolloutCommands.group, usage, wait] }
 
-    private var argument: Argument { Argument(kind.uppercased(), offering: [kind == "secret" ? .secrets : .configs]) }
+    var offers: [Offer] { [kind == "secret" ? .secrets : .configs] }
+    private var argument: Argument { Argument(kind.uppercased(), offering: offers) }
 
-    private func find(_ name: String, _ session: Session) throws(Failure) -> Found {
+    func find(_ name: String, _ session: Session) throws(Failure) -> Found {
         try found(in: try session.askDaemon(listRequest(name, session)))
     }
 
@@ -31,12 +34,14 @@ struct VersionCommands: Sendable {
 
     private func found(in reply: Reply) throws(Failure) -> Found {
         if case .secrets(let list)? = reply.result, let shown = list.secrets.first, let secret = shown.secret {
-            return Found(object: secret, current: shown.current, rollout: shown.rollout, exposures: shown.exposures)
+            return Found(
+                object: secret, current: shown.current, rollout: shown.rollout, set: shown.set,
+                exposures: shown.exposures)
         }
         guard case .configs(let list)? = reply.result, let shown = list.configs.first, let config = shown.config else {
             throw .unexpected
         }
-        return Found(object: config, current: shown.current, rollout: shown.rollout)
+        return Found(object: config, current: shown.current, rollout: shown.rollout, set: shown.set)
     }
 
     private func usersRequest(_ name: String) -> ListTasks {
@@ -53,44 +58,22 @@ struct VersionCommands: Sendable {
             let found = try find(session.parsed.arguments[0], session)
             var listing = Listing(
                 [
-                    .init("Version", "VERSION"), .init("State", "STATE"), .init("Created", "CREATED"),
+                    .init("Version", "VERSION"), .init("State", "STATE", .whole), .init("Created", "CREATED"),
                     .init("Author", "BY"), .init("Expires", "EXPIRES"),
                 ]
-                    + (found.object.hook.isEmpty ? [] : [.init("Credential", "CREDENTIAL")]) + [.init("Note", "NOTE")])
+                    + (found.object.hook.isEmpty ? [] : [.init("Credential", "CREDENTIAL")]) + [.init("Note", "NOTE")]
+                    + (found.object.versions.contains(where: \.exposed) ? [.init("Exposed", "EXPOSED", .whole)] : []))
             for version in found.object.versions.reversed() {
                 var row = found.object.dockerMembers(of: version, current: found.current, found.rollout)
                 row["Version"] = .string("v\(version.number)")
                 row["Created"] = .string(session.ago(version.created))
                 row["Expires"] = .string(session.expiry(of: version))
-                listing.append(id: "\(version.number)", row, cells: ["Note": version.note.printable])
+                listing.append(
+                    id: "\(version.number)", row,
+                    cells: ["Note": version.note.printable, "Exposed": version.exposed ? "exposed" : ""])
             }
             try listing.showListing(session)
             return 0
-        }
-    }
-
-    private var rollback: Verb {
-        Verb(
-            "rollback", "Go back to an earlier version of a \(kind)",
-            discussion: """
-                Go back to an earlier version of a \(kind): to the one before the current one or, with NAME@3, to version 3. \
-                The way back is a rollout like any other, and makes no new version. While a rollout is under way, the \
-                command without a version takes that rollout back.
-                """,
-            examples: [Example("conclave \(kind) rollback --wait app@3", "Go back to version 3")],
-            flags: RolloutFlags.all + [Flags.revision], arguments: [argument]
-        ) { session throws(Failure) in
-            let reference = try VersionReference(session.parsed.arguments[0])
-            var change = try RolloutFlags.versionChange(session)
-            (change.rollback, change.version) = (true, reference.number)
-            let fields = (reference.name, Index(session.parsed.number("revision") ?? 0), Optional(change))
-            var request = PreviewChange()
-            if kind == "secret" {
-                request.secret = ReplaceSecret { ($0.reference, $0.expected, $0.change) = fields }
-            } else {
-                request.config = ReplaceConfig { ($0.reference, $0.expected, $0.change) = fields }
-            }
-            return try session.changeVersion(of: reference.name, by: request)
         }
     }
 
@@ -120,7 +103,7 @@ struct VersionCommands: Sendable {
             }
             var listing = Listing([
                 .name("Service", "SERVICE"), .name("Task", "TASK"), .init("Node", "NODE"), .init("Version", "VERSION"),
-                .init("Stage", "STAGE"), .init("Shown", "SHOWN"), .init("Since", "SINCE"),
+                .init("Stage", "STAGE", .whole), .init("Shown", "SHOWN"), .init("Since", "SINCE"),
                 .init("OnChange", "ON CHANGE"),
                 .init("Report", "REPORT", .below),
             ])

@@ -17,6 +17,8 @@ enum ServiceCreate {
             --restart-condition none. The command waits until a job runs, not until it ends; "conclave service ps" shows \
             how the job ended.
 
+            \(ReactionFlags.discussion)
+
             The values of --env, --mount and --hostname may contain placeholders, such as {{.Task.Slot}}, \
             {{.Node.Hostname}} and {{.Service.Name}}.
             """,

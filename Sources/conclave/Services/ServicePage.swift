@@ -160,6 +160,10 @@ struct ServicePage {
         mounts(program["Mounts"])
         files("Configs:", "ConfigName", program["Configs"])
         files("Secrets:", "SecretName", program["Secrets"])
+        if let shared = program["Reaction"] {
+            line("Reaction:")
+            reaction(shared)
+        }
         if let health = program["Healthcheck"] { self.health(health) }
     }
 
@@ -190,9 +194,13 @@ struct ServicePage {
             line(" Target:\t", reference["File"]?["Name"])
             let version = reference["Version"]?.integer ?? 0
             line("  Source:\t" + (reference[name]?.string ?? "") + (version > 0 ? "@\(version)" : ""))
-            option("  On change:\t", reference["OnChange"])
-            words("  Verify:\t", reference["Verify"])
+            reaction(reference)
         }
+    }
+
+    private mutating func reaction(_ reaction: JSON) {
+        option("  On change:\t", reaction["OnChange"])
+        words("  Verify:\t", reaction["Verify"])
     }
 
     private mutating func health(_ health: JSON) {

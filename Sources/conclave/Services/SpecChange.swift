@@ -1,4 +1,5 @@
 import CommandLine
+import Compose
 import Model
 import Text
 import Wire

@@ -1,4 +1,5 @@
 import CommandLine
+import Compose
 import Model
 import Text
 
@@ -37,7 +38,7 @@ enum SpecFlags {
             .choice(
                 "secret-memory", nil, ["required", "preferred"],
                 "Whether secrets must be kept in memory that can't be swapped"),
-        ] + HealthFlags.all + UpdateFlags.all
+        ] + ReactionFlags.all + HealthFlags.all + UpdateFlags.all
 
     /// Applies the given options to a task's spec; the rest is unchanged.
     static func apply(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
@@ -80,6 +81,7 @@ enum SpecFlags {
         program.capabilitiesDropped = program.capabilitiesDropped.filter { !added.contains($0) }.joined(with: dropped)
         if let signal = parsed.text("stop-signal") { program.stopSignal = signal }
         if let grace = try session.milliseconds("stop-grace-period") { program.stopGraceMilliseconds = grace }
+        try ReactionFlags.applyReactionFlags(&program, session)
         try HealthFlags.applyHealthFlags(&program, session)
     }
 

@@ -184,3 +184,8 @@ extension Session {
         return labels
     }
 }
+
+extension Table.Fit {
+    /// For states, none of which is longer: a state that is cut can be mistaken for another.
+    static let whole = Table.Fit.cut(16)
+}

@@ -1,4 +1,5 @@
 import Bytes
+import Certificates
 import Model
 import Text
 
@@ -82,7 +83,7 @@ extension FuzzTarget {
         },
         run: { (input) throws(Broken) in
             let bytes = unsafe Bytes(input)
-            _ = CertificateEnd.find(in: bytes)
+            _ = (CertificateEnd.find(in: bytes), CertificateEnd.findFirst(in: bytes))
             guard bytes.contains(where: { $0 > 0x20 }), bytes.count <= 512 else { return }
             var tail = OutputTail()
             tail.appendOutput(bytes)

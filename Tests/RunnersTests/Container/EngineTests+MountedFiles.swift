@@ -7,10 +7,10 @@ import Wire
 @testable import Runners
 
 extension ContainerNode {
-    fileprivate static let target = "/etc/deep/app.conf"
+    static let target = "/etc/deep/app.conf"
 
     /// A task with one config at `target`, of value `v0`.
-    fileprivate func launchWithConfig(_ script: String = "sleep 1000") throws -> TaskLaunch {
+    func launchWithConfig(_ script: String = "sleep 1000") throws -> TaskLaunch {
         var task = try launch(script)
         let config = ConfigReference {
             $0.target = FileTarget()
@@ -25,7 +25,7 @@ extension ContainerNode {
         try give(value, to: task, in: .configs, path: FilePlace.mountedFolder + Self.target)
     }
 
-    fileprivate func changeConfig(_ value: String, _ task: TaskLaunch) throws {
+    func changeConfig(_ value: String, _ task: TaskLaunch) throws {
         try writeConfig(value, task)
         var result: Result<Void, SystemError>?
         runner.refreshFiles(of: task.task) { result = $0 }

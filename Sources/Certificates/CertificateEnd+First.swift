@@ -1,18 +1,14 @@
 import Bytes
+import Text
 
-/// Finds when an X.509 certificate ends (RFC 5280 §4.1), and reads nothing else of it.
-package enum CertificateEnd {
+// Entries below level 6 are applied with this reader. It must never change, or managers would differ (S1).
+extension CertificateEnd {
     private static let opening = Array("BEGIN CERTIFICATE-----".utf8)
     /// The validity follows the issuer's name, well within this many bytes.
     private static let mostBytes = 8192
 
     /// The end of the first certificate in PEM text, or of one in DER, in nanoseconds since 1970; `nil`: there is none.
-    ///
-    /// `content` may hold a private key too, so only a certificate's own text is copied. Every value is searched, and
-    /// unspecialised code would take longer for that than for all the rest of a write.
-    @_specialize(where Content == UnsafeRawBufferPointer)
-    @_specialize(where Content == Bytes)
-    package static func find<Content: RandomAccessCollection<UInt8>>(in content: Content) -> Int64? {
+    package static func findFirst(in content: Bytes) -> Int64? {
         if let end = read(der: content) { return end }
         let first = opening[0]
         guard let start = content.indices.first(where: { content[$0] == first && content[$0...].starts(with: opening) })
@@ -20,11 +16,11 @@ package enum CertificateEnd {
         let text = content[start...].dropFirst(opening.count).prefix(mostBytes).prefix { $0 != UInt8(ascii: "-") }
         let digits = text.filter { $0 > 0x20 }
         return Base64.bytes(String(decoding: digits.prefix(digits.count / 4 * 4), as: UTF8.self)).flatMap {
-            read(der: $0)
+            read(der: Bytes($0))
         }
     }
 
-    private static func read<Content: RandomAccessCollection<UInt8>>(der: Content) -> Int64? {
+    private static func read(der: Bytes) -> Int64? {
         var rest = der[...]
         /// Takes an element's tag and length.
         func enter(_ tags: UInt8...) -> Int? {

@@ -1,0 +1,55 @@
+import Model
+import Wire
+
+// MARK: - What a command is told beside its success
+
+extension ReplicatedStore {
+    /// What the user should know about the services and rollouts that a command has changed, a line each; at most ten.
+    package func caveats(of changes: [Change]) -> String {
+        var seen: Set<Change.Object> = []
+        let lines = changes.filter { seen.insert($0.object).inserted }.flatMap { change -> [String] in
+            switch change.object {
+            case .service(let id): services[id].flatMap(blindVerificationCaveat).map { [$0] } ?? []
+            case .rollout(let id): rollouts[id].map(untoldCaveats) ?? []
+            case .cluster, .node, .secret, .config, .task: []
+            }
+        }
+        return lines.prefix(10).joined(separator: "\n")
+    }
+
+    private func blindVerificationCaveat(_ service: Service) -> String? {
+        guard let spec = service.spec?.task,
+            Optional(spec).files.contains(where: {
+                ![[], [Reaction.certificateCheck]].contains($0.reaction?.verify ?? [])
+            })
+        else { return nil }
+        let constraints = spec.constraints
+        let blind = allNodes.filter { node in
+            node.hasRunner(for: spec) && node.description?.showsStaged != true
+                && constraints.allSatisfy { $0.matches(node) }
+        }
+        guard !blind.isEmpty else { return nil }
+        return "on \(Self.list(blind.map(shownName))), the verify of service \(service.name) finds new files only in "
+            + "$CONCLAVE_SECRETS and $CONCLAVE_CONFIGS before the task sees them; at their usual paths that needs "
+            + "Linux 5.12 and conclaved 0.4.0"
+    }
+
+    private func untoldCaveats(_ rollout: Rollout) -> [String] {
+        guard rollout.state.isForward, rollout.state != .paused else { return [] }
+        return rollout.steps.compactMap { step in
+            guard step.to != step.from, secrets[step.secretID]?.hook.isEmpty == false else { return nil }
+            let names = Set(untoldTasks(of: step.source).map(\.serviceName)).sorted()
+            guard !names.isEmpty else { return nil }
+            let fate =
+                level >= FeatureLevel.sets && rollout.spec?.keepsForUntold != false
+                ? "the old credential stays valid until those tasks are restarted; with --overlap it is retired anyway"
+                : "a program that does not read its file again loses its login when the old credential is retired"
+            return "no on-change tells service\(names.count == 1 ? "" : "s") \(Self.list(names)) "
+                + "of the new \(step.name): \(fate)"
+        }
+    }
+
+    private static func list(_ names: [String]) -> String {
+        names.prefix(20).joined(separator: ", ") + (names.count > 20 ? " and \(names.count - 20) more" : "")
+    }
+}

@@ -1,0 +1,57 @@
+import CommandLine
+import Compose
+import Model
+import Text
+
+/// The reaction to a changed secret or config: as fields of one reference, and as options of a whole service.
+enum ReactionFlags {
+    static let all: [Flag] = [
+        .text(
+            "verify", nil, "command",
+            "Check new secrets and configs before a task gets them: a command, builtin:certificate, or none"
+        ).offering([.words([Reaction.certificateCheck, "none"])]),
+        .text(
+            "on-change", nil, "action",
+            "What follows a change of secrets and configs: signal:NAME, exec:COMMAND, restart or none"
+        ).offering([.words(["signal:HUP", "restart", "none"])]),
+        .text("reaction-timeout", nil, "duration", "How long --verify and --on-change may each take (default 30s)"),
+    ]
+
+    static let discussion = """
+        When a secret or config changes, --verify runs in the task first. It finds the new files at the paths that the \
+        program uses, and in $CONCLAVE_SECRETS and $CONCLAVE_CONFIGS, while the program still sees the old ones. If it \
+        succeeds, the files change and --on-change follows, once for all files that changed together. A command with \
+        shell syntax runs in /bin/sh. The fields verify= and on-change= of a --secret or --config replace the service's \
+        for that file.
+        """
+
+    /// Applies the given options, after the program's references are complete.
+    static func applyReactionFlags(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
+        var reaction = program.reaction ?? Reaction()
+        if let text = session.parsed.text("on-change") { try reaction.setOnChange(text, in: "--on-change") }
+        if let text = session.parsed.text("verify") {
+            if text == "none" || text.isEmpty {
+                reaction.verify = []
+            } else {
+                try reaction.setVerify(text, in: "--verify")
+            }
+        }
+        if let limit = try session.milliseconds("reaction-timeout") { reaction.timeoutMilliseconds = limit }
+        program.reaction = reaction
+        program.dropEmptyReactions()
+    }
+}
+
+extension Reaction {
+    mutating func setOnChange(_ text: String, in place: String) throws(Failure) {
+        guard try !readOnChange(text, split: ReactionCommand.words) else { return }
+        throw Failure(
+            .invalid, "invalid on-change in \(place): \(text.printable)",
+            try: "none, restart, signal:NAME (such as HUP or USR1), or exec:PATH ARG…")
+    }
+
+    mutating func setVerify(_ text: String, in place: String) throws(Failure) {
+        guard try !readVerify(text, split: ReactionCommand.words) else { return }
+        throw Failure(.invalid, "invalid verify in \(place): \(text.printable)", try: "verify=PATH ARG…")
+    }
+}

@@ -1,0 +1,93 @@
+import Glibc
+import Model
+import Seams
+import Testing
+import Wire
+
+@testable import Runners
+
+extension ContainerNode {
+    /// Stages the secret `key` and the config `new`.
+    fileprivate func stageBoth(_ task: TaskLaunch) throws -> [FileTree: String] {
+        try stage(
+            [
+                (FilePlace.all(of: "db", in: .secrets)[0], "key"),
+                (FilePlace.all(of: Self.target, in: .configs)[0], "new"),
+            ],
+            for: task)
+    }
+}
+
+/// Verifications and signals.
+extension EngineTests {
+    @Test(arguments: RealEngines.kinds, [true, false])
+    func `a verification has the new files and the container's own, and the program the old files`(
+        _ kind: String, beneath: Bool
+    ) throws {
+        let node = try ContainerNode(socket: RealEngines.socket(kind), mountsBeneath: beneath)
+        var task = try node.launchWithConfig("echo made >/own; exec sleep 1000")
+        task.spec.program?.directory = "/etc"
+        try node.run(task)
+        try #require(node.runner.showsStaged && node.asks(for: task, "test -s /own"))
+        try node.changeConfig("old", task)
+        let staged = try node.stageBoth(task)
+        let script = "cat /run/secrets/db /run/secrets/..data/db \(ContainerNode.target) /own"
+        #expect(node.exec(task, ExecLaunch(script, staged: staged)).output == "keykeynewmade\n")
+        let facts = "echo $GREETING $HOSTNAME $HOME $PWD; echo x >\(ContainerNode.target); exit 3"
+        let result = node.exec(task, ExecLaunch(facts, staged: staged))
+        #expect(result.output == "good day web-1 / /etc\n" && result.errors.contains("Read-only"), "\(result)")
+        #expect(result.end == .ended(code: 3))
+        let mounts = node.read(task, "/proc/1/mountinfo")
+        try node.whileVerifying(task, staged) { check in
+            #expect(node.exec(task, ExecLaunch(script)).output == "hellohellooldmade\n")
+            #expect(node.read(task, "/proc/1/mountinfo") == mounts)
+            let descriptors = try Folder("/proc/\(check)/fd").entries().map(\.name)
+            #expect(descriptors == ["0", "1", "2"])
+        }
+
+        // With a kernel of its own, a container would have none of this host's mounts at these paths.
+        #expect(node.exec(task, ExecLaunch("mv /etc/deep /etc/away")).end == .ended(code: 0))
+        #expect(
+            node.exec(task, ExecLaunch(script, staged: staged)).end
+                == .failed(code: ExecLaunch.noView, reason: "the task's files are not this host's mounts"))
+        #expect(node.finish(task) == [])
+    }
+
+    @Test(arguments: RealEngines.kinds, ["root", "app", "dropped", "changed"])
+    func `a verification has the rights of the container's first process`(_ kind: String, who: String) throws {
+        let node = try ContainerNode(socket: RealEngines.socket(kind))
+        let program = "echo ready; exec sleep 1000"
+        var task = try node.launchWithConfig(
+            who == "changed" ? "echo app:x:1000: >>/etc/group; ulimit -n 77; exec su app -c '\(program)'" : program)
+        if who == "app" { (task.spec.program!.user, task.spec.program!.groups) = ("app", ["4", "24"]) }
+        if who == "dropped" {
+            (task.spec.program!.capabilitiesDropped, task.spec.program!.capabilitiesAdded) = (["ALL"], ["CAP_KILL"])
+        }
+        task.limits.processes = 20
+        try node.run(task)
+        #expect(node.logs(task, { $0.follow = true }, until: { !$0.isEmpty }).lines == ["ready"])
+        let (staged, first) = (try node.stageBoth(task), try #require(node.pid(task)))
+        try node.whileVerifying(task, staged) { check in
+            #expect(node.rights(of: check) == node.rights(of: first))
+            #expect(node.rights(of: check).contains("Seccomp:\t2"))
+        }
+        // An image of nginx has its logs as links to these.
+        let result = node.exec(task, ExecLaunch("id -u >/dev/stderr", staged: staged))
+        #expect(result.errors == (["app", "changed"].contains(who) ? "1000\n" : "0\n"))
+        #expect(node.finish(task) == [])
+    }
+
+    @Test(arguments: RealEngines.kinds, [true, false])
+    func `a signal without a handler is lost on a container's first process, but not behind an init`(
+        _ kind: String, usesInit: Bool
+    ) throws {
+        let node = try ContainerNode(socket: RealEngines.socket(kind))
+        var task = try node.launch("trap : USR1; sh -c 'trap : HUP; echo ready; sleep 1000'; echo end")
+        task.spec.program?.usesInit = usesInit
+        try node.run(task)
+        #expect(node.logs(task, { $0.follow = true }, until: { !$0.isEmpty }).lines == ["ready"])
+        #expect(node.forecasts("received", for: SIGUSR1, task))
+        #expect(node.forecasts(usesInit ? "unhandled" : "start the program with exec", for: SIGHUP, task))
+        #expect(node.finish(task) == [])
+    }
+}
