@@ -17,6 +17,8 @@ package enum ReactionCommand {
         "!", ".", "{", "case", "cd", "command", "eval", "exec", "exit", "export", "for", "if", "set", "source", "umask",
         "until", "while",
     ]
+    /// The node fills these into the arguments.
+    private static let filledVariables = ["CONCLAVE_SECRETS", "CONCLAVE_CONFIGS"].flatMap { ["$\($0)", "${\($0)}"] }
     /// Programs whose arguments are patterns or scripts, in which `|`, `;`, `<` and `>` are usual.
     private static let patternReaders: Set<String> = ["awk", "egrep", "grep", "pgrep", "pkill", "sed"]
 
@@ -67,6 +69,8 @@ package enum ReactionCommand {
                 guard let next, next.quoting == letter.quoting, letter.quoting == .bare || !isScript else {
                     return .none
                 }
+                let rest = String(String.UnicodeScalarView(word[place...].map(\.scalar)))
+                if filledVariables.contains(where: rest.hasPrefix) { return .none }
                 let isName = isInName(next.scalar) && !("0"..."9").contains(next.scalar)
                 return isName || next.scalar == "{" || next.scalar == "(" ? .shell : .none
             case ("`", .bare): return .shell

@@ -248,7 +248,9 @@ struct Section {
             if pair.key.hasPrefix("x-"), !pair.key.hasPrefix("x-conclave-") {
                 // A verification that is silently ignored would let a bad value through.
                 if pair.key.count > 5, let meant = NearestName.find(pair.key, in: ["x-verify", "x-on-change"]) {
-                    report.warning(pair.mark, "\(name(pair.key.printable)) is ignored; write \(meant) beside a source:")
+                    report.warning(
+                        pair.mark,
+                        "\(name(pair.key.printable)) is ignored; write \(meant) in a service, or beside a source:")
                 }
                 continue
             }

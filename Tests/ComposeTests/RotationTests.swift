@@ -21,11 +21,28 @@ private func reference(_ keys: String) throws -> SecretReference? {
     #expect(throws: StackProblems.self) { try reference("source: db, x-on-change: reload") }
 }
 
+@Test func `a service's reaction applies to each file, as far as that has none of its own`() throws {
+    var reader = StackReader(StackContext(stack: "s", variables: [:], folder: "/") { _ in .success([]) })
+    let text = """
+        secrets: {a: {external: true}, b: {external: true}, c: {external: true}}
+        services:
+          web:
+            image: a
+            x-verify: nginx -t
+            x-on-change: signal:HUP
+            secrets: [a, {source: b, x-on-change: none}, {source: c, x-verify: "cd /tmp && ./check"}]
+        """
+    let reactions = try (reader.readStack([file(text)]).services.first?.task).files.compactMap(\.reaction)
+    #expect(reactions.map(\.onChangeText) == ["signal:HUP", "none", "signal:HUP"])
+    #expect(reactions.map(\.verify) == [["nginx", "-t"], ["nginx", "-t"], ["/bin/sh", "-c", "cd /tmp && ./check"]])
+    #expect(throws: StackProblems.self) { try reference("source: db, x-verify: cat a|b") }
+}
+
 @Test func `a mistyped or misplaced reaction gets a warning`() throws {
     var reader = StackReader(StackContext(stack: "s", variables: [:], folder: "/") { _ in .success([]) })
     let text = """
         secrets: {db: {external: true}}
-        services: {web: {image: a, x-on-change: restart, x-mine: 1, secrets: [{source: db, x-verfy: "true"}]}}
+        services: {web: {image: a, deploy: {x-on-change: restart}, x-timeout: mine, secrets: [{source: db, x-verfy: "true"}]}}
         """
     #expect(try reader.readStack([file(text)]).warnings.count { $0.message.contains("is ignored") } == 2)
 }
