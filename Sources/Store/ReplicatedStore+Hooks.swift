@@ -61,7 +61,8 @@ extension ReplicatedStore {
         }
         leaveRollout(secret, at)
         secret.standing?.rolloutID = .none
-        for version in secret.versions where version.mayHaveCredential {
+        // A retire that has failed is tried again at once.
+        for version in secret.versions where version.mayHaveCredential || version.hasFailedRetire {
             secret[version: version.number]?.hook = HookStatus { ($0.state, $0.since) = (.retiring, at.index) }
         }
         put(secret, at, spec: false)
@@ -141,6 +142,7 @@ extension Secret {
 
 extension StoredVersion {
     fileprivate var hasDueHook: Bool { credential == .preparing || credential == .retiring }
+    fileprivate var hasFailedRetire: Bool { credential == .retiring && hook?.error.isEmpty == false }
     fileprivate var mayHaveCredential: Bool { credential == .prepared || credential == .doubtful }
 }
 

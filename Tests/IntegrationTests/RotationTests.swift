@@ -21,11 +21,6 @@ extension TestCluster {
         try waitUntil("\(name) has no handler yet") { try said(name).count >= replicas }
     }
 
-    /// Runs a command line whose words have no blanks.
-    fileprivate func ask(_ line: String, on node: String = "m1", input: String? = nil) throws -> Finished {
-        try conclave(node, arguments: line.components(separatedBy: " "), input: input.map { Data($0.utf8) })
-    }
-
     fileprivate func said(_ service: String) throws -> [String] { try ask("service logs --raw \(service)").lines }
     /// A task that has ended is listed, with its PID, for as long as its replacement waits.
     fileprivate func pids() throws -> Set<String> {
@@ -67,7 +62,7 @@ struct RotationTests {
         #expect(try cluster.pids().intersection(pids).count == 2)
         #expect(
             try cluster.ask("secret history db --format {{.Number}}:{{.State}}:{{.Note}}").lines == [
-                "4:rolled back:", "3::", "2:current:planned", "1:previous:",
+                "4:rolled back:", "3:rolled back:", "2:current:planned", "1:previous:",
             ])
         #expect(try cluster.ask("secret rollback --wait --monitor 0s db").code == 0)
         #expect(try cluster.must("m1", "exec", "web.3", "cat", "/run/secrets/db") == "first-value")
@@ -246,6 +241,7 @@ struct RotationTests {
         let first = try cluster.must("m1", "exec", "web.1", "cat", "/run/secrets/db")
 
         // Without an overlap the notice fails, so the task is behind although the rollout completes.
+        try cluster.serve("other", 1, "--constraint", "node.hostname==w1", "--secret", "source=db,on-change=signal:HUP")
         #expect(
             try cluster.ask("secret update --generate hex:8 --wait --monitor 0s --failure-action continue db").code == 0
         )

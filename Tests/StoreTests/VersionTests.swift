@@ -137,13 +137,26 @@ extension Hand {
 
     @Test func `a credential that is being retired is prepared again only afterwards`() throws {
         var hand = try Hand(hook: "pg", isUsed: true)
-        hand.put(2)
+        hand.put(2) { $0.rollout = RolloutSpec { $0.retiresUntold = true } }
         hand.endHooks()
         hand.advance(to: .completed)
         hand.release()
         #expect(hand.put(1).version == 1 && hand.hooks == ["retire 1"])
         hand.endHooks()
         #expect(hand.hooks == ["prepare 1"] && hand.due?.version == 2)
+    }
+
+    @Test func `daily rotations under a task that is not told keep a bounded number of credentials`() throws {
+        var hand = try Hand(hook: "pg", isUsed: true)
+        for value in UInt8(2)...20 {
+            #expect(hand.put(value).failure == nil)
+            hand.endHooks()
+            hand.advance(to: .completed)
+            hand.release()
+            hand.endHooks()
+        }
+        let valid = hand.db.versions.filter { $0.credential == .prepared }.map(\.number)
+        #expect(valid == [1] + Array(12...20))
     }
 
     @Test func `a failed prepare rolls back, and what it may have made is retired`() throws {
@@ -160,7 +173,7 @@ extension Hand {
     @Test func `a pinned version's credential is not retired`() throws {
         var hand = try Hand(hook: "pg", isUsed: true)
         _ = hand.service(hand.spec("old", [hand.reference("db", version: 1)]))
-        hand.put(2)
+        hand.put(2) { $0.rollout = RolloutSpec { $0.retiresUntold = true } }
         hand.endHooks()
         hand.advance(to: .completed)
         hand.release()

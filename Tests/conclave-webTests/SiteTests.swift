@@ -50,6 +50,18 @@ struct SiteTests {
         #expect(codes("/readyz") == [200, 202, 423, 503, 502] && codes("/healthz") == [200, 200, 200, 200, 502])
     }
 
+    @Test func `a task holds the version in its file, not one that it has refused`() {
+        var reading = Reading()
+        (reading.own, reading.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())
+        let secret = Secret { ($0.id, $0.spec) = (SecretID(high: 1, low: 1), SecretSpec { $0.name = "db" }) }
+        let held = HeldVersion {
+            ($0.secretID, $0.version, $0.shown, $0.stage, $0.error) = (secret.id, 2, 1, .failed, "verify failed")
+        }
+        reading.sources = [SourceSummary(ShownSecret { $0.secret = secret })]
+        let tasks = [ShownTask { ($0.task, $0.held) = (StoredTask(), [held]) }]
+        #expect(Overview(reading: reading, tasks: tasks).json.text.contains("db v1, refused v2"))
+    }
+
     @Test func `a long table is cut, and keeps the rows that need attention`() {
         var reading = Reading()
         (reading.own, reading.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())

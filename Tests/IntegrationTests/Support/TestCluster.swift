@@ -132,6 +132,11 @@ final class TestCluster: @unchecked Sendable {
             environment: variables(node).merging(environment) { $1 }, input: input)
     }
 
+    /// Runs a command line whose words have no blanks.
+    func ask(_ line: String, on node: String = "m1", input: String? = nil) throws -> Finished {
+        try conclave(node, arguments: line.components(separatedBy: " "), input: input.map { Data($0.utf8) })
+    }
+
     /// Runs a command that must succeed, and returns its standard output without the last line end.
     @discardableResult
     func must(_ node: String, _ arguments: String..., input: String? = nil) throws -> String {
