@@ -1,6 +1,7 @@
 import DockerJSON
 import Figures
 import Model
+import Store
 import Text
 import Wire
 
@@ -55,13 +56,16 @@ struct Overview {
                 : []
         }
         let stored = cluster.backups?.stored ?? .zero
+        let caveat = cluster.warnings.contains(BackupRecord.outdatedWarning) ? ", outdated" : ""
         return [
             tile(
                 "Managers", "\(cluster.members.count(where: \.isSound))/\(cluster.members.count)",
                 "\(max(0, cluster.survivableFailures)) may still fail"),
             tile("Nodes", "\(cluster.nodesReady)/\(cluster.nodes)", "ready"),
             tile("Tasks", "\(cluster.tasksRunning)/\(reading.services.reduce(0) { $0 + $1.desired })", "running"),
-            tile("Secrets", "\(cluster.secrets)", stored == .zero ? "never backed up" : "backed up \(ago(stored))"),
+            tile(
+                "Secrets", "\(cluster.secrets)",
+                stored == .zero ? "never backed up" : "backed up \(ago(stored))\(caveat)"),
         ]
     }
 

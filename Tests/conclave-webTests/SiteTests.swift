@@ -1,5 +1,6 @@
 import Figures
 import Model
+import Store
 import Testing
 import Text
 import Wire
@@ -60,6 +61,16 @@ struct SiteTests {
         reading.sources = [SourceSummary(ShownSecret { $0.secret = secret })]
         let tasks = [ShownTask { ($0.task, $0.held) = (StoredTask(), [held]) }]
         #expect(Overview(reading: reading, tasks: tasks).json.text.contains("db v1, refused v2"))
+    }
+
+    @Test(arguments: [[], [BackupRecord.outdatedWarning]])
+    func `the tile of the secrets says whether their backup is outdated`(warnings: [String]) {
+        var reading = Reading()
+        let backups = BackupRecord { $0.stored = Timestamp(rawValue: 1) }
+        reading.own = ClusterStatus { $0.role = .manager }
+        reading.cluster = ClusterStatus { ($0.backups, $0.warnings) = (backups, warnings) }
+        let note = Overview(reading: reading).json["summary"]?.array?.last?["note"]?.string
+        #expect(note?.hasSuffix(", outdated") == !warnings.isEmpty)
     }
 
     @Test func `a long table is cut, and keeps the rows that need attention`() {
