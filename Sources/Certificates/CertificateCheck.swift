@@ -64,7 +64,8 @@ package struct CertificateCheck {
     /// Why the change must not be made at `now`, in nanoseconds since 1970; `nil`: it may be made.
     package func refusal(at now: Int64) -> Refusal? {
         let paired = Set(oldPairs.flatMap { [$0.certificate, $0.key] })
-        for (place, file) in files.enumerated() where file.isChanged && (file.isJudged || paired.contains(place)) {
+        for (place, file) in files.enumerated() where file.isChanged {
+            guard file.isJudged || paired.contains(place) || isMissingHalf(file) else { continue }
             if let fault = file.fault(at: now) { return Refusal(reason: "\(file.name) \(fault)", culprits: [place]) }
         }
         return brokenOldPair() ?? brokenNewPair()
@@ -74,6 +75,18 @@ package struct CertificateCheck {
 
     private func hasKey(_ place: Int) -> Bool { keys.contains { !$0.isDisjoint(with: certified[place]) } }
     private func hasCertificate(_ place: Int) -> Bool { certified.contains { !$0.isDisjoint(with: keys[place]) } }
+
+    /// Whether a file whose old content is not known is named as the other half of a lone key or a lone certificate.
+    private func isMissingHalf(_ file: File) -> Bool {
+        let name = FileName(file.name)
+        guard file.old == nil, name.suggestsCertificate || name.suggestsKey else { return false }
+        return files.indices.contains { other in
+            guard file.scope != .none || files[other].scope != .none, FileName(files[other].name).stem == name.stem
+            else { return false }
+            return name.suggestsKey
+                ? !certified[other].isEmpty && !hasKey(other) : !keys[other].isEmpty && !hasCertificate(other)
+        }
+    }
 
     private func brokenOldPair() -> Refusal? {
         for (certificate, key) in oldPairs {
@@ -132,14 +145,24 @@ package struct CertificateCheck {
 // MARK: - One file
 
 extension CertificateCheck.File {
-    fileprivate var isJudged: Bool { scope == .own || scope == .inherited && (new.hasBlocks || old?.hasBlocks == true) }
+    /// A service's check covers a file that has or had PEM. Where the old content is not known, the name tells.
+    fileprivate var isJudged: Bool {
+        scope == .own || scope == .inherited && (new.hasBlocks || old?.hasBlocks ?? FileName(name).promisesMaterial)
+    }
 
     /// What is wrong with the new content by itself, as the rest of a sentence about the file.
     fileprivate func fault(at now: Int64) -> String? {
         if let fault = new.damage ?? new.keyFault { return fault }
         // A service's check covers other PEM too, such as parameters for Diffie-Hellman.
         let mayBeOther = scope == .inherited && new.hasBlocks && old?.isEmpty != false
-        if new.isEmpty { return mayBeOther ? nil : "holds no certificate and no private key, in PEM or DER" }
+        if new.isEmpty {
+            let advice = new.unreadForm.map { ": \($0.advice)" } ?? ""
+            return mayBeOther ? nil : "holds no certificate and no private key, in PEM or DER\(advice)"
+        }
+        // Two swapped files still make a pair. The old content can't tell, since it may be the swapped one.
+        if new.certificates.isEmpty, FileName(name).suggestsCertificate {
+            return "holds a private key, but no certificate"
+        }
         let chains = Chains(new)
         guard let end = chains.score(by: { $0.start - CertificateCheck.skew > now ? .min : $0.end }), end < now else {
             return nil

@@ -1,6 +1,8 @@
 import Bytes
 
 /// Finds when a value stops working because a certificate in it ends; `Chains` says which certificates count.
+///
+/// Apply stores the result for a config, so a change of the result needs a new feature level (S1).
 package enum CertificateEnd {
     /// The end in nanoseconds since 1970; `nil`: the value has no certificate, or never ends.
     package static func find(in content: UnsafeRawBufferPointer) -> Int64? {

@@ -8,6 +8,8 @@ package struct KeyMaterial {
     private(set) var hasBlocks = false
     /// What is wrong with the first block that can't be read; it quotes nothing of the value.
     private(set) var damage: String?
+    /// What a value without certificates and keys seems to be instead.
+    private(set) var unreadForm: UnreadForm?
 
     private enum Kind {
         case certificate, signedData, key
@@ -45,6 +47,7 @@ package struct KeyMaterial {
                 damage = "has a PEM block (number \(number)) that \(fault)"
             }
         }
+        if certificates.isEmpty, keys.isEmpty { unreadForm = UnreadForm(content) }
     }
 
     /// - Returns: what is wrong with the block.

@@ -16,6 +16,8 @@ struct X509Certificate {
     /// `nil`: the certificate does not say, as none of version 1 does.
     private(set) var isAuthority: Bool?
     private var namesHosts = false
+    /// Whether the key's stated uses include signing certificates.
+    private var signsCertificates = false
 
     /// Reads the fields of a `Certificate`; `nil`: they are those of none.
     init?(fields: DERReader) {
@@ -37,8 +39,11 @@ struct X509Certificate {
 
     var isSelfSigned: Bool { issuer == subject && (keyID == nil || issuerKeyID == nil || keyID == issuerKeyID) }
 
-    /// Whether the certificate is made for a server or a client. `openssl req -x509` marks a server's as an authority.
-    var isForEndEntity: Bool { namesHosts || !(isAuthority ?? isSelfSigned) }
+    /// Whether the certificate is made for a server or a client.
+    ///
+    /// `openssl req -x509` marks a server's as an authority, and Kubernetes and Vault give an authority a host's name.
+    /// Only a real authority states that its key signs certificates.
+    var isForEndEntity: Bool { namesHosts && !signsCertificates || !(isAuthority ?? isSelfSigned) }
 
     private mutating func readExtension(_ fields: DERReader) {
         var fields = fields
@@ -47,6 +52,8 @@ struct X509Certificate {
         guard var value = fields.enter(.octets) else { return }
         let (subjectKey, otherNames, constraints, authorityKey): (UInt8, UInt8, UInt8, UInt8) = (14, 17, 19, 35)
         if name[2] == subjectKey { keyID = value.take(.octets)?.publicCopy }
+        let (keyUses, certificateSigning): (UInt8, UInt8) = (15, 0x04)
+        if name[2] == keyUses { signsCertificates = (value.take(.bits)?[1] ?? 0) & certificateSigning != 0 }
         guard var parts = value.enter(.sequence) else { return }
         switch name[2] {
         case authorityKey: issuerKeyID = parts.take(.plain0)?.publicCopy

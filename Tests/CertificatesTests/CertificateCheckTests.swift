@@ -42,11 +42,28 @@ import Testing
         #expect(reason(headless) == "c has a PEM block (number 1) that is cut short")
     }
 
+    @Test(arguments: ["site.der", "site.keyder", "chain.p7der"])
+    func `DER with any flipped bit is judged without a trap, and refused if it is cut`(name: String) {
+        let whole = Samples.value(name).array
+        func judge(_ bytes: [UInt8]) -> String? {
+            reason(File(name: "f", scope: .own, changingFrom: nil, to: KeyMaterial(Bytes(bytes))))
+        }
+        for place in whole.indices {
+            #expect(judge(Array(whole[..<place])) != nil, "\(place) bytes")
+            for bit in 0..<8 {
+                var flipped = whole
+                flipped[place] ^= 1 << bit
+                _ = judge(flipped)
+            }
+        }
+    }
+
     @Test(arguments: [
-        ("garbage", "holds no certificate"), ("site.csr", "holds no certificate"), ("site.der garbage", "cut short"),
+        ("garbage", "holds no certificate"), ("site.csr", "it is a request"), ("site.der garbage", "cut short"),
         ("site.encrypted", "openssl pkey"), ("rsa.encrypted", "openssl pkey"), ("site.pointless", "openssl ec"),
         ("ed448.key", "not RSA, EC or Ed25519"), ("site.crt next.key", "in the same file"),
-        ("site.crt middle.crt middle.key", "in the same file"),
+        ("site.crt middle.crt middle.key", "in the same file"), ("site.p12", "openssl pkcs12"),
+        ("site.utf16", "UTF-16"), ("site.base64", "base64 -d"),
     ])
     func `a file is refused with its cause`(content: String, cause: String) {
         #expect(reason(file("f", "> \(content)"))?.contains(cause) == true)
@@ -91,6 +108,23 @@ import Testing
         for content in ["garbage", "site.csr"] {
             #expect(reason(file("c", "site.crt > \(content)", .inherited)) != nil)
         }
+    }
+
+    @Test func `swapped files are refused, and may be swapped back`() {
+        let swapped = reason(file("tls.crt", "site.crt > next.key"), file("tls.key", "site.key > next.crt"))
+        #expect(swapped == "tls.crt holds a private key, but no certificate")
+        #expect(reason(file("tls.crt", "next.key > next.crt"), file("tls.key", "next.crt > next.key")) == nil)
+    }
+
+    @Test func `after a start, names tell a service's check which files must be certificates and keys`() {
+        func started(_ files: (String, String)...) -> String? {
+            CertificateCheck(files.map { file($0, $1, .inherited) }).refusal(at: Samples.now)?.reason
+        }
+        #expect(started(("site.crt", "> garbage"), ("site.key", "> garbage"))?.hasPrefix("site.crt holds no") == true)
+        #expect(started(("tls_cert", "> garbage"), ("tls_key", "site.key"))?.hasPrefix("tls_cert holds no") == true)
+        #expect(started(("tls_cert", "site.crt"), ("tls_key", "> garbage"))?.hasPrefix("tls_key holds no") == true)
+        #expect(started(("db_cert", "site.crt"), ("db_password", "> word"), ("api_key", "> word")) == nil)
+        #expect(started(("jwt_key", "ed.key"), ("store_cert", "> site.p12")) == nil)
     }
 
     @Test func `only the changed files of a broken pair are blamed`() {

@@ -11,7 +11,7 @@ import Testing
         ("site.crt middle.crt old-root.crt", 10), ("site.crt middle.crt old-root.crt root.crt", 200),
         ("other.crt site.crt", 300), ("site.crt next.crt", 100), ("root.crt v1.crt other.crt", 50),
         ("root.crt plain.crt plain.key", 30), ("other.crt plain.crt plain.key", 30),
-        ("next.crt root-by-other.crt other-by-root.crt", 40),
+        ("next.crt root-by-other.crt other-by-root.crt", 40), ("root.crt named.crt", 15),
     ])
     func `an identity ends with the earliest certificate that it depends on`(names: String, expected: Int64) {
         #expect(days(names) == expected)
@@ -19,7 +19,7 @@ import Testing
 
     @Test(arguments: [
         ("other.crt root.crt plain.crt", 3650), ("root.crt middle.crt", 200), ("old-root.crt root.crt", 3650),
-        ("root-by-other.crt other-by-root.crt", 40),
+        ("root-by-other.crt other-by-root.crt", 40), ("named-root.crt root.crt", 3650),
     ])
     func `a bundle of authorities ends with its latest chain`(names: String, expected: Int64) {
         #expect(days(names) == expected)

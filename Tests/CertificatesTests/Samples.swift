@@ -26,6 +26,11 @@ enum Samples {
         issue middle 200 root $ca; issue site 300 middle $leaf; issue next 100 root subjectAltName=DNS:a.example
         issue v1 50 root ''; issue rsa 90 root $leaf; issue ed 80 root $leaf; issue renewed 400 root $leaf site
         issue root-by-other 40 other $ca root; issue other-by-root 60 root $ca other
+        openssl req -x509 -key other.key -subj /CN=named -days 15 -addext subjectAltName=DNS:a -out named.crt
+        openssl req -x509 -key other.key -subj /CN=kubernetes -days 15 -addext subjectAltName=DNS:kubernetes \\
+            -addext keyUsage=digitalSignature,keyCertSign -out named-root.crt
+        openssl pkcs12 -export -in site.crt -inkey site.key -passout pass: -out site.p12
+        iconv -t UTF-16 site.crt >site.utf16; base64 site.crt >site.base64
         openssl x509 -in site.crt -outform DER -out site.der
         openssl x509 -in site.crt -trustout -addtrust serverAuth -out site.trusted
         openssl req -new -key site.key -subj /CN=site -out site.csr

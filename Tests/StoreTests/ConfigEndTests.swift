@@ -1,0 +1,35 @@
+import Bytes
+import Model
+import TestSupport
+import Testing
+import Wire
+
+@testable import Store
+
+@Suite struct ConfigEndTests {
+    /// Only the reader of level 6 knows this label. The certificate ends on 2051-08-19.
+    private static let trusted = """
+        -----BEGIN TRUSTED CERTIFICATE-----
+        MIIBfDCCASOgAwIBAgIUL/NpamO6UGBRna59qZHg511R2/swCgYIKoZIzj0EAwIw
+        DDEKMAgGA1UEAwwBYTAgFw0yNjEyMjgwMzM2MTlaGA8yMDUxMDgxOTAzMzYxOVow
+        DDEKMAgGA1UEAwwBYTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABP7hm89T9biT
+        MkLff8C46YOk9qqXAElAThgr0+ubUXdG09YqJEWQgdvvqD6dlA0GcHLm+TCkrcag
+        6ciP/+zI1lajYTBfMB0GA1UdDgQWBBSeKML+6df1Isz+Bk+MjSqDo3vDWTAfBgNV
+        HSMEGDAWgBSeKML+6df1Isz+Bk+MjSqDo3vDWTAPBgNVHRMBAf8EBTADAQH/MAwG
+        A1UdEQQFMAOCAWEwCgYIKoZIzj0EAwIDRwAwRAIgHDnqUxHUSXH1I79gkWpMacQs
+        PosfSeSN4x4ZZpCGf4oCIFUhOmcsrNABd0xes664Mtdm9U891eHd/shChrrxct8m
+        -----END TRUSTED CERTIFICATE-----
+        """
+
+    @Test(arguments: [FeatureLevel.audit, FeatureLevel.sets - 1, FeatureLevel.sets])
+    func `a config's end is read by the rules of its entry's level`(level: UInt32) throws {
+        var (hand, founder, command) = (Hand(clustered: false), Bootstrap.founder, CreateConfig())
+        founder.cluster?.level = level
+        hand.run(.bootstrap(founder))
+        (command.id, command.spec) = (ConfigID(high: 8, low: 1), ConfigSpec { $0.name = "ca" })
+        command.data = Bytes(utf8: Self.trusted)
+        hand.run(.createConfig(command))
+        let version = try #require(hand.store.config(named: "ca")?.versions.first)
+        #expect(version.expires == (level < FeatureLevel.sets ? .zero : Timestamp(seconds: 2_576_028_979)))
+    }
+}
