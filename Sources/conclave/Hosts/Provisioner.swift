@@ -266,9 +266,12 @@ final class Provisioner {
         let size = "\(count(managers, "manager")) and \(count(file.hosts.count - managers, "worker"))"
         session.print(
             "\(isChanged ? "\n" : "")The cluster is healthy, with \(size).\(isChanged ? "" : " Nothing was changed.")")
+        // Every manager repeats the cluster's warnings.
+        var told: Set<String> = []
         for host in file.hosts {
-            for warning in states[host]?.status?["Warnings"]?.array ?? [] {
-                session.printWarning("\(host.name): \(warning.string?.printable ?? "")")
+            let warnings = (states[host]?.status?["Warnings"]?.array ?? []).compactMap(\.string)
+            for warning in warnings where told.insert(warning).inserted || !host.isManager {
+                session.printWarning("\(host.name): \(warning.printable)")
             }
         }
         if !plan.outdated.isEmpty {
