@@ -133,7 +133,7 @@ let package = Package(
             name: "conclave-web",
             dependencies: [
                 "Client", "Figures", "DockerJSON", "CommandLine", "Linux", "Seams", "Text", "Primitives", "Model",
-                "Store", "Wire", "Bytes", "CMicroHTTP",
+                "Wire", "Bytes", "CMicroHTTP",
             ], resources: ["html", "css", "js"].map { .embedInCode("Page/page.\($0)") }, swiftSettings: strict),
 
         program("arrows", path: "Tools/Programs/arrows"),
@@ -209,7 +209,7 @@ let package = Package(
         tests("Diagnosis", "Diagnosis"),
         tests("Provisioning", "Provisioning", "Diagnosis", "Compose"),
         tests("Figures", "Figures", "Model", "Wire"),
-        tests("conclave-web", "conclave-web", "Figures", "Store", "Text", "Model", "Wire"),
+        tests("conclave-web", "conclave-web", "Figures", "Text", "Model", "Wire"),
         tests("CommandLine", "CommandLine"),
         tests("Compose", "TestSupport", "Compose", "WireTools", "Model", "Wire", "Bytes"),
         tests(

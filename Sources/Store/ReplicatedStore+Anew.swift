@@ -113,13 +113,6 @@ extension ReplicatedStore {
 
 // MARK: - Backups
 
-extension BackupRecord {
-    /// The warning of `status` while `isLastBackupOutdated` holds.
-    package static let outdatedWarning =
-        "the last backup can't take the workers back, since keys were rotated or a manager left after it: "
-        + "conclave backup create"
-}
-
 extension ReplicatedStore {
     /// Whether the last stored backup lacks the keys that the cluster's workers come in with.
     package var isLastBackupOutdated: Bool {

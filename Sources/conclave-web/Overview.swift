@@ -1,7 +1,6 @@
 import DockerJSON
 import Figures
 import Model
-import Store
 import Text
 import Wire
 

@@ -1,6 +1,5 @@
 import Figures
 import Model
-import Store
 import Testing
 import Text
 import Wire
