@@ -34,7 +34,8 @@ package enum ReactionCommand {
         }
         switch syntax(of: line, words) {
         case .none: return words
-        case .shell: return ["/bin/sh", "-c", text]
+        // Without -e, only the last line of a check would count.
+        case .shell: return ["/bin/sh", line.hasSeveralLines ? "-ec" : "-c", text]
         case .doubtful(let scalar):
             throw refusal(
                 "'\(scalar)' within a word may be meant for a shell or for the program",

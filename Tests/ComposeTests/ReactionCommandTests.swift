@@ -10,7 +10,7 @@ import Testing
     "wc -c $FILE", "test -s $CONCLAVE_SECRETS/db && true",
 ])
 func `a command with shell syntax runs in a shell`(line: String) throws {
-    #expect(try ReactionCommand.words(of: line) == ["/bin/sh", "-c", line])
+    #expect(try ReactionCommand.words(of: line) == ["/bin/sh", line.contains("\n") ? "-ec" : "-c", line])
 }
 
 @Test(arguments: [

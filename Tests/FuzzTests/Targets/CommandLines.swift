@@ -13,7 +13,7 @@ extension FuzzTarget {
             let text = unsafe String(decoding: input, as: UTF8.self)
             let split = ShellWords(text)?.words
             if let words = try? ReactionCommand.words(of: text) {
-                try Broken.unless(words == split || words == ["/bin/sh", "-c", text], "a command was changed")
+                try Broken.unless(words == split || words.count == 3 && words[2] == text, "a command was changed")
             }
             guard let split else { return }
             let quoted = split.map { word in
