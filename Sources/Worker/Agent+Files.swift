@@ -92,9 +92,12 @@ extension Agent {
                 (configs[key] ?? held.shownConfigs[key]).map { (key, $0) }
             })
         if !held.isStale { held.dropUnneededValues() }
+        let unverified = held.files.unverified
+        // A version that has completed meanwhile is no longer on trial, but its verification is still owed.
+        let commanded = held.files.sources.filter { unverified.contains($0) || change.deferred.contains($0) }
         let jobs =
-            certificateCheck(of: held, change.versions, changed: held.files.unverified)
-            + FileChange.verifications(for: held.files.unverified.flatMap(held.files.references(to:)))
+            certificateCheck(of: held, change.versions, changed: unverified)
+            + FileChange.verifications(for: commanded.flatMap(held.files.references(to:)))
             + FileChange.notices(for: held.files.unnotified.flatMap(held.files.references(to:)))
         notifyOrConfirm(change, jobs, of: &held, at: now, &effects)
     }
@@ -123,18 +126,7 @@ extension Agent {
         switch change.step {
         case .publishing: return
         case .notifying(let jobs):
-            for source in jobs[0].sources {
-                let isLast = !jobs.dropFirst().contains { $0.sources.contains(source) }
-                if jobs[0].verifies {
-                    let result = result.culprits?.contains(source) == false ? CommandResult() : result
-                    held.files.markVerifiedInPlace(source, result, isLast: isLast, at: time)
-                } else {
-                    held.files.markNotified(source, result, isLast: isLast, at: time)
-                }
-            }
-            // A program is not told to load what its verification has refused.
-            let refused = Set(jobs[0].verifies && result.failure != nil ? jobs[0].sources : [])
-            let rest = jobs.dropFirst().filter { refused.isDisjoint(with: $0.sources) }
+            let rest = Self.finishJob(jobs[0], result, before: Array(jobs.dropFirst()), in: &held.files, at: time)
             notifyOrConfirm(change, rest, of: &held, at: now, &effects)
         case .verifying(let jobs, let files):
             let isWanted =
@@ -160,6 +152,31 @@ extension Agent {
         }
         storeTask(held)
         advanceTask(id, at: now, &effects)
+    }
+
+    /// Records the result of a job on files that the task sees already, and returns the jobs that are left.
+    private static func finishJob(
+        _ job: FileChange.Job, _ result: CommandResult, before rest: [FileChange.Job], in files: inout TaskLedger,
+        at time: Timestamp
+    ) -> [FileChange.Job] {
+        if job.verifies, result.failure != nil {
+            // A program is not told to load a set of which its verification has refused a member.
+            let refused = files.refuseShown(result.culprits ?? job.sources, result)
+            return rest.compactMap { job in
+                var job = job
+                job.sources.removeAll(where: refused.contains)
+                return job.sources.isEmpty ? nil : job
+            }
+        }
+        for source in job.sources {
+            let isLast = !rest.contains { $0.verifies == job.verifies && $0.sources.contains(source) }
+            if job.verifies {
+                files.markVerifiedInPlace(source, result, isLast: isLast, at: time)
+            } else {
+                files.markNotified(source, result, isLast: isLast, at: time)
+            }
+        }
+        return rest
     }
 
     /// Keeps a task, and queues its changed lines of the ledger.

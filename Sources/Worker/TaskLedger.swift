@@ -192,16 +192,27 @@ package struct TaskLedger: Sendable {
     mutating func markVerifiedInPlace(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
         guard var line = shownLines[source], line.stage != .failed else { return }
         line.output = result.output
-        if let failure = result.failure {
-            (line.stage, line.error) = (
-                .failed, "verify failed after the \(line.atStart ? "start" : "swap"): \(failure)"
-            )
-            owed.remove(source)
-        } else if isLast {
-            line.verified = Self.stamp(time)
-        }
+        if isLast { line.verified = Self.stamp(time) }
         shownLines[source] = line
         changed.insert(source)
+    }
+
+    /// Fails shown versions that a verification has refused, and the members of their sets that await a notice.
+    ///
+    /// - Returns: the files that have failed.
+    mutating func refuseShown(_ culprits: [Source], _ result: CommandResult) -> [Source] {
+        let attempts = Set(culprits.compactMap { shownLines[$0]?.attempt })
+        let failed = culprits + unnotified.filter { shownLines[$0].map { attempts.contains($0.attempt) } == true }
+        for source in failed {
+            owed.remove(source)
+            guard var line = shownLines[source], line.stage != .failed else { continue }
+            let subject = culprits.contains(source) ? "" : " of \(references(to: culprits[0]).first?.name ?? "")"
+            (line.stage, line.output, line.confirmed) = (.failed, result.output, false)
+            line.error = "verify\(subject) failed after the \(line.atStart ? "start" : "swap"): \(result.failure ?? "")"
+            shownLines[source] = line
+            changed.insert(source)
+        }
+        return failed
     }
 
     /// Whether a line waits for `confirmShown`.

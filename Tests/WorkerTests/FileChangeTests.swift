@@ -11,19 +11,24 @@ private struct RunningTask {
         description: NodeDescription(), sealKey: Bytes([UInt8](repeating: 3, count: 32)), generator: SplitMix(seed: 1))
     var task = StoredTask { ($0.id, $0.desired) = (TaskID(high: 5, low: 1), .running) }
     private var number: UInt64 = 0
+    private var now = Moment(milliseconds: 1000)
     private let session = SessionID(high: 1, low: 1)
 
     static let (a, b) = (Source.secret(SecretID(high: 2, low: 1)), Source.secret(SecretID(high: 2, low: 2)))
+    static let health = HealthCheck { ($0.test, $0.intervalMilliseconds) = (["CMD", "true"], 1000) }
     static let guarded = Reaction { ($0.verify, $0.signal) = (["check"], "HUP") }
 
-    init(_ reactions: [Reaction?], health: HealthCheck? = nil, onTrial: Bool = false, adopting old: RunningTask? = nil)
-    {
+    init(
+        _ reactions: [Reaction?], health: HealthCheck? = nil, onTrial: Bool = false, shared: Reaction? = nil,
+        adopting old: RunningTask? = nil
+    ) {
         let references = zip(["a", "b"], reactions).enumerated().map { place, pair in
             SecretReference {
                 ($0.secretID, $0.secretName, $0.reaction) = (SecretID(high: 2, low: UInt64(place + 1)), pair.0, pair.1)
             }
         }
         task.spec = TaskSpec { $0.program = ProgramSpec { ($0.secrets, $0.health) = (references, health) } }
+        task.spec?.program?.reaction = shared
         var adopted = AdoptedTask(task: task, found: .program(.started(pid: 7)), shown: old?.held.files.shown ?? [])
         adopted.unnotified = old?.held.files.unnotified ?? []
         step(.started(adopted: old == nil ? [] : [adopted], managers: [ManagerAddress { $0.address = "127.0.0.1:1" }]))
@@ -50,7 +55,7 @@ private struct RunningTask {
                 return " \(file.target.name)=\(unsafe box.borrow { unsafe $0[0] })"
             }.joined()
         }
-        return agent.step(event, at: Moment(milliseconds: 1000), time: Timestamp(seconds: 9)).compactMap { effect in
+        return agent.step(event, at: now, time: Timestamp(seconds: 9)).compactMap { effect in
             switch effect {
             case .verify(_, _, let files, _): "verify" + contents(files)
             case .publish(_, _, let files): "publish" + contents(files)
@@ -94,6 +99,19 @@ private struct RunningTask {
     @discardableResult
     mutating func end(_ failure: String? = nil) -> [String] {
         step(.runner(task.id, .actionEnded(generation: held.generation, CommandResult(failure: failure))))
+    }
+
+    /// The host can't show the verification the new files before the swap.
+    @discardableResult
+    mutating func deferVerification() -> [String] {
+        step(.runner(task.id, .actionEnded(generation: held.generation, CommandResult(isDeferred: true))))
+    }
+
+    @discardableResult
+    mutating func passCheck(_ number: UInt64, at milliseconds: UInt64 = 1000) -> [String] {
+        now = Moment(milliseconds: milliseconds)
+        step(.wake)
+        return step(.checked(task.id, number: number, .passed))
     }
 
     @discardableResult
@@ -199,6 +217,75 @@ private struct RunningTask {
         // The record says 1, and so does the rollback; the program may have read 2 all the same.
         #expect(task.want(1, 1) == ["publish a=1 b=1"])
         #expect(task.published() == ["notify"])
+    }
+
+    @Test func `a task that is still starting is told once it is ready, and checked again`() {
+        var task = RunningTask([Reaction { $0.signal = "HUP" }], health: RunningTask.health)
+        #expect(task.want(2, 1) == ["publish a=2"] && task.published() == [])
+        #expect(task.passCheck(1, at: 2000) == ["notify"])
+        task.end()
+        #expect(task.ledger == ["2 notified 2"])
+        task.passCheck(2, at: 2000)
+        #expect(task.ledger == ["2 notified 2 confirmed"])
+    }
+
+    @Test func `a task that is still starting verifies once it is ready`() {
+        var task = RunningTask([RunningTask.guarded], health: RunningTask.health)
+        #expect(task.want(2, 1) == [] && task.ledger == ["2 delivered 1"])
+        #expect(task.passCheck(1, at: 2000) == ["verify a=2"])
+    }
+
+    @Test func `a task that is still starting goes back without waiting`() {
+        var task = RunningTask([RunningTask.guarded], health: RunningTask.health, onTrial: true)
+        #expect(task.want(7, 1) { $0[0].returning = true } == ["publish a=7"])
+    }
+
+    @Test func `a reaction for the whole service runs once for a set`() {
+        var task = RunningTask([nil, nil], shared: RunningTask.guarded)
+        #expect(
+            task.want(2, 2) + task.end() + task.published() + task.end() == [
+                "verify a=2 b=2", "publish a=2 b=2", "notify",
+            ])
+        #expect(task.ledger == ["2 notified 2 confirmed", "2 notified 2 confirmed"])
+    }
+
+    @Test(arguments: [true, false])
+    func `a deferred verification runs between swap and notice`(isOnTrial: Bool) {
+        var task = RunningTask([RunningTask.guarded])
+        task.want(2, 1) { $0[0].trial = isOnTrial }
+        #expect(task.deferVerification() == ["publish a=2"] && task.ledger == ["2 delivered 1"])
+        #expect(task.published() + task.end() + task.end() == ["notify", "notify"])
+        #expect(task.ledger == ["2 notified 2 confirmed"] && task.held.files.lines[0].verified != .zero)
+    }
+
+    @Test func `nobody is told of a set that a deferred verification refuses, and the next good one gets in`() {
+        var task = RunningTask([RunningTask.guarded, Reaction { $0.command = ["reload"] }])
+        task.want(2, 2) { $0[0].trial = true }
+        task.deferVerification()
+        task.published()
+        #expect(task.end("exit code 1") == [] && task.ledger == ["2 failed 2", "2 failed 2"])
+        #expect(task.want(2, 2) { $0[0].trial = true } == [])
+        task.want(3, 3) { $0[0].trial = true }
+        task.deferVerification()
+        #expect(task.published() + task.end() + task.end() + task.end() == ["notify", "notify", "notify"])
+        #expect(task.ledger == ["3 notified 3 confirmed", "3 notified 3 confirmed"])
+    }
+
+    @Test func `a refusal after the swap does not hold back the notice of another rollout`() {
+        var task = RunningTask([RunningTask.guarded, Reaction { $0.signal = "HUP" }])
+        task.want(2, 2) { ($0[0].trial, $0[0].attempt, $0[1].attempt) = (true, Index(5), Index(6)) }
+        task.deferVerification()
+        task.published()
+        #expect(task.end("exit code 1") + task.end() == ["notify"])
+        #expect(task.ledger == ["2 failed 2", "2 notified 2 confirmed"])
+    }
+
+    @Test func `a good version gets into a task that started with a bad one`() {
+        var task = RunningTask([RunningTask.guarded], onTrial: true)
+        task.end("exit code 1")
+        #expect(task.want(2, 1) { $0[0].trial = true } == ["verify a=2"])
+        #expect(task.end() + task.published() + task.end() == ["publish a=2", "notify"])
+        #expect(task.ledger == ["2 notified 2 confirmed"])
     }
 
     @Test func `a task with a health check confirms a version only by a check after the change`() {
