@@ -11,6 +11,11 @@ struct RolloutSupervisor {
     struct Place {
         let position: RolloutPosition
         var tasks: [StoredTask] = []
+        /// The position's tasks of other specs, which follow none of them.
+        var others: [StoredTask] = []
+
+        /// All tasks, oldest first.
+        var history: [StoredTask] { (others + tasks).byAge }
     }
 
     /// Where a position that the rollout has reached stands.
@@ -18,8 +23,15 @@ struct RolloutSupervisor {
         var isBehind = false
         var failure: TaskTrouble?
         var ends = TaskEnds.Verdict.none
+        /// Whether a live task has the versions, or is waited for.
+        var hasWitness = false
 
-        var hasFinished: Bool { if case .passed = ends { failure == nil } else { false } }
+        /// Whether the position vouches for the versions: its task lives, or has started and ended well with them.
+        var hasTried: Bool {
+            if case .passed(hasTried: true) = ends { failure == nil } else { failure == nil && hasWitness }
+        }
+
+        var hasFinished: Bool { if case .passed = ends { true } else { false } }
     }
 
     private let rollout: Rollout
@@ -56,10 +68,10 @@ struct RolloutSupervisor {
                 if follows[task.serviceRevision] == nil {
                     follows[task.serviceRevision] = !task.spec.references(following: sources).isEmpty
                 }
-                guard follows[task.serviceRevision] == true else { continue }
-                byPosition[Position(task), default: Place(position: RolloutPosition(task))].tasks.append(task)
+                let path = follows[task.serviceRevision] == true ? \Place.tasks : \Place.others
+                byPosition[Position(task), default: Place(position: RolloutPosition(task))][keyPath: path].append(task)
             }
-            places += byPosition.keys.sorted().compactMap { byPosition[$0] }
+            places += byPosition.keys.sorted().compactMap { byPosition[$0] }.filter { !$0.tasks.isEmpty }
         }
         self.places = places
     }
@@ -69,6 +81,7 @@ struct RolloutSupervisor {
         if rollout.state == .rollingBack { superviseRollback() } else { superviseBatches() }
         let isNews =
             progress.state != rollout.state || progress.settles || progress.reachesAll || !progress.batch.isEmpty
+            || !progress.troubles.isEmpty
         guard isNews else { return nil }
         progress.unreachable = unreachableTasks
         return progress
@@ -123,16 +136,15 @@ struct RolloutSupervisor {
                 return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
             } + dirty.map { _ in .dirty }
         let failures = verdicts.compactMap(\.failure)
-        // A task vouches for a version if it lives, or has started and finished with it. Any other may never have seen it.
-        let tried = zip(reached, verdicts).filter { one, verdict in
-            if case .passed(hasTried: true) = verdict.ends { return verdict.failure == nil }
-            return verdict.failure == nil && one.place.tasks.contains(where: isWitness)
-        }.map(\.0.batch.index)
+        recordFailures(failures)
+        let tried = zip(reached, verdicts).filter { $1.hasTried }.map(\.0.batch.index)
         let isUntried = tried.isEmpty && !verdicts.contains(where: \.hasFinished)
         let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
         // Whatever share may fail, a version that no task has taken must not become the one that tasks start with.
-        let isRefusedByAll = isUntried && dirty.isEmpty && isSettled
-        if batches.isTooMany(failures: failures.count, stages) || isRefusedByAll, let first = failures.first {
+        let isUntaken = tried.isEmpty && dirty.isEmpty && isSettled
+        if batches.isTooMany(failures: failures.count, stages) || isUntaken,
+            let first = failures.first ?? rollout.troubles.first
+        {
             progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
             progress.message = "task \(first.task) on \(first.node): \(first.reason)"
         } else if dirty.isEmpty, isSettled {
@@ -147,17 +159,21 @@ struct RolloutSupervisor {
                 reachNextBatch(of: dirty, stages, canary: tried.isEmpty ? canary : 0)
             }
         }
-        if progress.state != .running, progress.state != .monitoring {
-            progress.troubles = Array(failures.prefix(StoreLimits.troubles))
-        }
+    }
+
+    /// Commits new failures at once, since a refusal leaves the ledger with its task. One place in the list stays free
+    /// for a failure on the way back.
+    private mutating func recordFailures(_ failures: [TaskTrouble]) {
+        let new = failures.lazy.filter { [rollout] failure in !rollout.troubles.contains { $0.task == failure.task } }
+        progress.troubles = Array(new.prefix(max(0, StoreLimits.troubles - 1 - rollout.troubles.count)))
+        // A newer rollout would complete one that is only monitored.
+        if !progress.troubles.isEmpty { progress.state = .running }
     }
 
     /// Whether a service would start tasks that follow the rollout; a removed one may still have stopping tasks.
     private func isFollower(_ id: ServiceID) -> Bool {
         !(view.store.service(id)?.spec?.task).references(following: sources).isEmpty
     }
-
-    private func isWitness(_ task: StoredTask) -> Bool { task.isPlaced && task.isAlive && view.loss(task) != .gone }
 
     private mutating func reachNextBatch(of dirty: [Place], _ stages: [Batches.Stage], canary: Int) {
         progress.state = .running
@@ -184,40 +200,54 @@ struct RolloutSupervisor {
     }
 
     private mutating func judgePlace(_ place: Place, in batch: RolloutBatch) -> Verdict {
-        var verdict = judgeLiveTasks(of: place)
-        verdict.ends = TaskEnds(rollout: rollout, batch: batch, view: view).judge(place.tasks) { task in
+        let ends = TaskEnds(rollout: rollout, batch: batch, view: view).judge(place) { task in
             let end = monitorStart(of: task, in: batch).adding(milliseconds: rollout.pace.effectiveMonitorMilliseconds)
             return batch.settled == .zero || view.status(task).since <= end
-        } others: {
-            places.first { $0.position.serviceID == place.position.serviceID }?.tasks ?? []
+        } first: {
+            places.first { $0.position.serviceID == place.position.serviceID }
         }
-        switch verdict.ends {
+        var verdict = judgeLiveTasks(of: place, since: ends.isOpen ? nil : max(batch.index, rollout.attempt))
+        verdict.ends = ends
+        switch ends {
         case .none, .passed: break
-        case .open(let task): if awaitsReplacement(of: task, in: place) { verdict.isBehind = true }
+        case .open(let task, let patience):
+            if awaitsReplacement(of: task, in: place, within: patience) { verdict.isBehind = true }
         case .failed(let task, let reason): verdict.failure = verdict.failure ?? view.store.trouble(of: task, reason)
         }
+        verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == place.tasks[0].name }
         return verdict
     }
 
-    /// A replacement is waited for through its restart delay, and then as long as any task without a node.
-    private mutating func awaitsReplacement(of ended: StoredTask, in place: Place) -> Bool {
+    /// A replacement is waited for through a restart delay of up to `milliseconds`, and then as long as any task
+    /// without a node.
+    private mutating func awaitsReplacement(of ended: StoredTask, in place: Place, within milliseconds: UInt64) -> Bool
+    {
         guard ended.desired != .remove, !place.tasks.contains(where: \.isPlaced) else { return false }
-        let due = place.tasks.filter(\.isActive).map(\.startAfter).reduce(view.status(ended).since, max)
-        return batches.isBefore(due.adding(milliseconds: PlanLimits.pendingMilliseconds))
+        let end = view.status(ended).since
+        let due = place.tasks.filter(\.isActive).map(\.startAfter).reduce(end, max)
+        // The delay counts from the plan that saw the end.
+        return due <= end.adding(milliseconds: milliseconds + 1000)
+            && batches.isBefore(due.adding(milliseconds: PlanLimits.pendingMilliseconds))
     }
 
-    private mutating func judgeLiveTasks(of place: Place) -> Verdict {
+    /// - Parameter index: once a task that was created after this entry has ended by itself, its successors are not
+    ///   waited for. Tasks that keep restarting would otherwise hold the rollout for ever.
+    private mutating func judgeLiveTasks(of place: Place, since index: Index?) -> Verdict {
         var verdict = Verdict()
+        let firstTry = index.flatMap { index in
+            place.tasks.lazy.filter { RestartSupervisor.endedByItself($0) && $0.creation > index }.map(\.creation).min()
+        }
         for task in place.tasks where task.isAlive && view.loss(task) != .gone {
             guard task.isPlaced else {
                 if isAwaited(task, in: place) { verdict.isBehind = true }
                 continue
             }
             switch view.uptake(of: sources, by: task) {
+            case .behind where firstTry.map { $0 < task.creation } == true: break
             case .behind:
-                verdict.isBehind = true
+                (verdict.isBehind, verdict.hasWitness) = (true, true)
                 behind.insert(task.id)
-            case .confirmed: break
+            case .confirmed: verdict.hasWitness = true
             case .failed(let reason): verdict.failure = view.store.trouble(of: task, reason)
             }
         }
@@ -230,6 +260,10 @@ struct RolloutSupervisor {
         let isVacant = rollout.state != .rollingBack && !place.tasks.contains(where: \.isPlaced)
         guard isVacant || task.spec.restartsOnChange || !task.frozen.isEmpty else { return false }
         guard task.isActive else { return task.desired != .remove }
+        // A task that every node has refused, and that replaces nothing, may wait for days.
+        guard task.status?.error.isEmpty != false || place.history.contains(where: { $0.nodeID != .none }) else {
+            return false
+        }
         // A replacement gets its node only once the old task has ended.
         let ends = place.tasks.filter(\.hasEnded).compactMap { $0.status?.since }
         let since = ends.reduce(task.meta?.created ?? view.time, max)
@@ -241,7 +275,7 @@ struct RolloutSupervisor {
     // MARK: - Back
 
     private mutating func superviseRollback() {
-        let verdicts = places.map { judgeLiveTasks(of: $0) }
+        let verdicts = places.map { judgeLiveTasks(of: $0, since: rollout.attempt) }
         // A task that is stopping is sent nothing, and may have the new version, or a superseded one, until it ends.
         let isStopping = places.lazy.flatMap(\.tasks).contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
         guard !verdicts.contains(where: \.isBehind), !isStopping else { return }

@@ -6,74 +6,6 @@ import Wire
 
 @testable import Planning
 
-private let configID = ConfigID(high: 8, low: 1)
-
-extension World {
-    /// A running service whose tasks follow one config.
-    fileprivate init(replicas: UInt64, _ reaction: Reaction? = Reaction { $0.signal = "HUP" }) {
-        self.init(nodes: 2)
-        run(.createConfig(CreateConfig { ($0.id, $0.spec, $0.data) = (configID, ConfigSpec { $0.name = "c" }, [1]) }))
-        var spec = Self.spec(replicas: replicas, update: Self.config(monitor: 0))
-        let reference = ConfigReference { ($0.configID, $0.configName, $0.reaction) = (configID, "c", reaction) }
-        spec.task?.program?.configs = [reference]
-        spec.task?.program?.configs[0].target = FileTarget { $0.name = "c" }
-        create(spec)
-        settle()
-        report()
-    }
-
-    fileprivate mutating func roll(
-        _ data: UInt8 = 2, canary: UInt32 = 0, _ edit: (inout UpdateConfig) -> Void = { _ in }
-    ) {
-        let change = VersionChange { $0.rollout = RolloutSpec { ($0.pace, $0.canary) = (UpdateConfig(edit), canary) } }
-        run(.updateConfig(UpdateConfigData { ($0.id, $0.data, $0.change) = (configID, [data], change) }))
-        plan()
-    }
-
-    fileprivate mutating func steer(_ action: RolloutAction) {
-        run(.steerRollout(SteerRollout { ($0.id, $0.action) = (rollout.id, action) }))
-        plan()
-    }
-
-    /// Every running task reports that it has taken its version; those of the slots `failing` fail with version 2.
-    fileprivate mutating func report(failing: Set<UInt64> = []) {
-        for task in running {
-            ledger[task.id] = store.versions(for: task).map { given in
-                let isFailed = given.version == 2 && failing.contains(task.slot)
-                var line = HeldVersion {
-                    ($0.source, $0.version, $0.attempt) = (given.source, given.version, given.attempt)
-                }
-                (line.stage, line.confirmed, line.error) = isFailed ? (.failed, false, "no") : (.notified, true, "")
-                return line
-            }
-            news.insert(task.id)
-        }
-        plan()
-    }
-
-    fileprivate mutating func fail(slot: UInt64) {
-        let changes = running.filter { $0.slot == slot }.map { task in
-            var status = TaskStatus { ($0.state, $0.since, $0.error) = (.failed, now, "exit code 1") }
-            status.started = observed[task.id]?.since ?? .zero
-            return TaskChange { ($0.id, $0.status) = (task.id, status) }
-        }
-        run(.changeTasks(ChangeTasks { $0.changes = changes }))
-        plan()
-    }
-
-    fileprivate mutating func scale(_ replicas: UInt64) {
-        var spec = spec
-        spec.replicated?.replicas = replicas
-        update(spec)
-    }
-
-    fileprivate var rollout: Rollout { (try? store.findRollout("c")) ?? Rollout() }
-    /// The version of each running task, by slot.
-    fileprivate var versions: [UInt64] {
-        running.sorted { $0.slot < $1.slot }.flatMap { store.versions(for: $0).map(\.version) }
-    }
-}
-
 @Suite struct RolloutTests {
     @Test func `tasks without a reaction get a version with the entry that makes it`() {
         var world = World(replicas: 3, nil)
@@ -186,12 +118,64 @@ extension World {
         #expect(world.rollout.state == .completed)
     }
 
-    @Test func `a rollout that continues after failures does not pause for a failed canary`() {
+    @Test func `a rollout that continues after failures is rolled back if its only task fails`() {
         var world = World(replicas: 1)
         world.roll(canary: 1) { ($0.failureAction, $0.monitorMilliseconds) = (.continue, 1000) }
         world.fail(slot: 1)
+        #expect(world.rollout.state == .rolledBack)
+    }
+
+    @Test(arguments: [([1, 2, 3], .rolledBack), ([1, 3], .completed)] as [([UInt64], RolloutState)])
+    func `a version that every task refuses does not complete`(failing: [UInt64], end: RolloutState) {
+        var world = World(replicas: 3)
+        world.roll { ($0.failureAction, $0.monitorMilliseconds) = (.continue, 0) }
+        for _ in 0..<4 { world.report(failing: Set(failing)) }
+        #expect(world.rollout.state == end && world.rollout.troubles.count == failing.count)
+    }
+
+    @Test func `a refusal counts although its task is gone`() {
+        var world = World(replicas: 2)
+        world.roll { ($0.failureAction, $0.monitorMilliseconds) = (.continue, 0) }
+        world.report(failing: [1])
+        world.scale(0)
         world.settle(20)
-        #expect(world.rollout.state == .completed)
+        #expect(world.rollout.state == .rolledBack && world.rollout.message.hasPrefix("task web.1"))
+    }
+
+    @Test func `a failure on the way back is named however many tasks have refused`() {
+        var world = World(replicas: 20)
+        world.roll { $0.parallelism = 0 }
+        world.report(failing: Set(1...20))
+        let attempt = world.rollout.attempt
+        for task in world.running {
+            world.ledger[task.id]?[0].version = 1
+            world.ledger[task.id]?[0].attempt = attempt
+            world.news.insert(task.id)
+        }
+        world.plan()
+        #expect(world.rollout.troubles.last?.reason.hasPrefix(Rollout.failedBack) == true)
+    }
+
+    @Test func `a version that no task uses completes`() {
+        var world = World(replicas: 0)
+        world.roll { $0.failureAction = .continue }
+        #expect(world.store.config(configID)?.completed == 2)
+    }
+
+    @Test func `a task that no node takes and that replaces nothing holds no rollout`() {
+        var world = World(replicas: 3, nil) { $0.placement?.maxReplicas = 1 }
+        world.roll { $0.monitorMilliseconds = 0 }
+        world.report()
+        #expect(world.running.count == 2 && world.rollout.state == .completed)
+    }
+
+    @Test func `a replacement that no node takes is waited for`() {
+        var world = World(replicas: 2, nil) { $0.placement?.maxReplicas = 1 }
+        world.roll { $0.monitorMilliseconds = 0 }
+        world.set(1, .drain)
+        world.settle(20)
+        world.report()
+        #expect(world.running.count == 1 && world.rollout.state == .running)
     }
 
     @Test func `a rollout does not wait for the canary of a removed service`() {

@@ -21,6 +21,8 @@ struct World {
         case rejected
         /// Never finishes preparing.
         case hangs
+        /// Starts, and never passes its health check.
+        case sick
         /// Runs, and does not stop.
         case stubborn
     }
@@ -307,6 +309,7 @@ extension World {
         case (.assigned, _), (.accepted, _): status.state = .preparing
         case (.preparing, .rejected): return end(task, .rejected, status, "no such program")
         case (.preparing, .hangs): return nil
+        case (.preparing, .sick): status.state = .starting
         case (.preparing, _): status.state = .running
         case (.running, .fails): return end(task, .failed, status, "exit code 1")
         case (.running, .ends): return end(task, .complete, status)
