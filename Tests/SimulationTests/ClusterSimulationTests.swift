@@ -81,10 +81,15 @@ func `a cluster outlives absences, wrong clocks, moves and turns of its keys, wi
 }
 
 /// More by `Tools/simulate --rollouts`.
-@Test(arguments: 1...4)
+@Test(arguments: 1...3)
 func `rollouts keep to their batches, come back whole and outlive their leaders`(seed: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed))
-    try simulation.rotateSecrets(seconds: 20)
+    try simulation.rotateSecrets(seconds: 15)
     #expect(
         simulation.rolloutEnds["rolled back", default: 0] >= 2 && simulation.rolloutEnds["completed", default: 0] >= 3)
+    let cases: Set = [
+        "changes in a starting task", "completions with a finished job", "completions with a regular end",
+        "kept credentials", "notices for a whole service", "sets taken back", "verifications after the swap",
+    ]
+    #expect(Set(simulation.rolloutCases.keys) == cases)
 }

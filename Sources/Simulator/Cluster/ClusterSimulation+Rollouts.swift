@@ -10,11 +10,13 @@ import Wire
 extension ClusterSimulation {
     /// How many rollouts have ended in each state.
     package var rolloutEnds: [String: Int] { rotation?.ends ?? [:] }
+    /// How often the rollouts have met each of the rarer cases.
+    package var rolloutCases: [String: Int] { rotation?.cases ?? [:] }
 
     /// Rotates and steers at random for `seconds` of faults, while managers are replaced and services change.
     ///
     /// Afterwards good values must complete, and values that verification refuses or that end a program must be rolled
-    /// back, although the leader is killed on the way.
+    /// back, although the leader is killed on the way; a set must go back as a set, and an untold program keep its login.
     package func rotateSecrets(seconds: UInt64) throws(Failure) {
         for user in users { user.isEnding = true }
         let rotator = SimulatedRotator(self)
@@ -41,39 +43,108 @@ extension ClusterSimulation {
     }
 
     private func rotateCalmly(_ checks: RotationChecks, _ rotator: SimulatedRotator) throws(Failure) {
-        // The faults may have let a fatal value complete, so the tasks may be failing.
-        let forced = RolloutSpec { $0.pace = UpdateConfig { ($0.parallelism, $0.failureAction) = (0, .continue) } }
-        rotator.updatePassword("good", forced)
-        rotator.updateSet("good", forced)
-        rotator.setReactions { name in
-            Reaction { ($0.signal, $0.verify) = ("HUP", ["verify", name, "$CONCLAVE_SECRETS"]) }
+        try restoreGoodValues(checks, rotator)
+        let reaction = Reaction {
+            $0.signal = "HUP"
+            $0.verify = ["verify", "all", world.pick(["$CONCLAVE_SECRETS", SimulatedRotator.usualFolder])]
+        }
+        rotator.replaceServices(reaction: reaction)
+        try awaitRest(checks, rotator)
+        func spec(_ action: FailureAction = .unspecified, parallelism: UInt64? = nil) -> RolloutSpec {
+            var pace = UpdateConfig { ($0.monitorMilliseconds, $0.failureAction) = (1000, action) }
+            pace.parallelism = parallelism
+            return RolloutSpec { $0.pace = pace }
+        }
+        let (isSet, deadly) = (world.below(2) == 0, world.pick(["fatal", "quit"]))
+        let update = isSet ? rotator.updateSet : rotator.updatePassword
+        try expectEnd(.rolledBack, of: isSet ? "cert" : "db", "a bad value", checks, rotator) {
+            update("bad", spec(.continue, parallelism: 0))
+        }
+        try expectEnd(.completed, of: "cert", "a good set", checks, rotator) {
+            rotator.deploySet("good", with: "job-d", reaction: reaction, spec())
+        }
+        try expectEnd(.completed, of: "cert", "the way back", checks, rotator) {
+            rotator.rollBackSet(spec(parallelism: 0))
+        }
+        try expectEnd(.rolledBack, of: isSet ? "cert" : "db", "a \(deadly) value", keepsTasks: false, checks, rotator) {
+            update(deadly, spec())
+        }
+        try rotateUnderNewTasks(reaction, checks, rotator)
+    }
+
+    /// Upgrades the managers, and replaces the values: the faults may have let one complete that ends every task.
+    private func restoreGoodValues(_ checks: RotationChecks, _ rotator: SimulatedRotator) throws(Failure) {
+        for manager in managers where checks.store.level < FeatureLevel.own {
+            manager.kill()
+            boot(manager)
+        }
+        try advance(for: 60, until: { checks.store.level == FeatureLevel.own }, else: { "the level does not rise" })
+        // A task that is told of one good value may still refuse the other, or end because of it.
+        rotator.replaceServices(reaction: nil)
+        let pace = UpdateConfig { ($0.parallelism, $0.failureAction, $0.monitorMilliseconds) = (0, .continue, 500) }
+        for _ in 0..<4 {
+            rotator.updatePassword("good", RolloutSpec { $0.pace = pace })
+            rotator.updateSet("good", RolloutSpec { $0.pace = pace })
+            try awaitRollouts(checks, rotator)
+            if ["db", "cert"].allSatisfy({ (try? checks.store.findRollout($0))?.state == .completed }) { return }
+        }
+        throw failure("good values do not get in")
+    }
+
+    /// Rotates the password under a task that is still starting, and one that nobody tells.
+    private func rotateUnderNewTasks(_ reaction: Reaction, _ checks: RotationChecks, _ rotator: SimulatedRotator)
+        throws(Failure)
+    {
+        rotator.replaceServices(["web-a"], reaction: nil)
+        try awaitRest(checks, rotator)
+        rotator.replaceServices(["slow-c"], reaction: Reaction { $0.command = ["reload"] })
+        let asked = world.now
+        try advance(
+            for: 60, until: { lastStarts.contains { $0.key.hasPrefix("slow-c") && $0.value.at > asked } },
+            else: { "slow-c is not replaced" })
+        let pace = UpdateConfig { ($0.parallelism, $0.monitorMilliseconds) = (0, 1000) }
+        rotator.updatePassword("good", RolloutSpec { $0.pace = pace })
+        try awaitRollouts(checks, rotator)
+        let rollout = try? checks.store.findRollout("db")
+        guard rollout?.state == .completed else { throw failure("a good password fails: \(rollout?.message ?? "")") }
+        try advanceSeconds(1)
+        rotator.replaceServices(["web-a"], reaction: reaction)
+        try awaitRest(checks, rotator)
+    }
+
+    /// Begins a rollout, kills the leader on the way, and checks how it ends.
+    private func expectEnd(
+        _ end: RolloutState, of name: String, _ what: String, keepsTasks: Bool = true, _ checks: RotationChecks,
+        _ rotator: SimulatedRotator, begin: () -> Void
+    ) throws(Failure) {
+        func servers() -> [TaskID] { checks.liveFiles.filter { !ProgramKind($0.task.spec).ends }.map(\.task.id) }
+        let (tasks, earlier) = (servers(), try? checks.store.findRollout(name).id)
+        checks.notices = [:]
+        begin()
+        let killing = world.now + world.below(2_000_000)
+        while world.now < killing { try advance() }
+        if let leader = managers.first(where: { $0.daemon?.leading != nil }) {
+            noteInStory("the leader \(leader.host.name) is killed")
+            leader.kill()
+            boot(leader)
         }
         try awaitRest(checks, rotator)
-        try advanceSeconds(6)
-        for (quality, end) in [("bad", RolloutState.rolledBack), ("fatal", .rolledBack), ("good", .completed)] {
-            let tasks = checks.liveFiles.map(\.task.id)
-            let (spec, isSet) = (
-                RolloutSpec { $0.pace = UpdateConfig { $0.monitorMilliseconds = 1000 } }, world.below(2) == 0
-            )
-            if isSet { rotator.updateSet(quality, spec) } else { rotator.updatePassword(quality, spec) }
-            let killing = world.now + world.below(2_000_000)
-            while world.now < killing { try advance() }
-            if let leader = managers.first(where: { $0.daemon?.leading != nil }) {
-                noteInStory("the leader \(leader.host.name) is killed")
-                leader.kill()
-                boot(leader)
-            }
-            try awaitRest(checks, rotator)
-            let rollout = try? checks.store.findRollout(isSet ? "cert" : "db")
-            guard rollout?.state == end else {
-                throw failure(
-                    "a \(quality) value's rollout is \(rollout?.state.word ?? "gone"): \(rollout?.message ?? "")")
-            }
-            guard quality == "fatal" || tasks == checks.liveFiles.map(\.task.id) else {
-                throw failure("a \(quality) value's rollout replaced tasks")
-            }
-            try advanceSeconds(6)
+        let rollout = try? checks.store.findRollout(name)
+        guard rollout?.id != earlier, rollout?.state == end else {
+            throw failure("the rollout of \(what) is \(rollout?.state.word ?? "gone"): \(rollout?.message ?? "")")
         }
+        guard !keepsTasks || tasks == servers() else { throw failure("the rollout of \(what) replaced tasks") }
+        // The agent of a killed leader may repeat a notice.
+        for task in tasks where end == .completed && workers.contains(where: { $0.host.programs[task] != nil }) {
+            let count = checks.notices[task] ?? 0
+            guard count == 1 else { throw failure("O10: task \(task) is told of \(what) \(count) times") }
+        }
+    }
+
+    private func awaitRollouts(_ checks: RotationChecks, _ rotator: SimulatedRotator) throws(Failure) {
+        try advance(
+            for: 600, until: { rotator.isIdle && checks.store.activeRollouts.isEmpty },
+            else: { "no end: \(unrestReason(checks) ?? "")" })
     }
 
     /// Waits until no rollout is under way, every task has the completed versions, and only their credential exists.
@@ -90,7 +161,7 @@ extension ClusterSimulation {
     }
 
     private func unrestReason(_ checks: RotationChecks) -> String? {
-        let (store, live) = (checks.store, checks.liveFiles)
+        let store = checks.store
         if let rollout = store.activeRollouts.first.flatMap({ store.rollouts[$0] }) {
             let leader = managers.compactMap { $0.daemon?.leading }.first?.dispatcher
             let tasks = store.followers(of: rollout).map { task in
@@ -102,8 +173,14 @@ extension ClusterSimulation {
             }
             return "the rollout of \(rollout.name) is \(rollout.state.word)" + tasks.joined()
         }
-        let wanted = store.allServices.reduce(0) { $0 + Int($1.spec?.replicated?.replicas ?? 0) }
-        guard live.count == wanted else { return "\(live.count) tasks run in place of \(wanted)" }
+        let wanted = store.allServices.filter { !ProgramKind($0.spec?.task).ends }
+            .reduce(0) { $0 + Int($1.spec?.replicated?.replicas ?? 0) }
+        let live = checks.liveFiles
+        let servers = live.count { !ProgramKind($0.task.spec).ends }
+        guard servers == wanted else { return "\(servers) tasks run in place of \(wanted)" }
+        if let task = store.allTasks.first(where: { $0.isAlive && ProgramKind($0.spec) == .job }) {
+            return "\(task.name) has not finished"
+        }
         for (task, files) in live {
             guard task.isActive, task.spec == store.service(task.serviceID)?.spec?.task else {
                 return "\(task.name) is being replaced"

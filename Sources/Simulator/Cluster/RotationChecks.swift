@@ -1,18 +1,27 @@
 import Bytes
 import Model
+import Seams
 import Store
 import Wire
 import Worker
 
-/// The programs and the database of the scenario of rollouts, and the invariants that they can see (O1 to O5, O8).
+/// The programs and the database of the scenario of rollouts, and the invariants that they can see (O1 to O5, O8 to O12).
 ///
 /// A content is `NAME SERIAL QUALITY`. The members of a set share a serial. Verification refuses `bad`; a program that
-/// reads `fatal` fails. A program's last argument is the serial at which its spec was written.
+/// reads `fatal` fails, and one that reads `quit` ends with exit code 0. A program's last argument is the serial at which its spec was written.
 final class RotationChecks: ProgramBehaviour {
     private struct Seen {
         var shown: Set<[UInt8]> = []
         var verified: Set<[UInt8]> = []
         var read: Set<[UInt8]> = []
+        /// When the program's health check begins to pass, and whether one has.
+        var readyAt: UInt64 = 0
+        var isReady = false
+        /// The serials that the task was shown or asked to verify, and those that it refused.
+        var reached: Set<Int> = []
+        var refused: Set<Int> = []
+        /// The password that a program without an on-change has read once, and relies on.
+        var login: [UInt8]?
     }
 
     static let setMembers = ["cert", "key", "conf"]
@@ -39,6 +48,12 @@ final class RotationChecks: ProgramBehaviour {
     private var nextLedgerCheck: UInt64 = 0
     /// How many rollouts have ended in each state.
     private(set) var ends: [String: Int] = [:]
+    /// How often each of the rarer cases was met.
+    private(set) var cases: [String: Int] = [:]
+    /// How often each task was told of a change, since the scenario last cleared this.
+    var notices: [TaskID: Int] = [:]
+    /// The last entry at which the store was free to retire the credentials of programs that are not told.
+    private var waived = Index.zero
 
     init(_ cluster: ClusterSimulation, _ rotator: SimulatedRotator) {
         (self.cluster, self.rotator) = (cluster, rotator)
@@ -90,7 +105,7 @@ final class RotationChecks: ProgramBehaviour {
         unjudged.append((id, Self.serial(of: files["conf"]) ?? 0))
         for (name, content) in files where !name.hasSuffix(".previous") && seen[id]?.shown.contains(content) != true {
             holders[content, default: []].insert(task.name)
-            if host.programs[id] != nil, mustRefuse(content, of: name, task) {
+            if host.programs[id] != nil, mustRefuse(content, of: name, task, beforeSwap: true) {
                 cluster.recordViolation("O4: \(task.name) is shown a value of \(name) that its verification refuses")
             }
             if name == "db", isCountedOn(task), !database.contains(content) {
@@ -98,6 +113,8 @@ final class RotationChecks: ProgramBehaviour {
             }
         }
         seen[id, default: Seen()].shown.formUnion(files.values)
+        seen[id]?.reached.formUnion(files.values.compactMap { Self.serial(of: $0) })
+        if host.programs[id]?.isStarted == true, seen[id]?.isReady == false { count("changes in a starting task") }
     }
 
     func checkJointDeploys() {
@@ -112,7 +129,7 @@ final class RotationChecks: ProgramBehaviour {
     }
 
     private func followDeploys() {
-        guard let rollout = try? store.findRollout("conf"), rollout.state.isForward,
+        guard let rollout = try? store.findRollout("conf"), rollout.state.isForward, rollout.spec?.rollback != true,
             let step = rollout.steps.first(where: { $0.name == "conf" })
         else { return deploys = [:] }
         guard let serial = Self.serial(of: content(of: step.source, step.to)) else { return }
@@ -120,9 +137,13 @@ final class RotationChecks: ProgramBehaviour {
     }
 
     /// Whether a task's verification refuses a content that no rollout has completed.
-    private func mustRefuse(_ content: [UInt8], of name: String, _ task: StoredTask) -> Bool {
-        Self.words(content).last == "bad"
-            && task.spec.files.contains { $0.name == name && $0.pin == 0 && $0.reaction?.verify.isEmpty == false }
+    ///
+    /// - Parameter beforeSwap: whether only a verification counts that names the staged files.
+    private func mustRefuse(_ content: [UInt8], of name: String, _ task: StoredTask, beforeSwap: Bool = false) -> Bool {
+        let file = task.spec.files.first { $0.name == name && $0.pin == 0 }
+        let verify: [String] = file?.reaction?.verify ?? []
+        return Self.words(content).last == "bad" && !verify.isEmpty
+            && (!beforeSwap || verify.last == "$CONCLAVE_SECRETS")
             && key(of: content, name).flatMap { allowances[$0]?[.none] } == nil
     }
 
@@ -130,25 +151,62 @@ final class RotationChecks: ProgramBehaviour {
         contents[name]?.first { $0.value == content }.map { "\(name)@\($0.key)" }
     }
 
+    /// `verify NAME FOLDER` judges one file, or all for the name `all`.
     func runCommand(_ words: [String], in task: TaskID, staged: [String: [UInt8]]?, on host: SimulatedHost) -> Int32 {
+        if words.first == "health" {
+            guard cluster.world.now >= seen[task]?.readyAt ?? 0 else { return 1 }
+            seen[task]?.isReady = true
+        }
         guard words.first == "verify" else {
-            if words.first == "reload" { readFiles(task, on: host) }
+            if words.first == "reload" { programTold(task, on: host) }
             return 0
         }
+        checkReady(task, for: "verified", on: host)
         guard let files = words.last?.hasSuffix("..staged") == true ? staged : host.shown[task] else { return 2 }
-        guard Self.words(files[words[1]]).last != "bad" else {
+        if words.last == SimulatedRotator.usualFolder { count("verifications after the swap") }
+        let judged = files.filter { words[1] == "all" ? !$0.key.hasSuffix(".previous") : $0.key == words[1] }.values
+        let bad = judged.filter { Self.words($0).last == "bad" }
+        guard bad.isEmpty else {
             refused.formUnion(files.values)
+            seen[task]?.refused.formUnion(bad.compactMap { Self.serial(of: $0) })
             return 1
         }
         seen[task, default: Seen()].verified.formUnion(files.values)
         return 0
     }
 
-    func readFiles(_ task: TaskID, on host: SimulatedHost) {
+    func programStarted(_ program: SimulatedProgram, on host: SimulatedHost) {
+        let (id, spec, world) = (program.launch.task, Optional(program.launch.spec), cluster.world)
+        let kind = ProgramKind(spec)
+        seen[id, default: Seen()].readyAt = world.now + kind.startTime(in: world)
+        seen[id]?.isReady = kind != .slow
+        let reaction = spec.files.first { $0.name == "db" }?.reaction
+        if reaction?.notifies != true, reaction?.restart != true { seen[id]?.login = host.shown[id]?["db"] }
+        if let life = kind.life(in: world) { program.exit(0, life) }
+        readFiles(id, on: host)
+    }
+
+    func programTold(_ task: TaskID, on host: SimulatedHost) {
+        checkReady(task, for: "told", on: host)
+        notices[task, default: 0] += 1
+        if host.programs[task]?.launch.spec.program?.reaction != nil { count("notices for a whole service") }
+        readFiles(task, on: host)
+    }
+
+    private func checkReady(_ task: TaskID, for action: String, on host: SimulatedHost) {
+        guard seen[task]?.isReady != true else { return }
+        cluster.recordViolation("O10: \(host.programs[task]?.launch.name ?? "") is \(action) before it is ready")
+    }
+
+    private func readFiles(_ task: TaskID, on host: SimulatedHost) {
         let files = (host.shown[task] ?? [:]).filter { !$0.key.hasSuffix(".previous") }.values
         seen[task, default: Seen()].read.formUnion(files)
-        if files.contains(where: { Self.words($0).last == "fatal" }) { host.programs[task]?.fail() }
+        let qualities = files.map { Self.words($0).last }
+        guard qualities.contains("fatal") || qualities.contains("quit") else { return }
+        host.programs[task]?.exit(qualities.contains("fatal") ? 1 : 0, cluster.world.below(300_000))
     }
+
+    private func count(_ name: String) { cases[name, default: 0] += 1 }
 
     func runHook(_ program: String, value: [UInt8]) -> String? {
         if hooksFail, cluster.world.below(8) == 0 { return "the database is down" }
@@ -160,6 +218,9 @@ final class RotationChecks: ProgramBehaviour {
         for (task, files) in liveFiles where files["db"] == value {
             cluster.recordViolation("O5: \(Self.words(value)) is retired while \(task.name) has it")
         }
+        for (task, _) in liveFiles where seen[task.id]?.login == value && task.meta?.specRevision ?? .zero > waived {
+            cluster.recordViolation("O12: \(Self.words(value)) is retired, and nobody has told \(task.name)")
+        }
         return nil
     }
 
@@ -167,6 +228,7 @@ final class RotationChecks: ProgramBehaviour {
 
     func checkStore(_ new: ReplicatedStore) {
         guard new.index > store.index else { return }
+        if store.level < FeatureLevel.sets { waived = new.index }
         store = new
         for object in (new.allSecrets as [any Versioned]) + new.allConfigs {
             allowances["\(object.name)@\(object.completed)", default: [:]][.none] = Int(Int32.max)
@@ -176,6 +238,9 @@ final class RotationChecks: ProgramBehaviour {
             checkBatches(of: rollout, before: states[id])
             if rollout.state.hasEnded { ends[rollout.state.word, default: 0] += 1 }
             if rollout.state == .rolledBack { checkRolledBack(rollout) }
+            if rollout.state == .completed { checkCompleted(rollout) }
+            if rollout.troubles != states[id]?.troubles { checkTroubles(of: rollout) }
+            if rollout.steps.first?.name == "db", rollout.spec?.keepsForUntold == false { waived = new.index }
             states[id] = rollout
         }
         followDeploys()
@@ -213,8 +278,38 @@ final class RotationChecks: ProgramBehaviour {
         }
     }
 
+    /// A refusal counts if the leader knows of it: it is recorded, or its task still runs.
+    private func checkCompleted(_ rollout: Rollout) {
+        let live = liveFiles.map(\.task).filter(\.isActive)
+        for step in rollout.steps where step.to != step.from {
+            guard let serial = Self.serial(of: content(of: step.source, step.to)) else { continue }
+            let isRefused = !rollout.troubles.isEmpty || live.contains { seen[$0.id]?.refused.contains(serial) == true }
+            if isRefused, !seen.values.contains(where: { $0.reached.contains(serial) && !$0.refused.contains(serial) })
+            {
+                cluster.recordViolation("O9: \(step.name)@\(step.to) has completed, and no task has taken it")
+            }
+        }
+        if rollout.spec?.rollback == true, rollout.steps.count > 1 { count("sets taken back") }
+        if let db = try? store.findSecret("db"), !store.keptCredentials(of: db).isEmpty { count("kept credentials") }
+        let ended = store.allTasks.filter { $0.state == .complete && $0.meta?.revision ?? .zero > rollout.attempt }
+        if ended.contains(where: { ProgramKind($0.spec) == .job }) { count("completions with a finished job") }
+        if ended.contains(where: { ProgramKind($0.spec) == .cycle }) { count("completions with a regular end") }
+    }
+
+    /// A job whose tasks have only ever finished can't be blamed for an end.
+    private func checkTroubles(of rollout: Rollout) {
+        for trouble in rollout.troubles where trouble.reason.hasPrefix("it ended") {
+            let tasks = store.allTasks.filter { $0.name == trouble.task && ProgramKind($0.spec) == .job }
+            guard states[rollout.id]?.troubles.contains(trouble) != true,
+                tasks.contains(where: { $0.state == .complete }),
+                tasks.allSatisfy({ $0.status?.error.isEmpty != false })
+            else { continue }
+            cluster.recordViolation("O11: the rollout of \(rollout.name) blames \(trouble.task), which has finished")
+        }
+    }
+
     private func checkRolledBack(_ rollout: Rollout) {
-        let excused = rollout.troubles.filter { $0.reason.hasPrefix("while rolling back") }.map(\.task)
+        let excused = rollout.troubles.filter { $0.reason.hasPrefix(Rollout.failedBack) }.map(\.task)
         for step in rollout.steps where store.versioned(step.source)?.standing?.rolloutID == rollout.id {
             for (task, files) in liveFiles where !excused.contains(task.name) {
                 guard let shown = files[step.name], shown != content(of: step.source, step.from) else { continue }

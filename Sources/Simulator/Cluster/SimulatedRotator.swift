@@ -18,13 +18,18 @@ final class SimulatedRotator {
 
     static let mostReplicas = 4
 
-    private static let services = ["web-a", "first-b", "web-c"]
+    /// A verification that names no variable finds new files only after the swap, as on an old kernel.
+    static let usualFolder = "/run/secrets"
+
+    private static let services = ["web-a", "first-b", "slow-c", "job-d", "cycle-e"]
+    private static let kinds: [String: ProgramKind] = ["slow-c": .slow, "job-d": .job, "cycle-e": .cycle]
     private static let stack = "shop"
     private static let labels: StringMap = [StackLabel.namespace: stack]
 
     init(_ cluster: ClusterSimulation) { self.cluster = cluster }
 
     private var world: SimulatedWorld { cluster.world }
+    private var store: ReplicatedStore { cluster.rotation?.store ?? ReplicatedStore() }
 
     func createSources() {
         serial += 1
@@ -45,10 +50,11 @@ final class SimulatedRotator {
         enqueue(Self.services.map { name in .putService(PutService { $0.spec = serviceSpec(name) }) })
     }
 
-    /// Gives every service the same reaction to every file.
-    func setReactions(_ reaction: @escaping (String) -> Reaction?) {
+    /// Gives each of the named services, by default all, one reaction for all its files; their tasks are replaced.
+    func replaceServices(_ names: [String] = services, reaction: Reaction?) {
+        serial += 1
         enqueue(
-            Self.services.map { name in
+            names.map { name in
                 .replaceService(ReplaceService { ($0.reference, $0.spec) = (name, serviceSpec(name, reaction)) })
             })
     }
@@ -67,10 +73,25 @@ final class SimulatedRotator {
     }
 
     /// Changes the set and a service that reads it in one deploy.
-    private func deploySet(_ quality: String, with service: String, _ spec: RolloutSpec) {
+    ///
+    /// - Parameter reaction: for the whole service; `nil`: random ones.
+    func deploySet(_ quality: String, with service: String, reaction: Reaction? = nil, _ spec: RolloutSpec) {
         serial += 1
         if !spec.stage { deployed[serial] = service }
-        deploy(setPieces(quality) + [.service(PutService { $0.spec = serviceSpec(service) })], spec, stack: Self.stack)
+        let put = PutService { $0.spec = reaction == nil ? serviceSpec(service) : serviceSpec(service, reaction) }
+        deploy(setPieces(quality) + [.service(put)], spec, stack: Self.stack)
+    }
+
+    /// Takes the set back as the command line does: with the way back that the store shows.
+    func rollBackSet(_ spec: RolloutSpec) {
+        guard let cert = try? store.findSecret("cert") else { return }
+        let steps = store.wayBack(of: cert)
+        guard steps.count == RotationChecks.setMembers.count, let own = steps[cert.source] else { return }
+        let change = VersionChange {
+            ($0.rollback, $0.version, $0.rollout) = (true, own.to, spec)
+            $0.along = steps.filter { $0.source != cert.source }.map { SourceVersion($0.source, $0.to) }
+        }
+        enqueue([.replaceSecret(ReplaceSecret { ($0.reference, $0.change) = ("cert", change) })])
     }
 
     private func deploy(_ pieces: [PieceContent], _ spec: RolloutSpec, stack: String = "") {
@@ -91,9 +112,9 @@ final class SimulatedRotator {
     // MARK: - Chance
 
     private func chooseRequests() {
-        let quality = world.pick(["good", "good", "good", "bad", "fatal"])
+        let quality = world.pick(["good", "good", "good", "good", "bad", "bad", "fatal", "quit"])
         let name = world.pick(Self.services)
-        switch world.below(18) {
+        switch world.below(20) {
         case 0...3: updatePassword(quality, randomSpec())
         case 4...6: updateSet(quality, randomSpec())
         case 7...10: steer(world.pick([.pause, .resume, .resume, .abort]), world.pick(["db", "cert"]))
@@ -105,6 +126,7 @@ final class SimulatedRotator {
             let replicas = 1 + world.below(UInt64(Self.mostReplicas))
             enqueue([.replaceService(ReplaceService { ($0.reference, $0.replicas) = (name, replicas) })])
         case 15, 16: deploySet(quality, with: name, randomSpec())
+        case 17, 18: rollBackSet(randomSpec())
         default:
             let node = world.pick(cluster.workers).host.name
             enqueue([
@@ -117,10 +139,10 @@ final class SimulatedRotator {
         var pace = UpdateConfig()
         (pace.parallelism, pace.monitorMilliseconds) = (world.pick([nil, 0, 1, 2, 3]), world.pick([0, 500, 2000]))
         (pace.delayMilliseconds, pace.maxFailureRatio) = (world.pick([0, 0, 300]), world.pick([0, 0, 0.3]))
-        pace.failureAction = world.pick([.unspecified, .unspecified, .rollback, .pause])
+        pace.failureAction = world.pick([.unspecified, .unspecified, .rollback, .pause, .continue])
         return RolloutSpec {
             ($0.pace, $0.canary, $0.stage) = (pace, world.pick([0, 0, 1]), world.below(8) == 0)
-            $0.overlapMilliseconds = world.pick([0, 1000])
+            ($0.overlapMilliseconds, $0.retiresUntold) = (world.pick([0, 0, 1000]), world.below(8) == 0)
         }
     }
 
@@ -132,7 +154,9 @@ final class SimulatedRotator {
         case 3, 4: reaction.command = ["reload"]
         default: break
         }
-        if world.below(2) == 0 { reaction.verify = ["verify", name, "$CONCLAVE_SECRETS"] }
+        if world.below(2) == 0 {
+            reaction.verify = ["verify", name, world.below(3) == 0 ? Self.usualFolder : "$CONCLAVE_SECRETS"]
+        }
         return reaction.unlessEmpty
     }
 
@@ -155,9 +179,20 @@ final class SimulatedRotator {
         return secrets.map(PieceContent.secret) + [.config(config)]
     }
 
-    private func serviceSpec(_ name: String, _ reaction: ((String) -> Reaction?)? = nil) -> ServiceSpec {
-        let reaction = reaction ?? randomReaction
-        var program = ProgramSpec { ($0.command, $0.stopGraceMilliseconds) = (["/bin/service", "\(serial)"], 1000) }
+    /// A spec with random reactions: for each file, or for the service and some of its files.
+    private func serviceSpec(_ name: String) -> ServiceSpec {
+        let shared = store.level >= FeatureLevel.sets && world.below(2) == 0 ? randomReaction(to: "all") : nil
+        return serviceSpec(name, shared) { [self] in shared == nil || world.below(4) == 0 ? randomReaction(to: $0) : nil
+        }
+    }
+
+    private func serviceSpec(_ name: String, _ shared: Reaction?, own reaction: (String) -> Reaction? = { _ in nil })
+        -> ServiceSpec
+    {
+        let kind = Self.kinds[name] ?? .server
+        var program = ProgramSpec {
+            ($0.command, $0.stopGraceMilliseconds, $0.reaction) = ([kind.rawValue, "\(serial)"], 1000, shared)
+        }
         program.secrets = ["db", "cert", "key"].map { name in
             SecretReference {
                 ($0.secretName, $0.target, $0.reaction) = (name, FileTarget { $0.name = name }, reaction(name))
@@ -168,15 +203,13 @@ final class SimulatedRotator {
                 ($0.configName, $0.target, $0.reaction) = ("conf", FileTarget { $0.name = "conf" }, reaction("conf"))
             }
         ]
-        if name == Self.services[2] {
-            program.health = HealthCheck { ($0.test, $0.intervalMilliseconds) = (["CMD", "health"], 1000) }
-        }
+        let replicas = kind.ends ? 1 : 1 + world.below(2)
         var spec = ServiceSpec {
-            ($0.name, $0.labels, $0.replicated) = (
-                name, Self.labels, ReplicatedMode { $0.replicas = 2 + world.below(2) }
-            )
+            ($0.name, $0.labels, $0.replicated) = (name, Self.labels, ReplicatedMode { $0.replicas = replicas })
         }
-        spec.task = TaskSpec { ($0.program, $0.restart) = (program, RestartPolicy { $0.delayMilliseconds = 100 }) }
+        var task = TaskSpec { $0.program = program }
+        kind.adapt(&task, in: world)
+        spec.task = task
         spec.update = UpdateConfig { ($0.failureAction, $0.monitorMilliseconds) = (.continue, 500) }
         if name.hasPrefix(SimulatedUser.startFirst) { spec.update?.order = .startFirst }
         return spec

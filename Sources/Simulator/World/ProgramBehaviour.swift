@@ -8,8 +8,10 @@ protocol ProgramBehaviour: AnyObject {
     func filesShown(_ files: [String: [UInt8]], to task: TaskID, on host: SimulatedHost)
     /// The exit code of a command inside a task; `staged` are the files that wait for verification.
     func runCommand(_ words: [String], in task: TaskID, staged: [String: [UInt8]]?, on host: SimulatedHost) -> Int32
-    /// The task's program reads its files: it has started, or was sent a signal.
-    func readFiles(_ task: TaskID, on host: SimulatedHost)
+    /// The task's program has started, and reads its files.
+    func programStarted(_ program: SimulatedProgram, on host: SimulatedHost)
+    /// The task's program is sent a signal or a command to read its files again.
+    func programTold(_ task: TaskID, on host: SimulatedHost)
     /// Carries out a hook; returns the reason for a failure.
     func runHook(_ program: String, value: [UInt8]) -> String?
 }

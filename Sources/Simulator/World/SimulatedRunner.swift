@@ -13,8 +13,8 @@ package final class SimulatedProgram {
     package internal(set) var startedAt: UInt64 = 0
     /// The event handler of the current agent's runner.
     var events: ((TaskEvent) -> Void)?
-    /// Makes the program fail within a moment.
-    var fail: () -> Void = {}
+    /// Makes the program end by itself.
+    var exit: (_ code: Int32, _ afterMicroseconds: UInt64) -> Void = { _, _ in }
     fileprivate weak var process: SimulatedProcess?
 
     fileprivate init(_ launch: TaskLaunch) { self.launch = launch }
@@ -60,10 +60,10 @@ package final class SimulatedRunner: Runner {
         program.isStarted = true
         program.startedAt = world.now
         world.started?(host, program)
-        program.fail = { [self, unowned program] in
-            endProgram(program, after: world.below(300_000), code: 1, reason: "it failed")
+        program.exit = { [self, unowned program] code, microseconds in
+            endProgram(program, after: microseconds, code: code, reason: code == 0 ? "" : "it failed")
         }
-        world.behaviour?.readFiles(program.launch.task, on: host)
+        world.behaviour?.programStarted(program, on: host)
         notifyAgent(program, .started(pid: 100))
         guard world.below(1000) < host.failuresInThousand * 20 else { return }
         endProgram(program, after: world.below(20_000_000), code: 1, reason: "it failed")
@@ -91,7 +91,7 @@ package final class SimulatedRunner: Runner {
 
     package func signalTask(_ task: TaskID, _ number: Int32) -> Bool {
         guard let program = host.programs[task], program.isAlive, program.isStarted else { return false }
-        world.behaviour?.readFiles(task, on: host)
+        world.behaviour?.programTold(task, on: host)
         return true
     }
 

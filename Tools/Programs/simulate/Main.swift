@@ -168,6 +168,7 @@ struct Main {
         var pace = Pace()
         var totals = (requests: 0, crashes: 0, damages: 0, replaced: 0, deliveries: 0, tasks: 0, days: 0)
         var rollouts: [String: Int] = [:]
+        var cases: [String: Int] = [:]
         for seed in seeds {
             LastWords.set("repeat: Tools/simulate \(kind) --seed \(seed) \(length)")
             let simulation = ClusterSimulation(seed: seed, managers: managers)
@@ -186,8 +187,10 @@ struct Main {
             totals.tasks += simulation.started
             totals.days += simulation.passedDays
             rollouts.merge(simulation.rolloutEnds, uniquingKeysWith: +)
+            cases.merge(simulation.rolloutCases, uniquingKeysWith: +)
         }
         for (state, count) in rollouts.sorted(by: <) { print("\(count) rollouts \(state)") }
+        for (name, count) in cases.sorted(by: <) { print("\(count) \(name)") }
         print(totals)
         pace.finish()
     }
