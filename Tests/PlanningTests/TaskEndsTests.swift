@@ -53,7 +53,7 @@ extension World {
 
 @Suite struct TaskEndsTests {
     @Test(arguments: [RestartCondition.none, .onFailure], [TaskState.complete, .failed])
-    func `a migration that is deployed with a version fails it only by failing`(
+    func `a migration that runs during a rollout fails it only by failing`(
         condition: RestartCondition, end: TaskState
     ) {
         var world = World(replicas: 1, nil) { $0.restart = RestartPolicy { $0.condition = condition } }
@@ -61,6 +61,7 @@ extension World {
         var spec = world.spec
         spec.task?.forceUpdate += 1
         world.update(spec)
+        world.plan()
         world.roll()
         world.live(ending: end) { _ in 1000 }
         #expect(world.rollout.state == (end == .complete ? .completed : .rolledBack))
@@ -70,6 +71,7 @@ extension World {
         var world = World(replicas: 1) { $0.restart = RestartPolicy { $0.condition = .none } }
         world.roll(canary: 1)
         world.finish(world.running)
+        world.settle()
         #expect(world.rollout.state == .completed)
     }
 
@@ -132,6 +134,7 @@ extension World {
         var world = World(replicas: 1) { $0.restart = RestartPolicy { $0.delayMilliseconds = 3_600_000 } }
         world.roll()
         world.finish(world.running)
+        world.settle()
         #expect(world.rollout.state == .completed)
     }
 

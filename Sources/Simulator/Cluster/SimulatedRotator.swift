@@ -182,6 +182,8 @@ final class SimulatedRotator {
     /// A spec with random reactions: for each file, or for the service and some of its files.
     private func serviceSpec(_ name: String) -> ServiceSpec {
         let shared = store.level >= FeatureLevel.sets && world.below(2) == 0 ? randomReaction(to: "all") : nil
+        // A file's own verification is refused if the service restarts its tasks.
+        guard shared?.restart != true else { return serviceSpec(name, shared) }
         return serviceSpec(name, shared) { [self] in shared == nil || world.below(4) == 0 ? randomReaction(to: $0) : nil
         }
     }
