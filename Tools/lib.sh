@@ -75,7 +75,7 @@ TEST_PACKAGES="protobuf-compiler e2fsprogs iproute2 nftables procps python3 pyth
 # The shells whose completion is tested, and the programs that the manual's examples run.
 TEST_PACKAGES="$TEST_PACKAGES zsh fish man-db curl golang-go default-jdk-headless nodejs inotify-tools redis-server python3-redis"
 # The servers whose certificates are rotated.
-TEST_PACKAGES="$TEST_PACKAGES nginx haproxy openssl"
+TEST_PACKAGES="$TEST_PACKAGES nginx haproxy"
 # What tests the package, its hosts under systemd, its metrics and its page.
 TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES lintian debootstrap systemd-container prometheus chromium"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is

@@ -58,30 +58,34 @@ extension AgentDriver {
 
     // MARK: - Signals
 
-    /// How long a program may take to set up its handlers: without a health check, a task counts as running at once.
-    private static let startAllowance = Duration.seconds(10)
     private static let signalPause = Duration.milliseconds(100)
-    /// INT, QUIT, KILL and TERM, which are meant to end a program that has no handler.
-    private static let endingSignals: Set<Int32> = [SIGINT, SIGQUIT, SIGKILL, SIGTERM]
-    /// A process that has just woken from waiting for signals looks like one without a handler, so one look is too few.
-    private static let looksAtLoss = 3
+    /// A process that has just woken from waiting for signals looks like one without a handler, and a shell that is
+    /// forking like one that reads its signals. So a doubtful look counts only after so many in a row agree.
+    private static let agreeingLooks = 3
 
-    private func sendSignal(_ number: Int32, to id: TaskID, losses: Int = 0, _ report: @escaping ActionReport) {
+    /// - Parameter earlier: the latest forecasts, which agree.
+    private func sendSignal(
+        _ number: Int32, to id: TaskID, earlier: [SignalForecast.Effect] = [], _ report: @escaping ActionReport
+    ) {
         let forecast = runner(of: id).forecastSignal(number, to: id)
-        let isStarting = forecast.age < Self.startAllowance
-        func lookAgain(losses: Int) {
+        let looks = earlier.suffix(Self.agreeingLooks).filter { $0 == forecast.effect } + [forecast.effect]
+        let isSettled = looks.count >= Self.agreeingLooks && forecast.age >= startAllowance(for: number, in: id)
+        guard forecast.effect == .received || isSettled else {
             environment.time.after(Self.signalPause) { [weak self] in
-                if self?.agent.task(id)?.isLive == true { self?.sendSignal(number, to: id, losses: losses, report) }
+                if self?.agent.task(id)?.isLive == true { self?.sendSignal(number, to: id, earlier: looks, report) }
             }
+            return
         }
-        switch forecast.effect {
-        case .lost where isStarting || losses + 1 < Self.looksAtLoss: lookAgain(losses: losses + 1)
-        case .lost(let reason): report(CommandResult(failure: reason.abridged), false)
-        case .unhandled where isStarting && !Self.endingSignals.contains(number): lookAgain(losses: 0)
-        case .received, .unhandled:
-            let isSent = runner(of: id).signalTask(id, number)
-            report(CommandResult(failure: isSent ? nil : "the program does not run"), !isSent)
-        }
+        if case .lost(let reason) = forecast.effect { return report(CommandResult(failure: reason.abridged), false) }
+        let isSent = runner(of: id).signalTask(id, number)
+        report(CommandResult(failure: isSent ? nil : "the program does not run"), !isSent)
+    }
+
+    /// How long after its start a program may take to set up its handler: without a health check, a task counts as
+    /// running at once.
+    private func startAllowance(for signal: Int32, in id: TaskID) -> Duration {
+        (launches[id]?.spec).files.compactMap(\.reaction).filter { SignalName.number($0.signal) == signal }
+            .map(\.effectiveTimeout).max() ?? .zero
     }
 
     // MARK: - Commands

@@ -46,6 +46,8 @@ struct SignalReceiver {
     /// Programs that images use as process 1 to pass signals on.
     private static let inits: Set = ["tini", "tini-static", "dumb-init", "catatonit", "docker-init"]
     private static let ignoredByDefault: Set = [SIGCHLD, SIGCONT, SIGURG, SIGWINCH]
+    /// Whoever asks for one of these means to end a program that has no handler.
+    private static let ending: Set = [SIGINT, SIGQUIT, SIGTERM]
     /// A thread that waits for signals is among the first that a program starts.
     private static let mostThreads = 256
     /// The number of `rt_sigtimedwait`.
@@ -84,8 +86,9 @@ struct SignalReceiver {
                 "process 1 of the container has no handler for signal \(number), and never gets it; "
                     + "if it is a script, let it start the program with exec")
         }
-        guard Self.ignoredByDefault.contains(number) else { return .unhandled }
-        return .lost("the program has no handler for signal \(number), which is ignored by default; \(advice)")
+        guard !Self.ending.contains(number) else { return .received }
+        let fate = Self.ignoredByDefault.contains(number) ? "is ignored by default" : "would end or stop it"
+        return .lost("the program has no handler for signal \(number), which \(fate); \(advice)")
     }
 
     private func effectOnChild(of number: Int32) -> SignalForecast.Effect {

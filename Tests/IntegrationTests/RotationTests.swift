@@ -142,8 +142,10 @@ struct RotationTests {
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"], workers: [])
         try cluster.must("m1", "secret", "create", "db", "-", input: "first-value")
-        let create = "service create --name web --secret source=db,on-change=signal:HUP --process -- /bin/sleep 1000"
-        #expect(try cluster.ask(create).code == 0)
+        // As the runtimes of Go and Java do, it catches the signal only to end.
+        try cluster.must(
+            "m1", "service", "create", "--name=web", "--secret=source=db,on-change=signal:HUP", "--process", "--",
+            "/bin/sh", "-c", "trap 'exit 129' HUP; while :; do sleep 0.05; done")
         let failed = try cluster.ask("secret update --wait db", input: "another-one")
         #expect(failed.code == 11 && failed.errors.contains("if it has no handler"), "\(failed.all)")
         #expect(try cluster.ask("secret update --keep 0 db").errors.contains("give 1 or more"))

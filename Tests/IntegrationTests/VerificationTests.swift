@@ -36,6 +36,10 @@ private struct VerifyingHost {
         return try cluster.conclave("m1", arguments: ["secret"] + words, input: input.map { Data($0.utf8) })
     }
 
+    func pids(_ service: String) throws -> String {
+        try cluster.must("m1", "service", "ps", "--format={{.Pid}}", service)
+    }
+
     /// Whether clients of `address` come to be shown only the certificate with this serial number.
     func serves(_ serial: Int, at address: String) throws -> Bool {
         let client =
@@ -57,7 +61,7 @@ private struct VerifyingHost {
     }
 }
 
-/// `verify` with commands that know nothing of Conclave.
+/// `verify` and signals, with programs that know nothing of Conclave.
 @Suite(
     .serialized,
     .enabled(
@@ -70,6 +74,7 @@ struct VerificationTests {
         defer { host.tearDown() }
         try host.setUp()
         try checkGrep(host)
+        try checkSignals(host)
         try host.cluster.shell(
             """
             for n in 1 2 3; do
@@ -104,6 +109,25 @@ struct VerificationTests {
         }
     }
 
+    private func checkSignals(_ host: VerifyingHost) throws {
+        let server = "trap 'echo reloaded' HUP; while :; do sleep 0.1; done"
+        func update(_ name: String, timeout: String, _ script: String) throws -> Finished {
+            try #require(try host.secret("create \(name) -", input: "one").code == 0)
+            let flags = ["--secret=\(name)", "--on-change=signal:HUP", "--reaction-timeout=\(timeout)"]
+            try host.create(name, flags, ["sh", "-c", script])
+            let before = try host.pids(name)
+            let update = try host.secret("update --wait --monitor=0s \(name) -", input: "two")
+            #expect(try host.pids(name) == before)
+            return update
+        }
+        let late = try update("late", timeout: "60s", "sleep 2; \(server)")
+        #expect(late.code == 0, "\(late.all)")
+        #expect(try eventually { try host.cluster.must("m1", "logs", "--raw", "late").contains("reloaded") })
+        // An entry point that lacks `exec`.
+        let deaf = try update("deaf", timeout: "1ms", "sh -c \"\(server)\"; echo end")
+        #expect(deaf.code == 11 && deaf.errors.contains("no handler for signal 1"), "\(deaf.all)")
+    }
+
     private func checkServer(
         _ name: String, at address: String, _ host: VerifyingHost, _ flags: [String], _ command: [String]
     ) throws {
@@ -111,8 +135,7 @@ struct VerificationTests {
         let secrets = ["crt", "key"].map { "--secret=source=\(name).\($0),target=site.\($0)" }
         try host.create(name, secrets + ["--replicas=2"] + flags, command)
         try #require(try host.serves(1, at: address))
-        func pids() throws -> String { try host.cluster.must("m1", "service", "ps", "--format={{.Pid}}", name) }
-        let before = try pids()
+        let before = try host.pids(name)
         func rotate(to serial: Int) throws {
             try host.cluster.shell("echo 'secrets: {\(name).crt: \(serial).crt, \(name).key: \(serial).key}' >set.yaml")
             let update = try host.secret("update --wait --canary=1 --monitor=0s -f @set.yaml")
@@ -129,6 +152,6 @@ struct VerificationTests {
         let back = try host.secret("rollback --set --wait --monitor=0s \(name).crt")
         #expect(back.code == 0, "\(back.all)")
         #expect(try host.serves(2, at: address))
-        #expect(try pids() == before)
+        #expect(try host.pids(name) == before)
     }
 }

@@ -30,6 +30,8 @@ final class FakeRunner: Runner {
     var readings: [FakeReading] = []
     var showsStaged = false
     var forecast = SignalForecast(.received)
+    /// The forecasts that come before `forecast`.
+    var firstForecasts: [SignalForecast] = []
     var forecasts = 0
     var isRunning = true
 
@@ -65,7 +67,7 @@ final class FakeRunner: Runner {
     }
     func forecastSignal(_ number: Int32, to task: TaskID) -> SignalForecast {
         forecasts += 1
-        return forecast
+        return firstForecasts.isEmpty ? forecast : firstForecasts.removeFirst()
     }
     func programRuns(_ task: TaskID) -> Bool { isRunning }
     func killTask(_ task: TaskID) { log.append("kill") }
@@ -333,7 +335,7 @@ final class AgentBench {
     /// Sends an assignment; `value` is the secret's new value.
     func assign(
         _ number: UInt64, _ task: StoredTask? = nil, value: (version: UInt64, text: String)? = nil,
-        for id: TaskID? = nil, removed: TaskID? = nil
+        for id: TaskID? = nil, isTrial: Bool = false, removed: TaskID? = nil
     ) {
         var assignment = Assignment()
         assignment.session = session
@@ -350,7 +352,8 @@ final class AgentBench {
         }
         if let task { assignment.add(.task(task)) }
         if let value, let id = task?.id ?? id {
-            let version = SourceVersion(.secret(SecretID(high: 2, low: 2)), value.version)
+            var version = SourceVersion(.secret(SecretID(high: 2, low: 2)), value.version)
+            version.trial = isTrial
             assignment.add(.versions(AssignedVersions { ($0.taskID, $0.versions) = (id, [version]) }))
         }
         if let removed {

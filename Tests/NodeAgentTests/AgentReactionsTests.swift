@@ -14,7 +14,7 @@ extension AgentBench {
         task.spec?.program?.secrets[0].reaction = reaction
         assign(1, task, value: (1, "first"))
         try #require(wait { state(task.id) == .running })
-        assign(2, value: (2, "second"), for: task.id)
+        assign(2, value: (2, "second"), for: task.id, isTrial: !reaction.verify.isEmpty)
         return task.id
     }
 
@@ -60,9 +60,24 @@ extension AgentBench {
         #expect(bench.wait { bench.fake.log.contains("signal 1") })
     }
 
+    @Test func `a refusal after the swap keeps the notice back`() throws {
+        let id = try bench.rotate(Reaction { ($0.verify, $0.signal) = (["check"], "HUP") })
+        try bench.command().events(.ended(code: 1))
+        #expect(bench.wait { bench.errors(id).contains("verify failed after the swap: exit code 1") })
+        #expect(!bench.fake.log.contains("signal 1"))
+    }
+
+    @Test(arguments: [true, false])
+    func `a node tells the managers whether it can show staged files`(showsStaged: Bool) {
+        bench.fake.showsStaged = showsStaged
+        var description = NodeDescription()
+        NodeFacts.describe([bench.fake], in: &description)
+        #expect(description.showsStaged == showsStaged)
+    }
+
     @Test(arguments: [SignalForecast.Effect.unhandled, .lost("no handler")])
     func `a signal waits for the handler of a young program`(_ effect: SignalForecast.Effect) throws {
-        bench.fake.forecast = SignalForecast(effect, age: .seconds(9))
+        bench.fake.forecast = SignalForecast(effect, age: .seconds(29))
         let id = try bench.rotate(Reaction { $0.signal = "HUP" })
         try #require(bench.wait { bench.fake.forecasts > 3 })
         #expect(!bench.fake.log.contains("signal 1"))
@@ -70,16 +85,16 @@ extension AgentBench {
         #expect(bench.wait { bench.fake.log.contains("signal 1") } && bench.errors(id).isEmpty)
     }
 
-    @Test(arguments: [("HUP", 10), ("TERM", 0)])
-    func `a fatal signal is sent to an old program, or if it is meant to end one`(signal: String, age: Int) throws {
-        bench.fake.forecast = SignalForecast(.unhandled, age: .seconds(age))
-        _ = try bench.rotate(Reaction { $0.signal = signal })
-        #expect(bench.wait { bench.fake.log.contains { $0.hasPrefix("signal") } } && bench.fake.forecasts == 1)
+    @Test func `a signal is sent to an old program that may read it`() throws {
+        bench.fake.forecast = SignalForecast(.unhandled, age: .seconds(30))
+        _ = try bench.rotate(Reaction { $0.signal = "HUP" })
+        #expect(bench.wait { bench.fake.log.contains("signal 1") })
     }
 
-    @Test func `a lost signal fails with its reason`() throws {
-        bench.fake.forecast = SignalForecast(.lost("no handler"), age: .seconds(10))
-        let id = try bench.rotate(Reaction { $0.signal = "HUP" })
+    @Test func `a lost signal fails with its reason after the reaction's timeout, despite one other look`() throws {
+        bench.fake.forecast = SignalForecast(.lost("no handler"), age: .seconds(2))
+        bench.fake.firstForecasts = [bench.fake.forecast, bench.fake.forecast, .init(.unhandled, age: .seconds(2))]
+        let id = try bench.rotate(Reaction { ($0.signal, $0.timeoutMilliseconds) = ("HUP", 2000) })
         #expect(bench.wait { bench.errors(id).contains { $0.contains("no handler") } })
         #expect(!bench.fake.log.contains("signal 1"))
     }

@@ -19,13 +19,14 @@ extension RunnerNode {
 }
 
 @Suite(.enabled(if: canSandbox)) struct SignalTests {
-    @Test func `a signal is received, unhandled or lost, as the program's handlers say`() throws {
+    @Test func `a signal is received or lost, as the program's handlers say`() throws {
         let node = try TestNode()
         let task = try node.launch("trap : HUP; trap '' USR1; echo ready; sleep 1000")
         try node.start(task)
         node.waitLog(task, "ready")
         #expect(node.forecasts("received", for: SIGHUP, task) && node.forecasts("received", for: SIGKILL, task))
-        #expect(node.forecasts("unhandled", for: SIGUSR2, task))
+        #expect(node.forecasts("would end or stop it", for: SIGUSR2, task))
+        #expect(node.forecasts("received", for: SIGTERM, task))
         #expect(node.forecasts("the program ignores signal 10", for: SIGUSR1, task))
         #expect(node.forecasts("ignored by default", for: SIGWINCH, task))
         #expect((.zero ..< .seconds(60)).contains(node.runner.forecastSignal(SIGHUP, to: task.task).age))

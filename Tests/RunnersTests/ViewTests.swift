@@ -34,12 +34,27 @@ extension RunnerNode {
             }
         }
         wait { isWaiting || end != nil }
-        let pid = try Folder("/proc").entries().compactMap { Int32($0.name) }.first { pid in
-            text("/proc/\(pid)/cmdline").map { $0.hasPrefix("/bin/sh\0") && $0.contains("# \(mark)") } ?? false
-        }
+        let pid = try shell(markedWith: mark)
         try body(try #require(pid, "\(String(describing: end))"))
         session.kill()
         wait { end != nil }
+    }
+
+    /// Whether a process that a verification leaves behind is ended, and with it the view's mounts.
+    func endsLeftovers(_ task: TaskLaunch, _ staged: [FileTree: String]) throws -> Bool {
+        let mark = "\(task.task)-left"
+        let result = exec(task, ExecLaunch("(sleep 1000; :) & # \(mark)", staged: staged))
+        return try result.end == .ended(code: 0)
+            && (1...200).contains { _ in
+                usleep(25_000)
+                return try shell(markedWith: mark) == nil
+            }
+    }
+
+    private func shell(markedWith mark: String) throws -> Int32? {
+        try Folder("/proc").entries().compactMap { Int32($0.name) }.first { pid in
+            text("/proc/\(pid)/cmdline").map { $0.hasPrefix("/bin/sh\0") && $0.contains("# \(mark)") } ?? false
+        }
     }
 }
 
@@ -72,7 +87,10 @@ extension RunnerNode {
             #expect(node.rights(of: check).contains("Seccomp:\t2"))
             #expect(node.exec(task, ExecLaunch(script)).output == "hellohellooldmade\n")
             #expect(text("/proc/\(program)/mountinfo") == mounts)
+            let descriptors = try Folder("/proc/\(check)/fd").entries().map(\.name)
+            #expect(descriptors == ["0", "1", "2"])
         }
+        #expect(try node.endsLeftovers(task, staged))
         #expect(node.finish(task) == [])
     }
 

@@ -105,6 +105,8 @@ __attribute__((noreturn)) static void attend(long child, int control, int master
         }
         pump_turn(&inward, wishes[2]);
         pump_turn(&outward, wishes[3]);
+        // A process that a verification leaves behind would keep the view's mounts for as long as the task lives.
+        if (wishes[0].revents != 0 && view.count > 0) signal_program(child, SIGKILL);
         long ended = wishes[0].revents == 0 ? 0 : CALL4(wait4, child, &status, WNOHANG, 0);
         if (ended == child) break;
     }

@@ -102,6 +102,9 @@ __attribute__((noreturn)) static void join_main(char **words, char **environment
     // Last, since the capabilities that the other steps need end at its border.
     if (!shares_users(&drop, other, self)) join_namespaces(&drop, task, CLONE_NEWUSER);
     read_rights(&drop, other, &rights);
+    // A process that makes a user namespace shows every capability, which must not be taken on outside that namespace.
+    // No process returns to an outer one, so the rights that were read belong to this one if it is still the same.
+    if (!shares_users(&drop, other, self)) fail(&drop, "the task has changed its user namespace", 0, 125);
     close_others(&drop, control, drop.report);
     leave_keyring(&drop);
     // Without `no_new_privs`, which the task may lack, loading a filter needs a capability.

@@ -44,12 +44,19 @@ extension EngineTests {
             let descriptors = try Folder("/proc/\(check)/fd").entries().map(\.name)
             #expect(descriptors == ["0", "1", "2"])
         }
+        #expect(try node.endsLeftovers(task, staged))
 
         // With a kernel of its own, a container would have none of this host's mounts at these paths.
         #expect(node.exec(task, ExecLaunch("mv /etc/deep /etc/away")).end == .ended(code: 0))
-        #expect(
-            node.exec(task, ExecLaunch(script, staged: staged)).end
-                == .failed(code: ExecLaunch.noView, reason: "the task's files are not this host's mounts"))
+        let noView = ExecEvent.failed(code: ExecLaunch.noView, reason: "the task's files are not this host's mounts")
+        #expect(node.exec(task, ExecLaunch(script, staged: staged)).end == noView)
+
+        // The container's links lead the helper neither to another of its files nor through /proc.
+        for link in ["/own", "/../../../etc/passwd", "/proc/self/fd/6", "/proc/1/root/etc/away/app.conf"] {
+            let relink = "mkdir -p /etc/deep && ln -sfn \(link) \(ContainerNode.target)"
+            #expect(node.exec(task, ExecLaunch(relink)).end == .ended(code: 0))
+            #expect(node.exec(task, ExecLaunch(script, staged: staged)).end == noView, "\(link)")
+        }
         #expect(node.finish(task) == [])
     }
 
@@ -77,6 +84,29 @@ extension EngineTests {
         #expect(node.finish(task) == [])
     }
 
+    /// Podman's filter lets a container make a user namespace, in which its process shows every capability.
+    @Test func `a verification has the capabilities of a user namespace only inside it`() throws {
+        let node = try ContainerNode(socket: RealEngines.socket("podman"))
+        let program = #"until [ $(id -u) = 0 ]; do usleep 20000; done; exec sh -c "touch /ready; exec sleep 1000""#
+        let task = try node.launchWithConfig("exec unshare -U sh -c 'echo unshared; \(program)'")
+        try node.run(task)
+        #expect(node.logs(task, { $0.follow = true }, until: { !$0.isEmpty }).lines == ["unshared"])
+        let (staged, first) = (try node.stageBoth(task), try #require(node.pid(task)))
+        let unmapped = node.exec(task, ExecLaunch("echo ran", staged: staged))
+        #expect("\(unmapped.end)".contains("cannot become") && unmapped.output.isEmpty)
+
+        for map in ["gid_map", "uid_map"] {
+            let file = unsafe open("/proc/\(first)/\(map)", O_WRONLY | O_CLOEXEC)
+            defer { close(file) }
+            let line = "0 0 65536\n"
+            let written = unsafe write(file, line, line.utf8.count)
+            try #require(written == line.utf8.count)
+        }
+        try #require(node.asks(for: task, "test -e /ready"))
+        try node.whileVerifying(task, staged) { #expect(node.rights(of: $0) == node.rights(of: first)) }
+        #expect(node.finish(task) == [])
+    }
+
     @Test(arguments: RealEngines.kinds, [true, false])
     func `a signal without a handler is lost on a container's first process, but not behind an init`(
         _ kind: String, usesInit: Bool
@@ -87,7 +117,7 @@ extension EngineTests {
         try node.run(task)
         #expect(node.logs(task, { $0.follow = true }, until: { !$0.isEmpty }).lines == ["ready"])
         #expect(node.forecasts("received", for: SIGUSR1, task))
-        #expect(node.forecasts(usesInit ? "unhandled" : "start the program with exec", for: SIGHUP, task))
+        #expect(node.forecasts(usesInit ? "would end or stop it" : "start the program with exec", for: SIGHUP, task))
         #expect(node.finish(task) == [])
     }
 }
