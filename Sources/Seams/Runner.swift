@@ -58,11 +58,11 @@ package struct ExecLaunch: Hashable, Sendable {
 /// What a signal would do to a task's program at this moment.
 package struct SignalForecast: Equatable, Sendable {
     package enum Effect: Equatable, Sendable {
-        /// The program has a handler for it, or waits for it.
+        /// The program has a handler for it, waits for it, or is meant to be ended by it.
         case received
-        /// The program shows no handler, so the signal may end it.
+        /// The program shows no handler, but may get the signal in another way.
         case unhandled
-        /// The kernel would drop it; with the reason, and what to do.
+        /// The kernel would drop it, or harm the program; with the reason, and what to do.
         case lost(String)
     }
 
