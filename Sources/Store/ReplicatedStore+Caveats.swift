@@ -31,7 +31,7 @@ extension ReplicatedStore {
         guard !blind.isEmpty else { return nil }
         return "on \(Self.list(blind.map(shownName))), the verify of service \(service.name) finds new files only in "
             + "$CONCLAVE_SECRETS and $CONCLAVE_CONFIGS before the task sees them; at their usual paths that needs "
-            + "Linux 5.12 and conclaved 0.4.0"
+            + "Linux 5.12, conclaved 0.4.0, and for containers a runtime such as runc or crun"
     }
 
     private func untoldCaveats(_ rollout: Rollout) -> [String] {

@@ -1,0 +1,23 @@
+import Model
+import Testing
+import Wire
+
+@testable import Store
+
+@Test(arguments: [
+    (false, "nginx", true), (true, "nginx", false), (false, Reaction.certificateCheck, false),
+])
+func `a service is told of nodes that can't show its verify the new files`(shows: Bool, check: String, isTold: Bool)
+    throws
+{
+    var hand = Hand()
+    var node = try #require(hand.store.allNodes.first)
+    node.description = NodeDescription { ($0.runners, $0.showsStaged) = (["process"], shows) }
+    hand.store.put(node, Circumstances(index: hand.store.index, time: .zero, sealed: []), spec: false)
+    _ = hand.secret("db")
+    var spec = hand.spec("web", [hand.reference("db")])
+    spec.task?.program?.reaction = Reaction { $0.verify = [check] }
+    let command = Command.createService(CreateService { ($0.id, $0.spec) = (ServiceID(high: 7, low: 1), spec) })
+    let (after, changes) = try hand.store.previewing(Proposal(command, at: .zero), sealed: [])
+    #expect(after.caveats(of: changes).contains("the verify of service web finds new files only in") == isTold)
+}
