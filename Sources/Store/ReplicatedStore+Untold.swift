@@ -9,6 +9,9 @@ extension ReplicatedStore {
     /// How many replaced credentials are kept for a task besides the one that it started with. Without a bound, a
     /// daily rotation would use up a secret's versions under a task that runs for years.
     static let keptForUntold = 8
+    /// The store knows when a live task was assigned. Its program may start this much later, after a pull, and so with a
+    /// version that is then rolled back.
+    private static let startMilliseconds: UInt64 = 600_000
 
     /// The live tasks that follow a secret, and are neither told of a change nor restarted for it.
     func untoldTasks(of source: Source) -> [StoredTask] {
@@ -23,7 +26,9 @@ extension ReplicatedStore {
         let recent = kept.filter { !$0.rolledBack }.suffix(Self.keptForUntold).map(\.number)
         return kept.compactMap { version in
             let user = untold.first { task in
-                let mayHaveStartedWithIt = version.created <= task.status?.since ?? .zero
+                let start = (task.status?.since ?? .zero).adding(
+                    milliseconds: version.rolledBack ? Self.startMilliseconds : 0)
+                let mayHaveStartedWithIt = version.created <= start
                 return task.meta?.specRevision ?? .zero < version.hook?.keptUntil ?? .zero
                     && (mayHaveStartedWithIt || recent.contains(version.number))
             }
