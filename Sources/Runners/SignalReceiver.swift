@@ -79,7 +79,7 @@ struct SignalReceiver {
         // A program that reads its signals keeps them blocked. A shell blocks them too, but only while it forks.
         if status.blocked & bit != 0 { return status.isAsleep ? .received : .unhandled }
         if mayWaitForSignals { return .received }
-        let advice = "choose a signal that it handles, or on-change=restart"
+        let advice = "choose a signal that it handles, or on-change=restart; a script can start its program with exec"
         if status.ignored & bit != 0 { return .lost("the program ignores signal \(number); \(advice)") }
         if role == .first {
             return .lost(

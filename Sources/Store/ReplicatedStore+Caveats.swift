@@ -10,7 +10,7 @@ extension ReplicatedStore {
         let lines = changes.filter { seen.insert($0.object).inserted }.flatMap { change -> [String] in
             switch change.object {
             case .service(let id): services[id].flatMap(blindVerificationCaveat).map { [$0] } ?? []
-            case .rollout(let id): rollouts[id].map(untoldCaveats) ?? []
+            case .rollout(let id): rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
             case .cluster, .node, .secret, .config, .task: []
             }
         }
@@ -32,6 +32,24 @@ extension ReplicatedStore {
         return "on \(Self.list(blind.map(shownName))), the verify of service \(service.name) finds new files only in "
             + "$CONCLAVE_SECRETS and $CONCLAVE_CONFIGS before the task sees them; at their usual paths that needs "
             + "Linux 5.12, conclaved 0.4.0, and for containers a runtime such as runc or crun"
+    }
+
+    /// The tasks that replace those of an updated service have no place to verify in before their programs run.
+    private func jointCaveats(_ rollout: Rollout) -> [String] {
+        guard rollout.state == .running else { return [] }
+        let names = rollout.steps.flatMap { step in
+            step.deployed.compactMap { services[$0.serviceID] }.filter { service in
+                service.meta?.specRevision == rollout.attempt
+                    && (service.spec?.task).references(following: [step.source]).contains {
+                        $0.reaction?.verify.isEmpty == false
+                    }
+            }.map(\.name)
+        }
+        guard !names.isEmpty else { return [] }
+        return [
+            "the new tasks of \(Self.list(Set(names).sorted())) start with the changed files, and verify them only "
+                + "afterwards; to have files verified before a program sees them, deploy them before the services"
+        ]
     }
 
     private func untoldCaveats(_ rollout: Rollout) -> [String] {

@@ -145,7 +145,7 @@ extension Agent {
                 let culprits = result.culprits ?? jobs[0].sources
                 let attempts = Set(change.new.filter { culprits.contains($0.source) }.map(\.attempt))
                 let refused = change.new.filter { attempts.contains($0.attempt) }
-                if isWanted { held.files.refuse(refused, result, for: culprits[0]) }
+                if isWanted { held.files.refuse(refused, result, for: culprits) }
                 (held.change, held.isStale) = (nil, true)
                 effects.append(.discard(id))
             }

@@ -130,14 +130,20 @@ package struct TaskLedger: Sendable {
 
     /// Keeps the task on what it shows, for `versions`, until other versions or a higher attempt are wanted.
     ///
-    /// - Parameter culprit: the file whose verification failed.
-    mutating func refuse(_ versions: [SourceVersion], _ result: CommandResult, for culprit: Source) {
-        let subject = versions.count > 1 ? " of \(references(to: culprit).first?.name ?? "")" : ""
+    /// - Parameter culprits: the files whose verification failed.
+    mutating func refuse(_ versions: [SourceVersion], _ result: CommandResult, for culprits: [Source]) {
+        let subject = versions.count > 1 ? subject(culprits) : ""
         editOffered(versions) {
             ($0.stage, $0.output) = (.failed, result.output)
             $0.error = "verify\(subject) failed: \(result.failure ?? "")"
         }
         refused.formUnion(versions.map(\.source))
+    }
+
+    /// One command may judge several files, and its output tells which of them is wrong.
+    private func subject(_ culprits: [Source]) -> String {
+        let names = culprits.prefix(3).compactMap { references(to: $0).first?.name }
+        return " of " + names.joined(separator: ", ") + (culprits.count > 3 ? ", …" : "")
     }
 
     // MARK: - From the swap on
@@ -206,7 +212,7 @@ package struct TaskLedger: Sendable {
         for source in failed {
             owed.remove(source)
             guard var line = shownLines[source], line.stage != .failed else { continue }
-            let subject = culprits.contains(source) ? "" : " of \(references(to: culprits[0]).first?.name ?? "")"
+            let subject = culprits.contains(source) ? "" : subject(culprits)
             (line.stage, line.output, line.confirmed) = (.failed, result.output, false)
             line.error = "verify\(subject) failed after the \(line.atStart ? "start" : "swap"): \(result.failure ?? "")"
             shownLines[source] = line

@@ -66,6 +66,7 @@ struct ReactionsTests {
         try cluster.must("m1", "secret", "create", "k", "-", input: "key-1")
         #expect(try cluster.ask("secret update --wait k", input: "key-2").code == 0)
         try cluster.startSleepers("web", 2, "--secret=k", "--verify=grep -q ^key- /run/secrets/k")
+        #expect(try cluster.ask("service update --verify true --verify false web").errors.contains("given twice"))
         let update = "secret update --wait --monitor 0s --failure-action continue k"
         #expect(try cluster.ask(update, input: "oops").code == 11)
 

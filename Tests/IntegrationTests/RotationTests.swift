@@ -109,6 +109,7 @@ struct RotationTests {
         let plan = try deploy(expecting: "new", value: "new", "--dry-run")
         #expect(
             plan.lines.filter { $0.contains("s_w.") }.map { $0.hasSuffix("replace") } == [true, true], "\(plan.all)")
+        #expect(plan.errors.contains("the new tasks of s_w start with the changed files"), "\(plan.all)")
         let good = try deploy(expecting: "new", value: "new")
         #expect(try good.code == 0 && cluster.ledger("s_k").allSatisfy { $0.hasPrefix("2:") }, "\(good.all)")
 

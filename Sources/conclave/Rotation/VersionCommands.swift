@@ -144,7 +144,7 @@ struct VersionCommands: Sendable {
                 --timeout.
                 Without --level, a task counts once it has done all that its reference asks for. A task without on-change is \
                 never notified; one whose program started with the version has every level. The exit code is 8 when the \
-                time is over, and 11 when the version was rolled back.
+                time is over, and 11 when the version was rolled back; without a version, when the latest rollout was.
                 """,
             examples: [Example("conclave \(kind) wait app --level notified --timeout 30s", "Wait for the signals")],
             flags: [.choice("level", nil, Self.levels.map(\.word), "How far each task must have come")],

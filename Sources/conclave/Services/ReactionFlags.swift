@@ -6,7 +6,7 @@ import Text
 /// The reaction to a changed secret or config: as fields of one reference, and as options of a whole service.
 enum ReactionFlags {
     static let all: [Flag] = [
-        .text(
+        .list(
             "verify", nil, "command",
             "Check new secrets and configs before a task gets them: a command, builtin:certificate, or none"
         ).offering([.words([Reaction.certificateCheck, "none"])]),
@@ -29,7 +29,12 @@ enum ReactionFlags {
     static func applyReactionFlags(_ program: inout ProgramSpec, _ session: Session) throws(Failure) {
         var reaction = program.reaction ?? Reaction()
         if let text = session.parsed.text("on-change") { try reaction.setOnChange(text, in: "--on-change") }
-        if let text = session.parsed.text("verify") {
+        guard session.parsed.list("verify").count <= 1 else {
+            throw Failure(
+                .invalid, "--verify is given twice", why: "a service has one check",
+                try: "'A && B'; or a check for one file, as in --secret source=site.crt,verify=builtin:certificate")
+        }
+        if let text = session.parsed.list("verify").first {
             if text == "none" || text.isEmpty {
                 reaction.verify = []
             } else {
