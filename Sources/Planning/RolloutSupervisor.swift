@@ -149,8 +149,11 @@ struct RolloutSupervisor {
             progress.message = "task \(first.task) on \(first.node): \(first.reason)"
         } else if dirty.isEmpty, isSettled {
             // A resume is a later attempt than the last batch, and lets the rollout complete untried.
-            if canary > 0, isUntried, last >= rollout.attempt, services.contains(where: isFollower) {
+            let needsTrial = isUntried && last >= rollout.attempt && services.contains(where: isFollower)
+            if needsTrial, canary > 0 {
                 (progress.state, progress.message) = (.paused, "no task is left to be the canary")
+            } else if needsTrial, hasLostVerifier {
+                (progress.state, progress.message) = (.paused, "no task has verified it, since their nodes are down")
             } else {
                 progress.state = batches.isMonitored(stages) ? .completed : .monitoring
             }
@@ -287,12 +290,21 @@ struct RolloutSupervisor {
         }
     }
 
+    // MARK: - Lost nodes
+
     private var unreachableTasks: [TaskTrouble] {
+        lostTasks.prefix(StoreLimits.troubles).map { view.store.trouble(of: $0, "its node is down") }
+    }
+
+    private var hasLostVerifier: Bool {
+        lostTasks.contains { $0.spec.references(following: sources).contains { $0.reaction?.verify.isEmpty == false } }
+    }
+
+    private var lostTasks: some Sequence<StoredTask> {
         let begun = rollout.meta?.specRevision ?? .zero
-        let lost = places.lazy.flatMap(\.tasks).filter { [view] task in
+        return places.lazy.flatMap(\.tasks).filter { [view] task in
             task.hasEnded ? task.state == .orphaned && task.meta?.revision ?? .zero > begun : view.loss(task) == .gone
         }
-        return lost.prefix(StoreLimits.troubles).map { view.store.trouble(of: $0, "its node is down") }
     }
 }
 

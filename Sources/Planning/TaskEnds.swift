@@ -5,7 +5,7 @@ import Wire
 /// Judges what the tasks that have ended by themselves at one position say about a rollout's versions.
 ///
 /// A job that finishes has passed. Any other clean end proves nothing, since some programs end regularly, and neither
-/// does the failure of a task that was still starting when the versions came. Then the replacement is watched, and
+/// does the failure of a task that was lost or still starting. Then the replacement is watched, and
 /// compared with how the position's tasks ended before. Only the store is read, so no report changes a verdict (O7).
 struct TaskEnds {
     enum Verdict {
@@ -64,7 +64,10 @@ struct TaskEnds {
             }
             if task.state != .complete {
                 guard isWatched || !wasFailing(task, among: tasks) else { continue }
-                guard isOlderThanBatch(task), task.state != .rejected, !hasRun(task), isReplaced(task) else {
+                // Without an exit code, the task was lost, as in a reboot.
+                let provesNothing =
+                    isOlderThanBatch(task) && !hasRun(task) || task.status?.exitCode == nil && !isWatched
+                guard provesNothing, task.state != .rejected, isReplaced(task) else {
                     return .failed(task, "it ended: \(task.status?.error ?? "")")
                 }
                 verdict = .open(task, patienceMilliseconds: PlanLimits.restartDelayMostMilliseconds)

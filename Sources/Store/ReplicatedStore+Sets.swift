@@ -13,18 +13,35 @@ extension ReplicatedStore {
         func step(_ member: any Versioned, from: UInt64, to: UInt64) -> RolloutStep {
             RolloutStep { ($0.source, $0.name, $0.from, $0.to) = (member.source, member.name, from, to) }
         }
+        let set = object[version: object.completed]?.set ?? .zero
         let steps: [RolloutStep]
         if let rollout = activeRollout(of: object) {
             steps = rollout.steps.filter { $0.to != $0.from }.compactMap { one in
                 versioned(one.source).map { step($0, from: one.to, to: one.from) }
             }
+        } else if set == .zero {
+            // A set from below level 6 is known for as long as its rollout is remembered.
+            steps = (completingRollout(of: object)?.steps ?? []).compactMap { one in
+                guard one.to != one.from, let member = versioned(one.source), member.completed == one.to else {
+                    return nil
+                }
+                return step(member, from: one.to, to: one.from)
+            }
         } else {
-            let set = object[version: object.completed]?.set ?? .zero
             steps = indexes.sets.secondKeys(of: set, from: Source.secret(.none)).compactMap(versioned).map {
                 step($0, from: $0.completed, to: $0[version: $0.completed]?.replaced ?? 0)
             }
         }
         return steps.count > 1 ? steps.sorted { $0.name < $1.name } : []
+    }
+
+    /// The latest rollout that completed an object's present version.
+    private func completingRollout(of object: some Versioned) -> Rollout? {
+        let completing = rollouts.values.filter { rollout in
+            rollout.state == .completed
+                && rollout.steps[object.source].map { $0.to == object.completed && $0.from != $0.to } == true
+        }
+        return completing.max { $0.attempt < $1.attempt }
     }
 
     /// The version that a rollback means.

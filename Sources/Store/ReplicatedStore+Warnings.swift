@@ -40,7 +40,8 @@ extension ReplicatedStore {
             guard let due = nextRelease(of: object), due.adding(milliseconds: 60_000) < time,
                 let task = taskBehind(on: object.source, observed: observed, ledger: ledger)
             else { return nil }
-            return "the old versions of \(object.name) are kept because task \(task.name) is behind"
+            return
+                "the old versions of \(object.name) are kept because task \(task.name) is behind, or has not reported"
         }
         return Array(expiring.prefix(10)) + Array(paused.prefix(10)) + behindWarnings(ledger)
             + Array(unretired.prefix(10)) + Array(held.prefix(10))

@@ -317,6 +317,33 @@ import Wire
         #expect(world.rollout.state == .completed && world.rollout.unreachable.map(\.node) == ["n2"])
     }
 
+    @Test func `a version that only lost tasks could have verified waits for the user`() throws {
+        var world = World(replicas: 1, Reaction { $0.verify = ["check"] })
+        world.roll()
+        for node in UInt64(1)...2 { world.set(node, NodeState.down) }
+        for _ in 0..<2 {
+            world.now = world.now.adding(milliseconds: 2 * PlanLimits.pendingMilliseconds)
+            world.settle()
+        }
+        #expect(world.rollout.state == .paused && world.rollout.message.contains("no task has verified it"))
+        world.steer(.resume)
+        world.settle()
+        #expect(world.rollout.state == .completed)
+    }
+
+    @Test func `a task that is lost in a reboot does not fail a version`() throws {
+        var world = World(replicas: 1)
+        world.roll()
+        world.finish(world.running, as: .failed, isLost: true)
+        #expect(world.rollout.state == .running)
+        for _ in 0..<3 {
+            world.now = world.now.adding(milliseconds: 10_000)
+            world.settle()
+            world.report()
+        }
+        #expect(world.rollout.state == .completed && world.versions == [2])
+    }
+
     @Test func `a preview names the batches that the rollout then has, and changes nothing`() throws {
         let world = World(replicas: 4)
         let change = VersionChange {

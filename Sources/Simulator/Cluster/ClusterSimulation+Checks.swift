@@ -265,6 +265,11 @@ extension ClusterSimulation {
         }.joined()
     }
 
+    /// Whether faults have made every task fail with a secret's newest value, which then does not complete.
+    private func wasTakenBack(_ secret: String) -> Bool {
+        managers.contains { $0.daemon?.store?.secret(named: secret)?.newest?.rolledBack == true }
+    }
+
     /// Compares a service's tasks and their files with its replica count and the newest values.
     private func difference(
         _ user: SimulatedUser, _ service: (name: String, believed: SimulatedUser.BelievedService)
@@ -279,7 +284,7 @@ extension ClusterSimulation {
                 guard slots.insert(name).inserted else { return "\(name) runs twice" }
                 let shown = host.shown[task] ?? [:]
                 guard shown.count == service.believed.secrets.count else { return "\(name) shows \(shown.count) files" }
-                for secret in service.believed.secrets {
+                for secret in service.believed.secrets where !wasTakenBack(secret) {
                     guard shown[secret] == user.secrets.first(where: { $0.name == secret })?.value else {
                         return "\(name) shows another value of \(secret) than the newest"
                     }

@@ -132,7 +132,7 @@ final class SimulatedUser {
         let replace = ReplaceSecret {
             $0.reference = name
             $0.value = box
-            // A task that fails under faults must not take the value back: the user's belief is exact.
+            // A task that fails under faults takes the value back only if no other has it.
             $0.change = VersionChange {
                 $0.rollout = RolloutSpec { $0.pace = UpdateConfig { $0.failureAction = .continue } }
             }

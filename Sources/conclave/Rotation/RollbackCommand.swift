@@ -59,7 +59,7 @@ extension VersionCommands {
             let others = found.set.filter { targets[$0.source] == nil }
             let names = others.prefix(20).map(\.name).joined(separator: ", ") + (others.count > 20 ? ", …" : "")
             if others.isEmpty {
-                if takesSets, found.set.isEmpty { session.printNote("\(found.object.name) was changed alone") }
+                if takesSets, found.set.isEmpty { session.printWarning("no set is on record for \(found.object.name)") }
             } else if takesSets || found.isRolling && reference.number == 0 {
                 if takesSets { targets += others.map { SourceVersion($0.source, $0.to) } }
                 session.printNote("going back together with \(found.object.name): \(names)")
