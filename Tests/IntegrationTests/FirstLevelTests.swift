@@ -70,7 +70,8 @@ struct FirstLevelTests {
         // Followers compare their state hash with the leader's at each heartbeat, and would have halted.
         for manager in ["m1", "m2", "m3", "solo"] {
             try cluster.waitUntil("\(manager) has today's level") {
-                try cluster.must(manager, "status", "--local").contains(/Feature level: +5\n/)
+                try cluster.must(manager, "status", "--local").firstMatch(of: /Feature level: +(\d+)\n/)?.1
+                    == "\(FeatureLevel.own)"
             }
             try cluster.must(manager, "secret", "update", "new", "-", input: manager)
         }

@@ -98,7 +98,7 @@ import Wire
         var world = World(replicas: 4)
         world.roll(canary: 1) { ($0.parallelism, $0.maxFailureRatio, $0.monitorMilliseconds) = (0, 0.5, 100) }
         var status = TaskStatus { ($0.state, $0.since, $0.error) = (state, world.now, "its host is out of order") }
-        if state == .failed { status.started = world.now }
+        if state == .failed { (status.started, status.exitCode) = (world.now, 1) }
         let canary = world.running.filter { $0.slot == 1 }.map { task in
             TaskChange { ($0.id, $0.status) = (task.id, status) }
         }
