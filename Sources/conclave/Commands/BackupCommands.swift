@@ -140,8 +140,8 @@ enum BackupCommands {
             return session.printNote("the cluster did not answer, so its keys were not compared with the backup's")
         }
         guard keys.linkEpoch > saved.linkEpoch || keys.rootEpoch > saved.rootEpoch else { return }
-        session.printNote(
-            "warning: this backup can't take the workers back, since keys were rotated or a manager left after it; "
+        session.printWarning(
+            "this backup can't take the workers back, since keys were rotated or a manager left after it; "
                 + "they would have to leave and join again. Create a new one: conclave backup create")
     }
 

@@ -33,8 +33,10 @@ enum SecretRemoval {
         var removed = Index.zero
         defer { session.awaitPurge(through: removed) }
         return session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
-            var shown = session.parsed.has("retire") ? try SecretCommands.findSecret(reference, session) : nil
-            shown = shown ?? (try? SecretCommands.findSecret(reference, session))
+            // Only --retire depends on the answer; a plain removal reports its own failure.
+            let shown =
+                session.parsed.has("retire")
+                ? try SecretCommands.findSecret(reference, session) : try? SecretCommands.findSecret(reference, session)
             var isValid = shown?.secret?.hook.isEmpty == false && shown?.secret?.unretired.isEmpty == false
             if isValid, let shown, let secret = shown.secret, wantsRetirement(shown, session) {
                 limit = try session.removalLimit()
