@@ -11,16 +11,30 @@ let strict: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
-/// A module of `Sources`, with the arrows that leave it. `Tools/arrows` holds these against `Sources/README.md`
-/// and against the imports.
-func module(_ name: String, _ arrows: String...) -> Target {
-    .target(name: name, dependencies: arrows.map { .init(stringLiteral: $0) }, swiftSettings: strict)
+/// The name of a target that is called after its folder.
+func lastPart(of path: String) -> String { String(path.split(separator: "/").last!) }
+
+/// A module, with the arrows that leave it. `arrows` holds these against `Sources/README.md` and against the imports.
+func module(
+    _ path: String, _ arrows: Target.Dependency..., named name: String? = nil, exclude: [String] = [],
+    plugins: [Target.PluginUsage] = []
+) -> Target {
+    .target(
+        name: name ?? lastPart(of: path), dependencies: arrows, path: path, exclude: exclude, swiftSettings: strict,
+        plugins: plugins)
+}
+
+func program(_ path: String, _ arrows: Target.Dependency..., named name: String? = nil, resources: [Resource]? = nil)
+    -> Target
+{
+    .executableTarget(
+        name: name ?? lastPart(of: path), dependencies: arrows, path: path, resources: resources, swiftSettings: strict)
 }
 
 /// The tests of one module; `arrows` are what they need beside it.
-func tests(_ name: String, _ arrows: String...) -> Target {
+func tests(_ name: String, _ arrows: Target.Dependency...) -> Target {
     .testTarget(
-        name: "\(name)Tests", dependencies: arrows.map { .init(stringLiteral: $0) },
+        name: "\(name)Tests", dependencies: arrows,
         exclude: data[name] ?? [], swiftSettings: strict)
 }
 
@@ -31,15 +45,210 @@ let data = [
     "Wire": ["Vectors/Conformance", "Vectors/Protobuf"], "Integration": ["Releases"],
 ]
 
-func program(_ name: String, _ arrows: String..., path: String? = nil) -> Target {
-    .executableTarget(
-        name: name, dependencies: arrows.map { .init(stringLiteral: $0) }, path: path, swiftSettings: strict)
-}
-
 /// A library of Debian's, imported by the one module that owns it.
 func library(_ name: String, pkgConfig: String, debian: String) -> Target {
-    .systemLibrary(name: name, pkgConfig: pkgConfig, providers: [.apt([debian])])
+    .systemLibrary(name: name, path: "Sources/Base/\(name)", pkgConfig: pkgConfig, providers: [.apt([debian])])
 }
+
+let targets: [Target] = [
+    library("CSodium", pkgConfig: "libsodium", debian: "libsodium-dev"),
+    library("CLZ4", pkgConfig: "liblz4", debian: "liblz4-dev"),
+    library("CZlib", pkgConfig: "zlib", debian: "zlib1g-dev"),
+    library("CUV", pkgConfig: "libuv", debian: "libuv1-dev"),
+    library("CYAML", pkgConfig: "yaml-0.1", debian: "libyaml-dev"),
+    library("CMicroHTTP", pkgConfig: "libmicrohttpd", debian: "libmicrohttpd-dev"),
+    .target(name: "CLinux", path: "Sources/Base/CLinux", cSettings: [.define("_GNU_SOURCE")]),
+
+    module("Sources/Base/Bytes"),
+    module("Sources/Base/Text", "Bytes"),
+    module("Sources/Base/Logging", "Text"),
+    module("Sources/Base/Compression", "Bytes", "CLZ4", "CZlib"),
+    module("Sources/Base/CommandLine", "Text"),
+    module("Sources/Base/HTTP", "Bytes"),
+    module("Sources/Base/Cryptography", "Bytes", "CSodium"),
+    module("Sources/Base/Certificates", "Bytes", "Cryptography", "Text"),
+
+    module("Sources/Protocol/Wire", "Bytes"),
+    module("Sources/Protocol/Model", "Bytes", "Wire"),
+    module("Sources/Protocol/Noise", "Bytes", "Cryptography"),
+    module("Sources/Protocol/Identity", "Bytes", "Cryptography", "Model", "Wire"),
+    module("Sources/Protocol/Sealing", "Bytes", "Cryptography", "Model", "Noise", "Wire"),
+    module("Sources/Protocol/Link", "Bytes", "Cryptography", "Identity", "Model", "Noise", "Wire"),
+
+    module("Sources/Manager/Raft", "Bytes", "Model", "Wire"),
+    module("Sources/Manager/RaftLog", "Bytes", "Compression", "Cryptography", "Model", "Wire"),
+    module(
+        "Sources/Manager/Storage", "Bytes", "Compression", "Cryptography", "Model", "Raft", "RaftLog", "Sealing",
+        "Store", "Wire"),
+    module("Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "Model", "Text", "Wire"),
+    module("Sources/Manager/ManagerState", "Model", "Store"),
+    module("Sources/Manager/Planning", "Bytes", "Model", "Store", "Wire"),
+    module("Sources/Manager/Dispatching", "Bytes", "Model", "Store", "Wire"),
+    module("Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Store", "Wire"),
+    module("Sources/Manager/Relaying", "Bytes", "ManagerState", "Model", "Store", "Wire"),
+    module(
+        "Sources/Manager/Membership", "Bytes", "Cryptography", "Identity", "KeyManagement", "ManagerState", "Model",
+        "Raft", "Sealing", "Store", "Wire"),
+    module(
+        "Sources/Manager/KeyManagement", "Bytes", "Certificates", "Cryptography", "Identity", "ManagerState", "Model",
+        "Sealing", "Store", "Text", "Wire"),
+    module("Sources/Manager/Audit", "Bytes", "Logging", "ManagerState", "Model", "Store", "Text", "Wire"),
+    module(
+        "Sources/Manager/Managing", "Audit", "Bytes", "ClientAPI", "Cryptography", "Dispatching", "Identity",
+        "KeyManagement", "Link", "Logging", "ManagerState", "Membership", "Model", "Planning", "Platform", "Raft",
+        "RaftLog", "Relaying", "Sealing", "Storage", "Store", "Text", "Transport", "Wire"),
+
+    module("Sources/Agent/Worker", "Bytes", "Model", "Wire"),
+    module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "Model", "Platform", "Wire", "Worker"),
+    module(
+        "Sources/Agent/Runners", "Bytes", "DockerJSON", "HTTP", "Model", "Platform", "Text", "Wire",
+        exclude: ["Helper"], plugins: ["EmbedHelper"]),
+
+    module("Sources/Host/Platform", "Bytes", "Cryptography", "Model"),
+    module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Model", "Platform"),
+    module(
+        "Sources/Host/Transport", "Bytes", "Cryptography", "Identity", "Link", "Logging", "Model", "Platform",
+        "Sealing", "Wire"),
+    module(
+        "Sources/Host/Node", "Bytes", "Cryptography", "Dispatching", "Identity", "KeyManagement", "Link", "Logging",
+        "ManagerState", "Managing", "Membership", "Model", "NodeAgent", "Platform", "Raft", "RaftLog", "Relaying",
+        "Sealing", "Storage", "Store", "Transport", "Wire", "Worker"),
+
+    module("Sources/Clients/Client", "Bytes", "Link", "Linux", "Model", "Platform", "Wire", exclude: ["README.md"]),
+    module("Sources/Clients/Compose", "CYAML", "Model", "Text", "Wire"),
+    module("Sources/Clients/DockerJSON", "Bytes", "Model", "Text", "Wire"),
+    module("Sources/Clients/Metrics", "DockerJSON", "Model"),
+    module("Sources/Clients/HostChecks", "Text"),
+    module("Sources/Clients/Provisioning", "Compose", "HostChecks", "Text"),
+
+    program(
+        "Sources/Programs/conclave", "Audit", "Bytes", "Client", "CommandLine", "Compose", "Cryptography", "DockerJSON",
+        "HostChecks", "Linux", "Model", "Platform", "Provisioning", "Runners", "Storage", "Store", "Text", "Wire"),
+    program(
+        "Sources/Programs/conclaved", "Bytes", "CommandLine", "Cryptography", "HostChecks", "Linux", "Logging",
+        "Managing", "Model", "Node", "NodeAgent", "Platform", "RaftLog", "Runners", "Storage", "Text"),
+    program(
+        "Sources/Programs/conclave-web", "Bytes", "CMicroHTTP", "Client", "CommandLine", "Cryptography", "DockerJSON",
+        "Linux", "Metrics", "Model", "Platform", "Text", "Wire",
+        resources: ["html", "css", "js"].map { .embedInCode("Page/page.\($0)") }),
+
+    module(
+        "Sources/Simulation/Simulator", "Adversaries", "Bytes", "Client", "Cryptography", "Dispatching", "Identity",
+        "Linearizability", "Logging", "Managing", "Model", "Node", "NodeAgent", "Platform", "Raft", "RaftLog",
+        "Sealing", "SimulatedDisks", "Storage", "Store", "Wire", "Worker"),
+    module("Sources/Simulation/SimulatedDisks", "Bytes", "RaftLog"),
+    module("Sources/Simulation/Linearizability"),
+    module("Sources/Simulation/Adversaries", "Bytes", "Model", "Wire"),
+
+    module("Tools/Support/DaemonTools", "Linux", "Model", "Platform"),
+    module("Tools/Support/NetworkHosts"),
+    program(
+        "Tools/Benchmarks/bench", "Bytes", "Client", "Cryptography", "DaemonTools", "Dispatching", "HTTP", "Identity",
+        "KeyManagement", "Link", "Linux", "Logging", "Managing", "Membership", "Model", "NetworkHosts", "Planning",
+        "Platform", "Raft", "RaftLog", "Runners", "Sealing", "Store", "Text", "Transport", "Wire", "Worker"),
+    program("Tools/Checks/arrows"),
+    module("Tools/Checks/expectations/Library", named: "Expectations"),
+    program("Tools/Checks/expectations/Program", "Expectations", named: "expectations"),
+    module("Tools/Faults/mutants/Library", named: "Mutants"),
+    program("Tools/Faults/mutants/Program", "Mutants", named: "mutants"),
+    program("Tools/Faults/simulate", "Model", "Simulator"),
+    program(
+        "Tools/Faults/torture", "Bytes", "Client", "DaemonTools", "Linearizability", "Linux", "Model", "NetworkHosts",
+        "Platform", "TestSupport", "Wire"),
+    module(
+        "Tools/Protocol/WireTools", "Bytes", "Identity", "Link", "Model", "Noise", "Raft", "RaftLog", "Sealing",
+        "Store", "Wire"),
+    program("Tools/Protocol/wire", "Bytes", "CommandLine", "Model", "WireTools"),
+    .plugin(name: "EmbedHelper", capability: .buildTool(), path: "Tools/Support/EmbedHelper"),
+
+    module("Tests/Conformance", "Bytes", "Wire"),
+    module("Tests/TestSupport", "Bytes", "ManagerState", "Model", "Store", "Wire"),
+    module(
+        "Tests/MembershipSupport", "Bytes", "Cryptography", "Identity", "KeyManagement", "Membership", "Model",
+        "Sealing", "Store", "TestSupport", "Wire"),
+    program("Tests/conformance-testee", "Conformance", "Wire", "Bytes"),
+    // With the compiler's default settings, as in a user's package.
+    .executableTarget(name: "client-example", dependencies: ["Client", "Model"], path: "Tests/client-example"),
+
+    tests("Audit", "Audit", "Bytes", "Logging", "Model", "Store", "TestSupport", "Wire"),
+    tests("Bytes", "Bytes"),
+    tests("Certificates", "Bytes", "Certificates", "TestSupport"),
+    tests("ClientAPI", "Bytes", "ClientAPI", "ManagerState", "Model", "Store", "TestSupport", "Wire"),
+    tests("CommandLine", "CommandLine"),
+    tests("Compose", "Bytes", "Compose", "Model", "TestSupport", "Wire", "WireTools"),
+    tests("Compression", "Bytes", "Compression"),
+    tests("Cryptography", "Bytes", "Cryptography", "TestSupport"),
+    tests("Dispatching", "Bytes", "Dispatching", "Model", "Store", "TestSupport", "Wire"),
+    tests("DockerJSON", "Bytes", "DockerJSON", "Model", "Text", "Wire"),
+    tests("Expectations", "Expectations"),
+    tests(
+        "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
+        "Conformance", "Cryptography", "Dispatching", "HostChecks", "Identity", "Link", "Model", "Noise", "Planning",
+        "Provisioning", "Raft", "RaftLog", "Runners", "Sealing", "SimulatedDisks", "Storage", "Store", "TestSupport",
+        "Text", "Wire", "Worker"),
+    tests("HTTP", "Bytes", "HTTP"),
+    tests("HostChecks", "HostChecks"),
+    tests("Identity", "Bytes", "Cryptography", "Identity", "Model", "Wire"),
+    tests(
+        "Integration", "Bytes", "CommandLine", "Cryptography", "Identity", "Link", "Linux", "Managing", "Model",
+        "NetworkHosts", "Node", "Platform", "RaftLog", "Sealing", "Storage", "Store", "TestSupport", "Wire",
+        "WireTools", "client-example", "conclave", "conclave-web", "conclaved", "wire"),
+    tests(
+        "KeyManagement", "Bytes", "Cryptography", "Identity", "KeyManagement", "Membership", "MembershipSupport",
+        "Model", "Sealing", "Store", "TestSupport", "Wire"),
+    tests("Linearizability", "Bytes", "Linearizability"),
+    tests(
+        "Link", "Bytes", "Cryptography", "Identity", "KeyManagement", "Link", "Membership", "Model", "Noise", "Sealing",
+        "TestSupport", "Wire"),
+    tests("Linux", "Bytes", "Linux", "Model", "Platform", "TestSupport"),
+    tests("Logging", "Bytes", "Logging"),
+    tests(
+        "Managing", "Bytes", "ClientAPI", "Cryptography", "Link", "Linux", "Logging", "Managing", "Membership", "Model",
+        "Node", "Platform", "Raft", "RaftLog", "Relaying", "Sealing", "Storage", "Store", "TestSupport", "Transport",
+        "Wire"),
+    tests(
+        "Membership", "Bytes", "Cryptography", "Identity", "KeyManagement", "Membership", "MembershipSupport", "Model",
+        "Raft", "Sealing", "Store", "TestSupport", "Wire"),
+    tests("Metrics", "Metrics", "Model", "Wire"),
+    tests("Model", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
+    tests("Mutants", "Mutants", "TestSupport"),
+    tests(
+        "NodeAgent", "Bytes", "Linux", "Model", "Node", "NodeAgent", "Platform", "Runners", "TestSupport", "Transport",
+        "Wire", "Worker"),
+    tests(
+        "Node", "Bytes", "Cryptography", "KeyManagement", "Linux", "Logging", "Managing", "Membership", "Model", "Node",
+        "Platform", "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Simulator", "Store", "TestSupport", "Transport",
+        "Wire"),
+    tests("Noise", "Bytes", "Cryptography", "Noise", "TestSupport"),
+    tests("Planning", "Bytes", "Model", "Planning", "Store", "TestSupport", "Wire"),
+    tests("Provisioning", "Compose", "HostChecks", "Provisioning"),
+    tests("RaftLog", "Bytes", "Cryptography", "Model", "RaftLog", "SimulatedDisks", "TestSupport", "Wire"),
+    tests("Raft", "Bytes", "Model", "Raft", "TestSupport", "Wire"),
+    tests("Relaying", "Bytes", "Model", "Relaying", "Store", "TestSupport", "Wire"),
+    tests(
+        "Runners", "Bytes", "Cryptography", "DockerJSON", "HTTP", "Linux", "Model", "Platform", "Runners",
+        "TestSupport", "Text", "Wire"),
+    tests("Sealing", "Bytes", "Cryptography", "Model", "Sealing", "Wire"),
+    tests("Simulation", "Bytes", "Dispatching", "Model", "Raft", "Simulator", "Store", "TestSupport", "Wire"),
+    tests(
+        "Storage", "Bytes", "Cryptography", "Model", "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Storage", "Store",
+        "TestSupport", "Wire"),
+    tests("Store", "Bytes", "Model", "Store", "TestSupport", "Wire"),
+    tests("Text", "Bytes", "Text"),
+    tests(
+        "Transport", "Bytes", "Cryptography", "Identity", "KeyManagement", "Link", "Linux", "Logging", "Membership",
+        "Model", "Platform", "Sealing", "TestSupport", "Transport", "Wire"),
+    tests("Wire", "Bytes", "Conformance", "TestSupport", "Wire", "conformance-testee"),
+    tests("WireTools", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
+    tests("Worker", "Bytes", "Model", "TestSupport", "Wire", "Worker"),
+    tests("conclave-web", "Metrics", "Model", "Text", "Wire", "conclave-web"),
+    tests(
+        "conclave", "Bytes", "Client", "CommandLine", "Compose", "DockerJSON", "Linux", "Model", "TestSupport", "Text",
+        "Wire", "conclave"),
+    tests(
+        "conclaved", "CommandLine", "Cryptography", "Logging", "Managing", "Model", "Node", "NodeAgent", "Storage",
+        "conclaved"),
+]
 
 let package = Package(
     name: "conclave",
@@ -49,202 +258,24 @@ let package = Package(
         .executable(name: "conclave-web", targets: ["conclave-web"]),
         // For clients, and for programs beside this package: the messages and their codec.
         .library(name: "ConclaveMessages", targets: ["Raft", "Model", "Wire", "Bytes"]),
-        // For programs that use a cluster; `Sources/Client/README.md` has one.
+        // For programs that use a cluster; `Sources/Clients/Client/README.md` has one.
         .library(name: "ConclaveClient", targets: ["Client", "Model"]),
     ],
-    targets: [
-        library("CSodium", pkgConfig: "libsodium", debian: "libsodium-dev"),
-        library("CLZ4", pkgConfig: "liblz4", debian: "liblz4-dev"),
-        library("CZlib", pkgConfig: "zlib", debian: "zlib1g-dev"),
-        library("CUV", pkgConfig: "libuv", debian: "libuv1-dev"),
-        library("CYAML", pkgConfig: "yaml-0.1", debian: "libyaml-dev"),
-        library("CMicroHTTP", pkgConfig: "libmicrohttpd", debian: "libmicrohttpd-dev"),
-        .target(name: "CLinux", cSettings: [.define("_GNU_SOURCE")]),
-
-        module("Bytes"),
-        module("Wire", "Bytes"),
-        module("Primitives", "Bytes", "CSodium"),
-        module("Compression", "Bytes", "CLZ4", "CZlib"),
-        module("Model", "Wire", "Bytes"),
-        module("Text", "Bytes"),
-        module("Certificates", "Text", "Primitives", "Bytes"),
-        module("HTTP", "Bytes"),
-        module("DockerJSON", "Model", "Text", "Wire", "Bytes"),
-        module("Figures", "DockerJSON", "Model"),
-        module("Noise", "Primitives", "Bytes"),
-        module("Identity", "Model", "Primitives", "Wire", "Bytes"),
-        module("Sealing", "Noise", "Primitives", "Model", "Wire", "Bytes"),
-        module("Link", "Identity", "Noise", "Model", "Primitives", "Wire", "Bytes"),
-        module("Raft", "Model", "Wire", "Bytes"),
-        module("Segments", "Model", "Primitives", "Compression", "Wire", "Bytes"),
-        module("Store", "Certificates", "Model", "Primitives", "Text", "Wire", "Bytes"),
-        module(
-            "Storage", "Store", "Segments", "Raft", "Sealing", "Model", "Primitives", "Compression", "Wire", "Bytes"),
-        module("Planning", "Store", "Model", "Wire", "Bytes"),
-        module("Dispatching", "Store", "Model", "Wire", "Bytes"),
-        module("Worker", "Model", "Wire", "Bytes"),
-        module("ClientAPI", "Store", "Model", "Wire", "Bytes"),
-        module("Relaying", "Store", "Model", "Wire", "Bytes"),
-        module(
-            "Custody", "Store", "Certificates", "Raft", "Identity", "Sealing", "Text", "Model", "Primitives", "Wire",
-            "Bytes"),
-        module("Logging", "Text"),
-        module("Chronicle", "Store", "Logging", "Text", "Model", "Wire", "Bytes"),
-        module("CommandLine", "Text"),
-        module("Seams", "Model", "Primitives", "Wire", "Bytes"),
-        module("Channels", "Seams", "Link", "Identity", "Sealing", "Logging", "Model", "Primitives", "Wire", "Bytes"),
-        module("NodeAgent", "Certificates", "Seams", "Worker", "Model", "Wire", "Bytes"),
-        module(
-            "Managing", "Chronicle", "Channels", "Custody", "Relaying", "ClientAPI", "Planning", "Dispatching",
-            "Storage", "Store",
-            "Segments", "Raft", "Link", "Identity", "Sealing", "Seams", "Logging", "Text", "Model", "Primitives",
-            "Wire", "Bytes"),
-        module(
-            "Node", "Managing", "NodeAgent", "Channels", "Custody", "Relaying", "Dispatching", "Worker", "Storage",
-            "Store", "Segments", "Raft", "Link", "Identity", "Sealing", "Seams", "Logging", "Model", "Primitives",
-            "Wire", "Bytes"),
-        module("Linux", "Seams", "Model", "Primitives", "Wire", "Bytes", "CUV", "CLinux"),
-        .target(
-            name: "Client", dependencies: ["Linux", "Link", "Seams", "Model", "Wire", "Bytes"], exclude: ["README.md"],
-            swiftSettings: strict),
-        module("Disks", "Segments", "Bytes"),
-        module("Histories"),
-        module("Adversaries", "Model", "Wire", "Bytes"),
-        module(
-            "Simulator", "Managing", "NodeAgent", "Client", "Disks", "Histories", "Adversaries", "Node", "Storage",
-            "Raft", "Segments", "Store", "Dispatching", "Worker", "Identity", "Sealing", "Logging", "Seams",
-            "Primitives", "Model", "Wire", "Bytes"),
-        .target(
-            name: "Runners", dependencies: ["Seams", "DockerJSON", "HTTP", "Text", "Model", "Wire", "Bytes"],
-            exclude: ["Helper"], swiftSettings: strict, plugins: ["EmbedHelper"]),
-        .plugin(name: "EmbedHelper", capability: .buildTool(), path: "Tools/Plugins/EmbedHelper"),
-        module("Compose", "Model", "Text", "Wire", "Bytes", "CYAML"),
-        module("Diagnosis", "Text"),
-        module("Provisioning", "Diagnosis", "Compose", "Text"),
-        program(
-            "conclaved", "Diagnosis", "Managing", "NodeAgent", "Node", "Storage", "Segments", "Linux", "Runners",
-            "CommandLine",
-            "Logging", "Seams", "Text", "Model", "Primitives", "Wire", "Bytes"),
-        program(
-            "conclave", "Chronicle", "Provisioning", "Diagnosis", "Runners", "Client", "Storage", "Store", "Linux",
-            "CommandLine", "DockerJSON", "Text", "Compose", "Seams",
-            "Primitives", "Model", "Wire", "Bytes"),
-        .executableTarget(
-            name: "conclave-web",
-            dependencies: [
-                "Client", "Figures", "DockerJSON", "CommandLine", "Linux", "Seams", "Text", "Primitives", "Model",
-                "Wire", "Bytes", "CMicroHTTP",
-            ], resources: ["html", "css", "js"].map { .embedInCode("Page/page.\($0)") }, swiftSettings: strict),
-
-        program("arrows", path: "Tools/Programs/arrows"),
-        program("wire", "WireTools", "CommandLine", "Wire", "Bytes", path: "Tools/Programs/wire"),
-        .target(name: "Expectations", path: "Tools/Library/Expectations", swiftSettings: strict),
-        program("expectations", "Expectations", path: "Tools/Programs/expectations"),
-        .target(
-            name: "WireTools",
-            dependencies: [
-                "Link", "Identity", "Noise", "Sealing", "Raft", "Segments", "Store", "Model", "Wire", "Bytes",
-            ],
-            path: "Tools/Library/WireTools", swiftSettings: strict),
-        .target(name: "NetworkHosts", path: "Tools/Library/NetworkHosts", swiftSettings: strict),
-        .target(
-            name: "DaemonTools", dependencies: ["Linux", "Link", "Seams", "Model", "Wire", "Bytes"],
-            path: "Tools/Library/DaemonTools", swiftSettings: strict),
-        program(
-            "torture", "Client", "DaemonTools", "NetworkHosts", "TestSupport", "Histories", "Linux", "Seams", "Model",
-            "Wire", "Bytes", path: "Tools/Programs/torture"),
-        program(
-            "bench", "Client", "Managing", "HTTP", "DaemonTools", "NetworkHosts", "Runners", "Linux", "Raft",
-            "Planning", "Dispatching", "Segments", "Store", "Channels", "Custody", "Worker", "Link", "Identity",
-            "Sealing", "Logging",
-            "Text", "Seams", "Model", "Primitives", "Wire", "Bytes", path: "Tools/Programs/bench"),
-        program("simulate", "Simulator", "Model", "Wire", "Bytes", path: "Tools/Programs/simulate"),
-        .target(name: "Mutants", path: "Tools/Library/Mutants", swiftSettings: strict),
-        program("mutants", "Mutants", path: "Tools/Programs/mutants"),
-
-        .target(
-            name: "Conformance", dependencies: ["Wire", "Bytes"], path: "Tests/Conformance", swiftSettings: strict),
-        .target(
-            name: "TestSupport", dependencies: ["Store", "Model", "Wire", "Bytes"], path: "Tests/TestSupport",
-            swiftSettings: strict),
-        // With the compiler's default settings, as in a user's package.
-        .executableTarget(name: "client-example", dependencies: ["Client", "Model"], path: "Tests/client-example"),
-        program("conformance-testee", "Conformance", "Wire", "Bytes", path: "Tests/conformance-testee"),
-
-        tests("Bytes", "Bytes"),
-        tests("Wire", "TestSupport", "Conformance", "conformance-testee", "Wire", "Bytes"),
-        tests("Primitives", "TestSupport", "Primitives", "Bytes"),
-        tests("Compression", "Compression", "Bytes"),
-        tests("Model", "TestSupport", "WireTools", "Model", "Wire", "Bytes"),
-        tests("WireTools", "TestSupport", "WireTools", "Model", "Wire", "Bytes"),
-        tests("Expectations", "Expectations"),
-        tests("Mutants", "TestSupport", "Mutants"),
-        tests("Noise", "TestSupport", "Noise", "Primitives", "Bytes"),
-        tests("Identity", "Identity", "Model", "Primitives", "Wire", "Bytes"),
-        tests("Sealing", "Sealing", "Primitives", "Model", "Wire", "Bytes"),
-        tests(
-            "Link", "TestSupport", "Custody", "Sealing", "Link", "Identity", "Noise", "Model", "Primitives", "Wire",
-            "Bytes"),
-        tests("Raft", "TestSupport", "Raft", "Model", "Wire", "Bytes"),
-        tests("Segments", "Segments", "Disks", "Model", "Primitives", "Wire", "Bytes"),
-        tests("Store", "TestSupport", "Store", "Model", "Wire", "Bytes"),
-        tests(
-            "Storage", "TestSupport", "Storage", "Disks", "Store", "Segments", "Raft", "Sealing", "Model", "Primitives",
-            "Wire", "Bytes"),
-        tests("Histories", "Histories", "Bytes"),
-        tests("Planning", "Planning", "Store", "Model", "Wire", "Bytes"),
-        tests("Dispatching", "Dispatching", "Store", "Model", "Wire", "Bytes"),
-        tests("Worker", "Worker", "Model", "Wire", "Bytes"),
-        tests("ClientAPI", "TestSupport", "ClientAPI", "Store", "Model", "Wire", "Bytes"),
-        tests("Relaying", "TestSupport", "Relaying", "Store", "Model", "Wire", "Bytes"),
-        tests(
-            "Custody", "Bytes", "Identity", "Model", "Primitives", "Raft", "Sealing", "Store", "TestSupport", "Wire",
-            "Custody"),
-        tests("Text", "Text", "Bytes"),
-        tests("Certificates", "TestSupport", "Certificates", "Bytes"),
-        tests("HTTP", "HTTP", "Bytes"),
-        tests("DockerJSON", "DockerJSON", "Text", "Model", "Wire", "Bytes"),
-        tests("Logging", "Logging", "Bytes"),
-        tests("Chronicle", "TestSupport", "Chronicle", "Store", "Logging", "Model", "Wire", "Bytes"),
-        tests("Diagnosis", "Diagnosis"),
-        tests("Provisioning", "Provisioning", "Diagnosis", "Compose"),
-        tests("Figures", "Figures", "Model", "Wire"),
-        tests("conclave-web", "conclave-web", "Figures", "Text", "Model", "Wire"),
-        tests("CommandLine", "CommandLine"),
-        tests("Compose", "TestSupport", "Compose", "WireTools", "Model", "Wire", "Bytes"),
-        tests(
-            "conclave", "TestSupport", "Client", "DockerJSON", "conclave", "Compose", "Linux", "CommandLine", "Text",
-            "Model", "Wire", "Bytes"),
-        tests(
-            "conclaved", "Logging", "Managing", "NodeAgent", "conclaved", "Node", "Storage", "CommandLine", "Primitives"
-        ),
-        tests("Linux", "TestSupport", "Linux", "Seams", "Model", "Wire", "Bytes"),
-        tests(
-            "Runners", "TestSupport", "Runners", "Linux", "Seams", "DockerJSON", "HTTP", "Text", "Primitives", "Model",
-            "Wire", "Bytes"),
-        tests(
-            "Channels", "Custody", "Identity", "Link", "Linux", "Logging", "Model", "Primitives", "Sealing", "Seams",
-            "Channels", "Wire", "Bytes"),
-        tests(
-            "NodeAgent", "TestSupport", "Channels", "Linux", "Model", "Node", "Runners", "Seams", "NodeAgent", "Wire",
-            "Bytes"),
-        tests(
-            "Managing", "TestSupport", "ClientAPI", "Channels", "Custody", "Link", "Linux", "Logging", "Model", "Node",
-            "Primitives", "Raft", "Relaying", "Sealing", "Seams", "Segments", "Storage", "Store", "Managing", "Wire",
-            "Bytes"),
-        tests(
-            "Node", "TestSupport", "Channels", "Custody", "Linux", "Logging", "Managing", "Model", "Primitives", "Raft",
-            "Sealing", "Seams", "Segments", "Store", "Simulator", "Disks", "Node", "Wire", "Bytes"),
-        tests("Simulation", "TestSupport", "Simulator", "Raft", "Store", "Dispatching", "Model", "Wire", "Bytes"),
-        tests(
-            "Fuzz", "TestSupport", "Certificates", "Chronicle", "CommandLine", "Diagnosis", "Provisioning",
-            "Conformance", "Adversaries", "ClientAPI", "Planning", "Dispatching", "Worker", "Runners",
-            "Disks", "Link", "Identity", "Sealing", "Noise", "Raft", "Segments", "Store", "Storage", "Compose", "Text",
-            "Primitives", "Compression", "Model", "Wire", "Bytes"),
-        tests(
-            "Integration", "TestSupport", "CommandLine", "client-example", "NetworkHosts", "WireTools", "Node",
-            "Managing", "Storage",
-            "Store", "Segments", "Link", "Identity", "Sealing", "Primitives", "Linux", "Seams", "Model", "Wire",
-            "Bytes"),
-    ]
+    targets: targets
 )
+
+// `CONCLAVE_TARGETS=A,B` keeps only these targets and what they import. SwiftPM links all tests into one program, and
+// builds either one product or everything; this is how the scripts build one module's tests, or three programs at once.
+if let wanted = Context.environment["CONCLAVE_TARGETS"], !wanted.isEmpty {
+    var kept: Set<String> = ["EmbedHelper"]
+    var pending = wanted.split(separator: ",").map(String.init)
+    while let name = pending.popLast() {
+        guard kept.insert(name).inserted else { continue }
+        guard let target = targets.first(where: { $0.name == name }) else {
+            fatalError("CONCLAVE_TARGETS names \(name), which is no target")
+        }
+        for case .byNameItem(let arrow, _) in target.dependencies { pending.append(arrow) }
+    }
+    package.targets.removeAll { !kept.contains($0.name) }
+    package.products.removeAll { !kept.contains($0.name) }
+}

@@ -13,7 +13,7 @@ import Wire
     private let id = RequestID(high: 1, low: 1)
 
     @discardableResult
-    private func askWithID(_ operation: Operation, by origin: RequestBook.Origin = .client(uid: 0, gid: 0))
+    private func askWithID(_ operation: Operation, by origin: RequestTracker.Origin = .client(uid: 0, gid: 0))
         -> [RequestBench.Step]
     {
         bench.ask(operation, by: origin) { $0.id = id }
@@ -24,7 +24,7 @@ import Wire
         #expect(bench.proposal.request == id && bench.proposal.time == bench.manager.wallClock)
         let outcome = Outcome { ($0.id, $0.revision, $0.version) = ([1, 2], Index(7), 3) }
         #expect(bench.step(.applied(bench.number, .success(Applied(index: Index(9), outcome: outcome)))) == [.answer])
-        #expect(bench.reply == Reply { ($0.id, $0.index, $0.version) = ([1, 2], Index(7), 3) } && bench.isBookEmpty)
+        #expect(bench.reply == Reply { ($0.id, $0.index, $0.version) = ([1, 2], Index(7), 3) } && bench.isTrackerEmpty)
     }
 
     @Test func `the store's refusal carries the index of its entry`() {
@@ -48,7 +48,7 @@ import Wire
         bench.ask(.putConfig("c"))
         let failure = Failure(.unavailable, "the log is full")
         bench.step(.applied(bench.number, .failure(failure)))
-        #expect(bench.reply.failure == failure && bench.isBookEmpty)
+        #expect(bench.reply.failure == failure && bench.isTrackerEmpty)
     }
 
     @Test func `a deposed leader forwards its client's proposal under the same ID`() {
@@ -60,7 +60,7 @@ import Wire
 
     @Test func `a deposed leader hands a forwarded proposal back`() {
         askWithID(.putConfig("c"), by: .manager(.m3))
-        #expect(bench.step(.applied(bench.number, .failure(.notLeader))) == [.fail(.notLeader)] && bench.isBookEmpty)
+        #expect(bench.step(.applied(bench.number, .failure(.notLeader))) == [.fail(.notLeader)] && bench.isTrackerEmpty)
     }
 
     // MARK: Repeated requests (S5)
@@ -93,7 +93,7 @@ import Wire
         #expect(askWithID(.putConfig("c")) == [] && bench.tick() == [])
         #expect(bench.apply() == [.answer])
         let first = bench.reply
-        #expect(bench.tick() == [.answer] && bench.reply == first && bench.isBookEmpty)
+        #expect(bench.tick() == [.answer] && bench.reply == first && bench.isTrackerEmpty)
     }
 
     @Test func `a repeat is proposed if the first attempt was refused by consensus`() {
@@ -132,13 +132,13 @@ import Wire
         askWithID(.putConfig("c"))
         bench.tick(after: .requestTimeout)
         #expect(askWithID(.putConfig("c")) == [])
-        #expect(bench.apply() == [] && bench.tick() == [.answer] && bench.isBookEmpty)
+        #expect(bench.apply() == [] && bench.tick() == [.answer] && bench.isTrackerEmpty)
     }
 
     @Test func `an abandoned proposal is not tried again at the next leader`() {
         bench.ask(.putConfig("c"))
         bench.tick(after: .requestTimeout)
-        #expect(bench.step(.applied(bench.number, .failure(.notLeader))) == [] && bench.isBookEmpty)
+        #expect(bench.step(.applied(bench.number, .failure(.notLeader))) == [] && bench.isTrackerEmpty)
     }
 
     @Test func `a forwarded proposal is not abandoned, since its forwarder keeps the deadline`() {
@@ -182,7 +182,7 @@ import Wire
         bare.sealed = Bytes()
         #expect(bench.proposal.command == .rotateToken(RotateToken { $0.token = bare }))
         #expect(bench.sealed == JoinToken.made.sealed)
-        #expect(bench.apply() == [.showToken(.worker)] && bench.isBookEmpty)
+        #expect(bench.apply() == [.showToken(.worker)] && bench.isTrackerEmpty)
     }
 
     @Test func `a repeated rotation shows the token and makes no other`() {
@@ -201,7 +201,7 @@ import Wire
     @Test func `a rotation fails if its token can't be made`() {
         bench.ask(.token(.manager, rotate: true))
         bench.step(.tokenMade(bench.number, .failure(.keysAreMissing)))
-        #expect(bench.reply.failure == .keysAreMissing && bench.isBookEmpty)
+        #expect(bench.reply.failure == .keysAreMissing && bench.isTrackerEmpty)
     }
 
     @Test func `a rotation for an unknown role is refused`() {

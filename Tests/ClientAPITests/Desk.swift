@@ -43,8 +43,8 @@ struct Desk {
     }
 
     /// The plan for a request.
-    mutating func plan(_ operation: Operation) throws(Failure) -> Gateway.Planned {
-        try Gateway(store).plan(Request { $0.operation = operation }, generator: &generator)
+    mutating func plan(_ operation: Operation) throws(Failure) -> RequestPlanner.Planned {
+        try RequestPlanner(store).plan(Request { $0.operation = operation }, generator: &generator)
     }
 
     /// Plans and applies; the value's envelope is made up.
@@ -76,7 +76,7 @@ struct Desk {
     {
         var request = Request()
         (request.operation, request.page) = (operation, page)
-        return try Gateway(store).readList(request, observed, asked: NodeID(high: 1, low: 0))
+        return try RequestPlanner(store).readList(request, observed, asked: NodeID(high: 1, low: 0))
     }
 }
 

@@ -1,4 +1,5 @@
 import Bytes
+import ManagerState
 import Model
 import Store
 import TestSupport
@@ -185,13 +186,13 @@ private final class WatcherBench {
     }
 
     @Test func `watchers that have gone from an idle cluster make room for new ones`() {
-        bench.manager.closedChannels = Set((0..<EventWatchers.mostWatchers).map { _ in bench.watch() })
+        bench.manager.closedChannels = Set((0..<EventWatchers.maxWatchers).map { _ in bench.watch() })
         bench.watch()
         #expect(bench.ended.isEmpty)
     }
 
     @Test func `one watcher more than the bound is refused`() {
-        for _ in 0..<EventWatchers.mostWatchers { bench.watch() }
+        for _ in 0..<EventWatchers.maxWatchers { bench.watch() }
         let client = bench.watch()
         #expect(bench.ended == [client] && bench.lastReply(client)?.failure?.code == .unavailable)
     }

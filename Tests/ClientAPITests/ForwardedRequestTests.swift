@@ -1,4 +1,5 @@
 import Bytes
+import ManagerState
 import Model
 import Store
 import TestSupport
@@ -13,10 +14,10 @@ import Wire
 
     @Test func `the leader's reply is passed on unchanged`() {
         #expect(bench.ask(.putConfig("c")) == [.forward(over: 2)])
-        #expect(bench.book.awaitsReply(on: bench.forwardStream))
+        #expect(bench.tracker.awaitsReply(on: bench.forwardStream))
         let reply = Reply { ($0.index, $0.id) = (Index(9), [1, 2]) }
         #expect(bench.receive(reply) == [.answer] && bench.reply == reply)
-        #expect(bench.ended == [bench.asker] && bench.isBookEmpty)
+        #expect(bench.ended == [bench.asker] && bench.isTrackerEmpty)
     }
 
     @Test func `each reply goes to the client that asked for it`() {
@@ -27,7 +28,7 @@ import Wire
     }
 
     @Test func `a request makes only one hop`() {
-        #expect(bench.ask(.putConfig("c"), by: .manager(.m3)) == [.fail(.notLeader)] && bench.isBookEmpty)
+        #expect(bench.ask(.putConfig("c"), by: .manager(.m3)) == [.fail(.notLeader)] && bench.isTrackerEmpty)
     }
 
     @Test func `a request waits while the leader has no link`() {
@@ -54,7 +55,7 @@ import Wire
 
     @Test func `a request that does not fit a message is refused`() {
         #expect(bench.ask(.putConfig("c", bytes: Limits.messageBytes)) == [.fail(.invalid)])
-        #expect(bench.reply.failure?.message.hasPrefix("the request is too large") == true && bench.isBookEmpty)
+        #expect(bench.reply.failure?.message.hasPrefix("the request is too large") == true && bench.isTrackerEmpty)
     }
 
     // MARK: Taking requests back
@@ -88,7 +89,7 @@ import Wire
         bench.ask(.putConfig("c"))
         let earlier = bench.forwardStream
         bench.setLeader(.m3)
-        #expect(!bench.book.awaitsReply(on: earlier) && bench.receive(Reply()) == [])
+        #expect(!bench.tracker.awaitsReply(on: earlier) && bench.receive(Reply()) == [])
         bench.tick()
         #expect(bench.step(.replied(.failing(.conflict), on: earlier)) == [])
         #expect(bench.receive(Reply()) == [.answer])
@@ -98,7 +99,7 @@ import Wire
     @Test func `an unanswered change has an unknown outcome at its deadline`() {
         bench.ask(.putConfig("c"))
         #expect(bench.tick(after: .requestTimeout - .milliseconds(1)) == [])
-        #expect(bench.tick(after: .milliseconds(1)) == [.fail(.unknownOutcome)] && bench.isBookEmpty)
+        #expect(bench.tick(after: .milliseconds(1)) == [.fail(.unknownOutcome)] && bench.isTrackerEmpty)
     }
 
     @Test func `a change that was taken back has an unknown outcome if no other leader comes`() {

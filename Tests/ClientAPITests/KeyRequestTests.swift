@@ -42,14 +42,14 @@ extension Operation {
 
     @Test func `a forwarded demotion is finished even if the removal of the vote took long`() {
         bench.ask(.role(.worker, of: "m2"), by: .manager(.m2))
-        manager.advance(by: RequestBook.forwardedTimeout * 2)
+        manager.advance(by: RequestTracker.forwardedTimeout * 2)
         #expect(bench.commitRemoval(of: MemberID(2)) == [.propose] && bench.apply() == [.answer])
     }
 
     @Test func `a demotion that would cost the quorum leaves the row as it is`() {
         bench.ask(.role(.worker, of: "m2"))
         #expect(bench.step(.memberRemoved(bench.number, Failure(.conflict, "no quorum"))) == [.fail(.conflict)])
-        #expect(manager.store.node(.m2)?.spec?.role == .manager && bench.isBookEmpty)
+        #expect(manager.store.node(.m2)?.spec?.role == .manager && bench.isTrackerEmpty)
     }
 
     @Test(arguments: ["m1", "m2"])
@@ -101,7 +101,7 @@ extension Operation {
         manager.commit(.changeCluster(ChangeCluster { $0.autolock = true }))
         #expect(bench.ask(.unlockKey) == [.confirm] && bench.confirm() == [])
         replaceKey(.unlock)
-        #expect(bench.tick() == [.confirm] && bench.confirm() == [.showUnlockKey] && bench.isBookEmpty)
+        #expect(bench.tick() == [.confirm] && bench.confirm() == [.showUnlockKey] && bench.isTrackerEmpty)
     }
 
     // MARK: Tokens

@@ -1,4 +1,5 @@
 import Bytes
+import ManagerState
 import Model
 import Store
 import TestSupport
@@ -15,7 +16,7 @@ private final class RandomDriver {
     private var clientChannel: ChannelID = 100
     private var lastChannel: ChannelID = 100
     /// The effects that have not been answered, and how many of the bench's effects were collected.
-    private var unanswered: [RequestBook.Effect] = []
+    private var unanswered: [RequestTracker.Effect] = []
     private var collected = 0
     /// The streams of all forwards, including the answered ones and those that were taken back.
     private var forwards: [StreamAddress] = []
@@ -61,7 +62,7 @@ private final class RandomDriver {
             }
         }
         collected = bench.effects.count
-        forwards += bench.book.forwards.keys.sorted().filter { !forwards.contains($0) }
+        forwards += bench.tracker.forwards.keys.sorted().filter { !forwards.contains($0) }
     }
 
     private func makeRequest() {
@@ -70,7 +71,7 @@ private final class RandomDriver {
             .putConfig(name), .deleteConfig(.named(name)), .putSecret(name), .nodes, .configs(), .leave,
             .getStatus(GetStatus()), .watchEvents(WatchEvents()), .token(.worker, rotate: pick(true, false)),
             .forceRemoval(of: pick("m1", "m2", "w4")), nil)
-        let client = RequestBook.Origin.client(uid: 0, gid: 0)
+        let client = RequestTracker.Origin.client(uid: 0, gid: 0)
         let request = Request {
             $0.id = pick(.none, RequestID(high: 1, low: UInt64(askers.count / 4)))
             ($0.stale, $0.timeoutMilliseconds) = (pick(true, false, false), pick(0, 200, 3000))
@@ -128,5 +129,5 @@ func `every request on an open channel gets exactly one last reply, and the book
     driver.settle()
     let open = driver.askers.filter { !bench.manager.closedChannels.contains($0.channel) }
     #expect(!open.isEmpty && open.filter { !bench.ended.contains($0) } == [])
-    #expect(bench.ended.isSubset(of: driver.askers) && bench.isBookEmpty)
+    #expect(bench.ended.isSubset(of: driver.askers) && bench.isTrackerEmpty)
 }

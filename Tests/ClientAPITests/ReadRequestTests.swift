@@ -1,4 +1,5 @@
 import Bytes
+import ManagerState
 import Model
 import Store
 import TestSupport
@@ -18,7 +19,7 @@ import Wire
     @Test func `the leader lists configs once its store is known to be current`() {
         #expect(bench.ask(.configs()) == [.confirm])
         bench.manager.addConfig("meanwhile")
-        #expect(bench.confirm() == [.answer] && configNames == ["meanwhile"] && bench.isBookEmpty)
+        #expect(bench.confirm() == [.answer] && configNames == ["meanwhile"] && bench.isTrackerEmpty)
     }
 
     @Test func `only a stale read is answered without a leader`() {
@@ -38,7 +39,7 @@ import Wire
         bench.confirm(isCurrent: false)
         #expect(bench.tick(after: .milliseconds(1999)) == [.confirm])
         bench.confirm(isCurrent: false)
-        #expect(bench.tick(after: .milliseconds(1)) == [.fail(.notLeader)] && bench.isBookEmpty)
+        #expect(bench.tick(after: .milliseconds(1)) == [.fail(.notLeader)] && bench.isTrackerEmpty)
     }
 
     @Test func `the leader shows the cluster's status once it is confirmed`() {
@@ -48,7 +49,7 @@ import Wire
     }
 
     @Test func `a list of nodes names the manager that the client asked`() {
-        func asked(_ origin: RequestBook.Origin) -> NodeID? {
+        func asked(_ origin: RequestTracker.Origin) -> NodeID? {
             bench.ask(.nodes, by: origin)
             bench.confirm()
             return if case .nodes(let list)? = bench.reply.result { list.asked } else { nil }
@@ -59,7 +60,7 @@ import Wire
 
     @Test func `a list that names a missing object fails`() {
         bench.ask(.configs("none"))
-        #expect(bench.confirm() == [.fail(.notFound)] && bench.isBookEmpty)
+        #expect(bench.confirm() == [.fail(.notFound)] && bench.isTrackerEmpty)
     }
 
     @Test func `watches, backups and tokens are handed over once the store is current`() {
@@ -71,7 +72,7 @@ import Wire
         ]
         for (operation, step) in cases {
             #expect(bench.ask(operation) == [.confirm] && bench.confirm() == [step])
-            #expect(bench.ended.contains(bench.asker) && bench.isBookEmpty)
+            #expect(bench.ended.contains(bench.asker) && bench.isTrackerEmpty)
         }
     }
 
@@ -91,7 +92,9 @@ import Wire
 
     /// Asks for three configs that each fill a page, and together more than a message.
     @discardableResult
-    private func askForThreePages(by origin: RequestBook.Origin = .client(uid: 0, gid: 0), from start: PageID = .none)
+    private func askForThreePages(
+        by origin: RequestTracker.Origin = .client(uid: 0, gid: 0), from start: PageID = .none
+    )
         -> [RequestBench.Step]
     {
         for name in ["a", "b", "c"] { bench.manager.addConfig(name, bytes: 800_000) }
@@ -101,7 +104,7 @@ import Wire
     @Test func `a long list comes one page in each turn`() {
         #expect(askForThreePages() == page && configNames == ["a"])
         #expect(bench.tick() == page && configNames == ["b"])
-        #expect(bench.tick() == [.answer] && configNames == ["c"] && bench.isBookEmpty)
+        #expect(bench.tick() == [.answer] && configNames == ["c"] && bench.isTrackerEmpty)
     }
 
     @Test func `each page gets the whole timeout`() {
@@ -121,12 +124,12 @@ import Wire
         askForThreePages()
         bench.manager.backlogs[RequestBench.clientChannel] = Backlog(isFull: true)
         bench.tick()
-        #expect(bench.tick(after: .requestTimeout) == [.fail(.timedOut)] && bench.isBookEmpty)
+        #expect(bench.tick(after: .requestTimeout) == [.fail(.timedOut)] && bench.isTrackerEmpty)
     }
 
     @Test func `a forwarder gets one page for each request`() {
         #expect(askForThreePages(by: .manager(.m3), from: .first) == [.answer] && configNames == ["a"])
-        #expect(bench.reply.nextPage != .none && bench.isBookEmpty)
+        #expect(bench.reply.nextPage != .none && bench.isTrackerEmpty)
     }
 
     @Test func `a follower asks for the next page, also of a new leader`() {
@@ -151,6 +154,6 @@ import Wire
             $0.nextPage = PageID(high: 3, low: 0)
             $0.warning = String(repeating: "x", count: Limits.messageBytes)
         }
-        #expect(bench.receive(reply) == [.fail(.invalid)] && bench.isBookEmpty)
+        #expect(bench.receive(reply) == [.fail(.invalid)] && bench.isTrackerEmpty)
     }
 }

@@ -18,7 +18,7 @@ import Wire
         #expect(bench.ask(.leave, by: .manager(.m2)) == [.removeMember(second)])
         #expect(bench.commitRemoval(of: second) == [.propose] && bench.apply() == [.answer])
         let row = bench.manager.store.node(.m2)
-        #expect(row?.role == .worker && row?.spec?.role == .worker && bench.isBookEmpty)
+        #expect(row?.role == .worker && row?.spec?.role == .worker && bench.isTrackerEmpty)
     }
 
     @Test func `a leaving manager that is no member only loses its role`() {
@@ -51,8 +51,8 @@ import Wire
 
     @Test func `a manager whose vote goes only after the deadline keeps its role`() {
         bench.ask(.leave, by: .manager(.m2))
-        bench.manager.advance(by: RequestBook.forwardedTimeout)
-        #expect(bench.commitRemoval(of: second) == [] && bench.tick() == [.fail(.notLeader)] && bench.isBookEmpty)
+        bench.manager.advance(by: RequestTracker.forwardedTimeout)
+        #expect(bench.commitRemoval(of: second) == [] && bench.tick() == [.fail(.notLeader)] && bench.isTrackerEmpty)
     }
 
     // MARK: Removal by force
@@ -60,7 +60,7 @@ import Wire
     @Test func `a manager's vote is removed before its row`() {
         #expect(bench.ask(.forceRemoval(of: "m2")) == [.removeMember(second)])
         #expect(bench.commitRemoval(of: second) == [.propose] && bench.apply() == [.answer])
-        #expect(bench.manager.store.node(.m2) == nil && bench.isBookEmpty)
+        #expect(bench.manager.store.node(.m2) == nil && bench.isTrackerEmpty)
     }
 
     @Test func `no vote is removed without force, or for a node that has none`() {
@@ -93,7 +93,7 @@ import Wire
     @Test func `a removal that times out after the vote is gone has an unknown outcome`() {
         bench.ask(.forceRemoval(of: "m2"))
         bench.manager.advance(by: .requestTimeout)
-        #expect(bench.commitRemoval(of: second) == [.fail(.unknownOutcome)] && bench.isBookEmpty)
+        #expect(bench.commitRemoval(of: second) == [.fail(.unknownOutcome)] && bench.isTrackerEmpty)
     }
 
     @Test func `a vote that can't be removed now is tried again, and the reason is given at the deadline`() {
@@ -114,6 +114,6 @@ import Wire
     @Test func `any other refusal to remove a vote is final`() {
         bench.ask(.forceRemoval(of: "m2"))
         let steps = bench.step(.memberRemoved(bench.number, Failure(.conflict, "the quorum would be lost")))
-        #expect(steps == [.fail(.conflict)] && bench.isBookEmpty)
+        #expect(steps == [.fail(.conflict)] && bench.isTrackerEmpty)
     }
 }

@@ -40,16 +40,16 @@ final class RequestBench {
     static let clientChannel: ChannelID = 1
 
     let manager = TestManager()
-    private(set) var book = RequestBook(generator: SplitMix(seed: 1))
+    private(set) var tracker = RequestTracker(generator: SplitMix(seed: 1))
     /// Every effect so far.
-    private(set) var effects: [RequestBook.Effect] = []
+    private(set) var effects: [RequestTracker.Effect] = []
     /// The streams that got their last reply, or were handed over.
     private(set) var ended: Set<StreamAddress> = []
     /// The stream of the latest request, and the stream on which the latest forward went out.
     private(set) var asker = StreamAddress(channel: 0, stream: 1)
     private(set) var forwardStream = StreamAddress(channel: 0, stream: 0)
     /// The number in the latest effect that has one, and the latest message of each kind.
-    private(set) var number: RequestBook.Number = 0
+    private(set) var number: RequestTracker.Number = 0
     private(set) var reply = Reply()
     private(set) var forwarded = Request()
     private(set) var proposal = Proposal()
@@ -66,14 +66,14 @@ final class RequestBench {
         setLeader(leader)
     }
 
-    var isBookEmpty: Bool {
-        book.open.isEmpty && book.waiting.isEmpty && book.forwards.isEmpty && book.proposedIDs.isEmpty
+    var isTrackerEmpty: Bool {
+        tracker.open.isEmpty && tracker.waiting.isEmpty && tracker.forwards.isEmpty && tracker.proposedIDs.isEmpty
     }
 
     @discardableResult
-    func step(_ event: RequestBook.Event) -> [Step] { book.step(event, manager).map(carryOut) }
+    func step(_ event: RequestTracker.Event) -> [Step] { tracker.step(event, manager).map(carryOut) }
 
-    private func carryOut(_ effect: RequestBook.Effect) -> Step {
+    private func carryOut(_ effect: RequestTracker.Effect) -> Step {
         effects.append(effect)
         switch effect {
         case .reply(let reply, let stream, let isLast):
@@ -103,7 +103,7 @@ final class RequestBench {
         }
     }
 
-    private func note(_ step: Step, _ number: RequestBook.Number) -> Step {
+    private func note(_ step: Step, _ number: RequestTracker.Number) -> Step {
         self.number = number
         return step
     }
@@ -121,7 +121,7 @@ extension RequestBench {
     /// Makes a request on a new stream. A node's request comes on the channel with the node's number.
     @discardableResult
     func ask(
-        _ operation: Operation?, by origin: RequestBook.Origin = .client(uid: 1000, gid: 100),
+        _ operation: Operation?, by origin: RequestTracker.Origin = .client(uid: 1000, gid: 100),
         on channel: ChannelID = clientChannel, _ fill: (inout Request) -> Void = { _ in }
     ) -> [Step] {
         var request = Request(fill)

@@ -10,7 +10,7 @@ import Wire
 struct Bench {
     /// Changed by hand, object by object: the effects of commands are covered by the store's tests.
     var store = ReplicatedStore()
-    private let place = Circumstances(index: Index(1), time: Timestamp(seconds: 1), sealed: Bytes())
+    private let place = ApplyContext(index: Index(1), time: Timestamp(seconds: 1), sealed: Bytes())
     var dispatcher: Dispatcher
     var now = Moment(milliseconds: 0)
     var time = Timestamp(seconds: 1)

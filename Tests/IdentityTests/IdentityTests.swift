@@ -1,7 +1,7 @@
 import Bytes
+import Cryptography
 import Identity
 import Model
-import Primitives
 import Testing
 import Wire
 

@@ -61,7 +61,7 @@ struct ArticleTests {
     /// The stack's task is on another node, and reads the same secret.
     private func deployStack(_ hosts: EngineHosts) throws {
         let cluster = hosts.cluster
-        let file = Repository.root.appending(path: "Tools/secret_stack.yml")
+        let file = Repository.root.appending(path: "Tools/Demos/secret_stack.yml")
         let deployed = try cluster.conclave("m1", "stack", "deploy", "-c", file.path, "secret-stack")
         #expect(deployed.code == 0 && deployed.errors == "Creating service \(Self.client)\n", "\(deployed.all)")
         try cluster.waitRunning("m1", Self.client, 1)

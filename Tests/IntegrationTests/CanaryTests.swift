@@ -116,7 +116,7 @@ struct CanaryTests {
             var sightings: [Sighting] = []
             let isClean = try eventually(within: 10) {
                 guard client.isRunning else {
-                    throw Trouble("the client has ended: \(client.wait().all)\n\(cluster.log("m1"))")
+                    throw TestFailure("the client has ended: \(client.wait().all)\n\(cluster.log("m1"))")
                 }
                 sightings = try search([said, read], in: pid)
                 return sightings.allSatisfy(\.isLocked)

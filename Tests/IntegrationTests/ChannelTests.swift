@@ -1,9 +1,9 @@
 import Bytes
+import Cryptography
 import Foundation
 import Identity
 import Model
 import Node
-import Primitives
 import Sealing
 import Testing
 import Wire

@@ -2,14 +2,14 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The program that `Sources/Client/README.md` shows.
+/// The program that `Sources/Clients/Client/README.md` shows.
 @Suite struct ClientExampleTests {
     private func text(of path: String) throws -> String {
         try String(contentsOf: Repository.root.appending(path: path), encoding: .utf8)
     }
 
     @Test func `the page shows the program that is built, and it has at most ten lines`() throws {
-        let blocks = try text(of: "Sources/Client/README.md").components(separatedBy: "```swift\n").dropFirst()
+        let blocks = try text(of: "Sources/Clients/Client/README.md").components(separatedBy: "```swift\n").dropFirst()
         let program = try text(of: "Tests/client-example/main.swift")
         #expect(blocks.map { $0.components(separatedBy: "```")[0] } == [program])
         #expect(program.count(where: \.isNewline) <= 10)

@@ -15,7 +15,7 @@ struct ClientTests {
     private func client(_ rest: String..., input: String) throws -> Finished {
         let finished = try run(
             Self.client.appending(path: "python").path, arguments(rest), input: Data((input + "\n").utf8))
-        if finished.code != 0 { throw Trouble("client.py \(rest[0]): \(finished.all)") }
+        if finished.code != 0 { throw TestFailure("client.py \(rest[0]): \(finished.all)") }
         return finished
     }
 

@@ -105,7 +105,7 @@ struct CrashTests {
 
         try disk.unmount()
         try disk.mount(readOnly: true)
-        #expect(throws: Trouble.self) { try cluster.start("m1") }
+        #expect(throws: TestFailure.self) { try cluster.start("m1") }
         #expect(try Self.restarts(after: cluster.end("m1")))
         #expect(cluster.log("m1").contains("state/LOCK: Read-only file system"))
 
@@ -118,7 +118,7 @@ struct CrashTests {
     /// Whether our unit makes systemd restart a daemon that exited with `code`.
     private static func restarts(after code: Int32) throws -> Bool {
         let unit = try String(
-            contentsOf: Repository.root.appending(path: "Tools/systemd/conclaved.service"), encoding: .utf8)
+            contentsOf: Repository.root.appending(path: "Tools/Packaging/systemd/conclaved.service"), encoding: .utf8)
         let final = try #require(unit.split(separator: "\n").first { $0.hasPrefix("RestartPreventExitStatus=") })
         return code != 0 && !final.split(whereSeparator: { " =".contains($0) }).contains("\(code)")
     }

@@ -18,7 +18,7 @@ struct FirstHourTests {
                 conclave service create -d --name web --replicas 3 --secret db-password --process -- sh -c 'echo hi; exec sleep 1000'
                 """)
             guard try eventually(within: 60, { try hosts.must(1, "conclave service ls").contains("3/3") }) else {
-                throw Trouble(try hosts.must(1, "conclave ps -a"))
+                throw TestFailure(try hosts.must(1, "conclave ps -a"))
             }
         } catch {
             hosts.tearDown()

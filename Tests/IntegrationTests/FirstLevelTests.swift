@@ -1,4 +1,5 @@
 import Bytes
+import Cryptography
 import Foundation
 import Identity
 import Link
@@ -6,9 +7,8 @@ import Linux
 import Managing
 import Model
 import NetworkHosts
-import Primitives
+import RaftLog
 import Sealing
-import Segments
 import Storage
 import TestSupport
 import Testing

@@ -25,7 +25,7 @@ struct ForeignNoiseTests {
                 client.appending(path: "handshake.py").path, end, "--address", cluster.address("m1"), "--authority",
                 state("m1"), "--node", state(node),
             ] + flaws)
-        guard finished.code == 0 else { throw Trouble("handshake.py \(end) \(flaws): \(finished.all)") }
+        guard finished.code == 0 else { throw TestFailure("handshake.py \(end) \(flaws): \(finished.all)") }
         return finished.lines.joined()
     }
 

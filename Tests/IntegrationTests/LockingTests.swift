@@ -192,7 +192,7 @@ struct LockingTests {
         let path = cluster.base.appending(path: name).path
         let isMade = FileManager.default.createFile(
             atPath: path, contents: Data(text.utf8), attributes: [.posixPermissions: 0o600])
-        guard isMade else { throw Trouble("\(path) can't be written") }
+        guard isMade else { throw TestFailure("\(path) can't be written") }
         return path
     }
 }

@@ -132,7 +132,7 @@ struct SandboxTests {
         let cluster = try TestCluster("range")
         defer { cluster.tearDown() }
         let launcher = try makeAccounts(in: cluster)
-        try #require(throws: Trouble.self) { try cluster.start("m1", ["--task-uids", range], through: launcher) }
+        try #require(throws: TestFailure.self) { try cluster.start("m1", ["--task-uids", range], through: launcher) }
         #expect(try cluster.end("m1") == 2)
         #expect(cluster.log("m1").contains(reason))
     }

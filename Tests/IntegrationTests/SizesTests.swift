@@ -1,7 +1,7 @@
 import Foundation
 import Linux
 import Model
-import Seams
+import Platform
 import Testing
 
 /// Requests whose parts add up to a large size, and a daemon that has crashed on a service.
@@ -81,13 +81,14 @@ struct SizesTests {
         let words = try cluster.conclave("m1", "service", "inspect", "-f", "{{.ID}}\n{{.Version.Index}}", "web").lines
         cluster.kill("m1")
         let path = cluster.folder("m1").appending(path: "run/crashes").path
-        for _ in 0..<Caution.crashes {
+        for _ in 0..<CrashQuarantine.crashes {
             await #expect(processExitsWith: .failure) { [path = path as String, words = words as [String]] in
-                let duty = Duty(.saving, try #require(ServiceID(words[0])), UInt64(words[1]).map { Revision($0) })
-                let (caution, loop) = (try CrashFile(path).startRecording(), Loop())
+                let workItem = WorkItem(
+                    .saving, try #require(ServiceID(words[0])), UInt64(words[1]).map { Revision($0) })
+                let (quarantine, loop) = (try CrashFile(path).startRecording(), Loop())
                 // On a separate thread, as when a snapshot is written.
                 let thread = loop.makeSerial("snapshots", bound: 1)
-                thread.submit({ caution.during(duty) { _ = words[words.count] } }, done: {})
+                thread.submit({ quarantine.during(workItem) { _ = words[words.count] } }, done: {})
                 _ = loop.run(until: { thread.pending == 0 }, limit: .seconds(20))
             }
         }

@@ -50,9 +50,9 @@ private struct VerifyingHost {
         }
     }
 
-    /// A configuration of `Tools/Rotation`, with the server at `address`. Returns its path.
+    /// A configuration of `Tools/Demos/Rotation`, with the server at `address`. Returns its path.
     func configuration(_ name: String, at address: String) throws -> String {
-        let source = URL(filePath: #filePath).appending(path: "../../../Tools/Rotation/\(name)").standardized
+        let source = URL(filePath: #filePath).appending(path: "../../../Tools/Demos/Rotation/\(name)").standardized
         let path = cluster.base.appending(path: name).path
         try String(contentsOf: source, encoding: .utf8).replacing("127.0.0.1:17443", with: address)
             .write(toFile: path, atomically: true, encoding: .utf8)

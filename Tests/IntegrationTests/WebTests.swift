@@ -9,7 +9,7 @@ final class WebTests {
     private let canary = Canary()
     private var programs: [Running] = []
     private var port = ""
-    private let rules = Repository.root.path + "/Tools/prometheus/alerts.yml"
+    private let rules = Repository.root.path + "/Tools/Packaging/prometheus/alerts.yml"
     private var monitor: String { cluster.folder("m2").path + "/monitor.sock" }
     private var tokenFile: String { cluster.base.path + "/token" }
     private var token: String {

@@ -240,7 +240,7 @@ private struct Pair {
         try receiver.receiveBytes(frame(.raft, stream: 0, body: filled(1)), at: .zero)
     }
     var many = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
-    for stream in 0..<UInt32(Multiplexer.mostPartial) {
+    for stream in 0..<UInt32(Multiplexer.maxPartial) {
         _ = try many.receiveBytes(frame(.failure, stream: stream, flags: .more, body: filled(1)), at: .zero)
     }
     #expect(throws: LinkError.tooLarge) {

@@ -74,7 +74,7 @@ import Wire
         #expect(first.map(\.bytes.count) == [12, 9] && first[0].bytes[4] == UInt8(FrameType.raft.rawValue))
         // A sender that ignores `isFull` is bounded too.
         for _ in 0..<100 { end.queueMessage(.assignment, stream: 0, filled(Limits.messageBytes / 2)) }
-        #expect(end.queuedBytes <= Multiplexer.mostQueuedBytes + Limits.frameBytes)
+        #expect(end.queuedBytes <= Multiplexer.maxQueuedBytes + Limits.frameBytes)
         #expect(throws: LinkError.unread) { try end.checkKeepalive(at: .zero) }
         #expect(throws: LinkError.unread) { try ask() }
         end.discardBuffers()

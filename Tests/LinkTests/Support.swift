@@ -1,8 +1,8 @@
 import Bytes
+import Cryptography
 import Identity
 import Model
 import Noise
-import Primitives
 import Testing
 import Wire
 

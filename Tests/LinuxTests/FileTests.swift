@@ -1,6 +1,6 @@
 import Bytes
 import Glibc
-import Seams
+import Platform
 import TestSupport
 import Testing
 

@@ -1,7 +1,7 @@
 import Foundation
 import Linux
 import Model
-import Seams
+import Platform
 import Testing
 
 struct ListeningTests {

@@ -1,7 +1,7 @@
 import Bytes
 import Linux
 import Model
-import Seams
+import Platform
 import Testing
 
 @Suite(.serialized) struct LoopTests {
@@ -89,12 +89,12 @@ import Testing
         listener.close()
     }
 
-    @Test(arguments: [("exit 3", Seams.ExitStatus.exited(3)), ("kill -9 $$", .signalled(9)), ("true", .exited(0))])
-    func `a program's exit code or signal is reported`(script: String, expected: Seams.ExitStatus) throws {
+    @Test(arguments: [("exit 3", Platform.ExitStatus.exited(3)), ("kill -9 $$", .signalled(9)), ("true", .exited(0))])
+    func `a program's exit code or signal is reported`(script: String, expected: Platform.ExitStatus) throws {
         let loop = Loop()
         let process = try loop.spawn(
             SpawnRequest(program: "/bin/sh", arguments: ["sh", "-c", script], environment: []))
-        var status: Seams.ExitStatus?
+        var status: Platform.ExitStatus?
         process.onExit { status = $0 }
         #expect(loop.run { status != nil })
         #expect(status == expected)

@@ -1,7 +1,7 @@
 import Bytes
 import Glibc
 import Linux
-import Seams
+import Platform
 import Testing
 
 @Suite(.serialized) struct ProcessTests {
@@ -62,7 +62,7 @@ import Testing
         #expect(throws: SystemError.self) { try loop.adoptProcess(pid: process.pid, startTime: process.startTime + 1) }
         let same = try loop.adoptProcess(pid: process.pid, startTime: process.startTime)
         #expect(same.startTime == process.startTime)
-        var status: Seams.ExitStatus?
+        var status: Platform.ExitStatus?
         same.onExit { status = $0 }
         #expect(try same.signal(SIGKILL))
         #expect(loop.end(of: process) != nil)

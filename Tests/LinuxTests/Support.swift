@@ -1,7 +1,7 @@
 import Bytes
 import Glibc
 import Linux
-import Seams
+import Platform
 import Testing
 
 /// Only root can make control groups, mounts and files of other owners.
@@ -55,8 +55,8 @@ extension Loop {
     }
 
     /// Waits for a process's end.
-    func end(of process: any ProcessHandle) -> Seams.ExitStatus? {
-        var status: Seams.ExitStatus?
+    func end(of process: any ProcessHandle) -> Platform.ExitStatus? {
+        var status: Platform.ExitStatus?
         process.onExit { status = $0 }
         _ = run { status != nil }
         return status

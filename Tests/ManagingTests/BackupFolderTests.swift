@@ -1,9 +1,9 @@
 import Bytes
+import Cryptography
 import Linux
 import Model
-import Primitives
+import Platform
 import Sealing
-import Seams
 import Storage
 import Store
 import TestSupport

@@ -1,7 +1,7 @@
-import Channels
 import Model
 import Store
 import Testing
+import Transport
 import Wire
 
 @testable import Managing
@@ -33,7 +33,7 @@ import Wire
         (change.reference, change.acceptClaims) = ("w1", true)
         var request = Request()
         request.operation = .changeNode(change)
-        let client = TestPort()
+        let client = TestChannelEnd()
         bench.receive(request, from: client)
         try #require(bench.wait { client.count(.reply) == 1 })
         #expect(try matches() == [true, false, true, true])

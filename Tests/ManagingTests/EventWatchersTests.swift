@@ -12,14 +12,14 @@ import Wire
 
     init() throws { bench = try ManagerBench() }
 
-    private func watch() -> TestPort {
-        let client = TestPort()
+    private func watch() -> TestChannelEnd {
+        let client = TestChannelEnd()
         let request = Request { ($0.operation, $0.stale) = (.watchEvents(WatchEvents()), true) }
         bench.receive(request, from: client)
         return client
     }
 
-    private func lists(_ client: TestPort) -> [EventList] {
+    private func lists(_ client: TestChannelEnd) -> [EventList] {
         client.sent.compactMap { sent in
             // Decoding wipes its input.
             let copy = Bytes(sent.body.map { $0 })
@@ -28,7 +28,7 @@ import Wire
         }
     }
 
-    private func names(_ client: TestPort) -> [String] {
+    private func names(_ client: TestChannelEnd) -> [String] {
         lists(client).flatMap(\.events).filter { $0.type == "config" }.map(\.name)
     }
 

@@ -1,7 +1,7 @@
-import Channels
 import Model
 import Store
 import Testing
+import Transport
 
 @testable import Managing
 

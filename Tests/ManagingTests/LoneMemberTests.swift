@@ -1,12 +1,12 @@
 import Bytes
+import Cryptography
 import Linux
 import Logging
 import Model
-import Primitives
+import Platform
 import Raft
+import RaftLog
 import Sealing
-import Seams
-import Segments
 import Storage
 import Store
 import Synchronization
@@ -88,7 +88,7 @@ import Testing
         for id in 2...4 as ClosedRange<UInt32> {
             keys = LogKeys([keys.current, LogKey(id: id, secret: MaskedCanary().secret)])
             var isDone = false
-            member.turnLogKey(to: keys) { isDone = true }
+            member.rotateLogKey(to: keys) { isDone = true }
             try #require(wait(until: { isDone }))
             #expect(member.keys.keys.map(\.id) == [id])
             let named = try #require(member.persistence.named)

@@ -1,22 +1,22 @@
 import Bytes
-import Custody
 import Link
 import Linux
 import Logging
+import Membership
 import Model
+import Platform
 import Sealing
-import Seams
 import Store
 import TestSupport
 import Testing
 import Wire
 
-@testable import Channels
 @testable import Managing
 @testable import Node
+@testable import Transport
 
 /// The manager's end of a channel whose other end is the test.
-final class TestPort: Port {
+final class TestChannelEnd: ChannelEnd {
     struct Sent {
         var type: FrameType
         var stream: UInt32
@@ -78,7 +78,7 @@ final class ManagerBench {
     init() throws {
         let logger = Logger(level: .error) { _ in }
         var generator = linux.makeGenerator()
-        let (identity, keyring) = Founding.foundCluster(
+        let (identity, keyring) = ClusterBootstrap.createCluster(
             name: "m1", address: "192.0.2.1:7377", at: linux.time.wallClock, from: &generator)
         state = StateDirectory(linux, folder["state"])
         try state.openAndLock()
@@ -88,9 +88,9 @@ final class ManagerBench {
         manager = try Manager(
             environment: linux, logger: logger, holder: holder, stateDirectory: state.path,
             links: links)
-        manager.foundingAvailability = .drain
+        manager.bootstrapAvailability = .drain
         manager.startManager()
-        try #require(wait { self.manager.leading != nil && self.manager.store.cluster != nil })
+        try #require(wait { self.manager.leadership != nil && self.manager.store.cluster != nil })
     }
 
     deinit {
@@ -107,7 +107,7 @@ final class ManagerBench {
     }
 
     /// Adds a worker to the cluster and registers it.
-    func worker() throws -> TestPort {
+    func worker() throws -> TestChannelEnd {
         workers += 1
         var node = Node()
         node.id = NodeID(high: 8, low: workers)
@@ -120,13 +120,13 @@ final class ManagerBench {
         var add = AddNode()
         add.node = node
         try commit(.addNode(add))
-        let port = TestPort(node.id)
+        let port = TestChannelEnd(node.id)
         register(port)
         try #require(wait { self.manager.store.node(node.id)?.status?.state == .ready })
         return port
     }
 
-    func register(_ port: TestPort, _ change: (inout Register) -> Void = { _ in }) {
+    func register(_ port: TestChannelEnd, _ change: (inout Register) -> Void = { _ in }) {
         var register = Register()
         register.sealKey = Bytes([UInt8](repeating: 5, count: 32))
         var description = NodeDescription()
@@ -137,7 +137,7 @@ final class ManagerBench {
     }
 
     /// Creates a service with one task on each of the workers.
-    func run(_ ports: [TestPort], configs: [String] = [], isRunning: Bool = true) throws -> [TaskID] {
+    func run(_ ports: [TestChannelEnd], configs: [String] = [], isRunning: Bool = true) throws -> [TaskID] {
         var program = ProgramSpec()
         program.command = ["/bin/sleep", "1"]
         for name in configs {
@@ -157,13 +157,13 @@ final class ManagerBench {
         create.id = ServiceID(high: 7, low: 1)
         create.spec = spec
         try commit(.createService(create))
-        func task(of port: TestPort) -> TaskID? { manager.store.tasks(on: port.node).first?.id }
+        func task(of port: TestChannelEnd) -> TaskID? { manager.store.tasks(on: port.node).first?.id }
         try #require(wait { ports.allSatisfy { task(of: $0) != nil } })
         for port in ports where isRunning { report(port, try #require(task(of: port)), .running) }
         return try ports.map { try #require(task(of: $0)) }
     }
 
-    func report(_ port: TestPort, _ task: TaskID, _ state: TaskState, pid: UInt32 = 0) {
+    func report(_ port: TestChannelEnd, _ task: TaskID, _ state: TaskState, pid: UInt32 = 0) {
         var one = TaskReport()
         one.taskID = task
         one.status = TaskStatus()
@@ -177,17 +177,18 @@ final class ManagerBench {
     }
 
     func receive(
-        _ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], from port: TestPort, _ message: some Message
+        _ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], from port: TestChannelEnd,
+        _ message: some Message
     ) {
         routeFrame(FramedMessage(type: type, stream: stream, flags: flags, body: message.encoded()), from: port)
     }
 
     /// Sends a request on stream 1, without waiting for its answer.
-    func receive(_ request: Request, from port: TestPort) {
+    func receive(_ request: Request, from port: TestChannelEnd) {
         routeFrame(FramedMessage(type: .request, stream: 1, flags: .end, body: request.encodedForWiping()), from: port)
     }
 
-    private func routeFrame(_ frame: FramedMessage, from port: TestPort) {
+    private func routeFrame(_ frame: FramedMessage, from port: TestChannelEnd) {
         FrameRouter(manager: manager).routeFrame(frame, from: port)
     }
 

@@ -2,9 +2,9 @@ import Bytes
 import Linux
 import Logging
 import Model
+import Platform
 import Raft
-import Seams
-import Segments
+import RaftLog
 import Store
 import TestSupport
 import Testing
@@ -29,10 +29,10 @@ import Testing
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
-        let port = TestPort(NodeID(high: 1, low: 1))
+        let port = TestChannelEnd(NodeID(high: 1, low: 1))
         member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), port, 1)
         #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .unspecified)
-        let count = SnapshotTransfers.mostPortions + 1
+        let count = SnapshotTransfers.maxPortions + 1
         var consumed = 0
         for _ in 0..<count { member.transfers.receiveChunk(SnapshotChunk(), port, 1) { consumed += 1 } }
         #expect(linux.loop.run(until: { consumed == count }))
@@ -44,7 +44,7 @@ import Testing
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
-        let port = TestPort(NodeID(high: 1, low: 1))
+        let port = TestChannelEnd(NodeID(high: 1, low: 1))
         member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), port, 1)
         // This chunk is invalid, but the member finds that out only after the next offer.
         var chunk = SnapshotChunk()
@@ -61,7 +61,7 @@ import Testing
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
-        let port = TestPort(NodeID(high: 1, low: 1))
+        let port = TestChannelEnd(NodeID(high: 1, low: 1))
         member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), port, 1)
         var chunk = SnapshotChunk()
         // One piece of four bytes.

@@ -20,7 +20,7 @@ import Wire
         list.references = ["large", "large", "large"]
         var request = Request()
         (request.operation, request.stale) = (.listConfigs(list), true)
-        let client = TestPort()
+        let client = TestChannelEnd()
         client.isUnread = true
         bench.receive(request, from: client)
         bench.manager.stepRequests(.tick)

@@ -1,7 +1,7 @@
 import Bytes
-import Channels
 import Model
 import Testing
+import Transport
 import Wire
 
 @testable import Managing
@@ -10,12 +10,12 @@ import Wire
 /// Streams between clients and tasks, through the router and a real manager.
 @Suite struct RelayedStreamsTests {
     private let bench: ManagerBench
-    private let client = TestPort()
+    private let client = TestChannelEnd()
 
     init() throws { bench = try ManagerBench() }
 
     /// Lets the client run a program on stream 1, and returns the worker and its end of the stream.
-    private func exec() throws -> (worker: TestPort, stream: UInt32) {
+    private func exec() throws -> (worker: TestChannelEnd, stream: UInt32) {
         let worker = try bench.worker()
         let task = try bench.run([worker])[0]
         bench.receive(.execStart, stream: 1, from: client, ExecStart { $0.task = task.description })
@@ -46,7 +46,7 @@ import Wire
     @Test func `a program is killed when its client's channel closes`() throws {
         let (worker, stream) = try exec()
         client.closeChannel(nil)
-        bench.manager.portClosed(client)
+        bench.manager.channelEndClosed(client)
         #expect(worker.last(.execSignal, ExecSignal.self)?.number == 9)
         #expect(worker.sent.last?.stream == stream && worker.sent.last?.flags == .end)
     }

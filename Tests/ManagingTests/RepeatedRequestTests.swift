@@ -1,8 +1,8 @@
 import Bytes
-import Channels
 import Linux
 import Model
 import Testing
+import Transport
 import Wire
 
 @testable import Managing
@@ -93,7 +93,7 @@ import Wire
         request.actor?.kind = .local
         request.known = bench.manager.store.index
         request.operation = .make(secret: "s")
-        let joined = TestPort(NodeID(high: 9, low: 1))
+        let joined = TestChannelEnd(NodeID(high: 9, low: 1))
         joined.role = .manager
         bench.receive(request, from: joined)
         try #require(bench.wait { joined.count(.reply) > 0 })
@@ -116,7 +116,7 @@ import Wire
     }
 
     @Test func `a request that is pending when the manager stops gets an unknown outcome`() throws {
-        let client = TestPort()
+        let client = TestChannelEnd()
         do {
             let bench = try ManagerBench()
             _ = try bench.worker()
@@ -140,7 +140,7 @@ extension ManagerBench {
         request.id = id.map { RequestID(high: 1, low: $0) } ?? RequestID(random: &generator)
         request.known = known
         request.operation = operation
-        let port = TestPort()
+        let port = TestChannelEnd()
         receive(request, from: port)
         try #require(wait { port.count(.reply) > 0 })
         return try #require(port.last(.reply))

@@ -1,11 +1,11 @@
 import Bytes
-import Channels
 import Glibc
 import Linux
 import Model
-import Seams
+import Platform
 import TestSupport
 import Testing
+import Transport
 import Wire
 
 @testable import Node
@@ -308,7 +308,7 @@ final class AgentBench {
 
     /// Routes a frame from the manager of the agent's session, as the daemon does.
     func receive(_ type: FrameType, stream: UInt32 = 1, flags: FrameFlags = [], body: Bytes) {
-        let (port, _) = LocalPort.pair(environment, node: Self.manager().nodeID, address: Self.manager().address)
+        let (port, _) = LocalChannelEnd.pair(environment, node: Self.manager().nodeID, address: Self.manager().address)
         let router = FrameRouter(agent: { [driver] _, _ in driver })
         router.routeFrame(FramedMessage(type: type, stream: stream, flags: flags, body: body), from: port)
     }

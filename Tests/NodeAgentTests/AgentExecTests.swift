@@ -1,6 +1,6 @@
 import Bytes
 import Model
-import Seams
+import Platform
 import Testing
 import Wire
 

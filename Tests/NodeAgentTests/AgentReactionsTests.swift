@@ -1,5 +1,5 @@
 import Model
-import Seams
+import Platform
 import Testing
 import Wire
 import Worker

@@ -2,8 +2,8 @@ import Bytes
 import Glibc
 import Linux
 import Model
+import Platform
 import Runners
-import Seams
 import TestSupport
 import Testing
 import Wire

@@ -1,6 +1,6 @@
 import Linux
 import Model
-import Seams
+import Platform
 import Testing
 import Wire
 

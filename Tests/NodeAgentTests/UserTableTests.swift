@@ -1,5 +1,5 @@
 import Linux
-import Seams
+import Platform
 import Testing
 
 @testable import NodeAgent

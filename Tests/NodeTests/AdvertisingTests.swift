@@ -1,5 +1,5 @@
 import Model
-import Seams
+import Platform
 import Testing
 
 @testable import Node

@@ -1,23 +1,24 @@
 import Bytes
-import Custody
+import Cryptography
+import KeyManagement
 import Linux
 import Logging
 import Managing
+import Membership
 import Model
-import Primitives
+import Platform
 import Raft
 import Sealing
-import Seams
 import Store
 import TestSupport
 import Testing
 import Wire
 
-@testable import Channels
 @testable import Node
+@testable import Transport
 
 /// A port that records everything that is done to it.
-private final class RecordingPort: Port {
+private final class RecordingChannelEnd: ChannelEnd {
     private(set) var sent: [FramedMessage] = []
     private(set) var creditBytes = 0
     private(set) var farewell: Failure?
@@ -54,7 +55,7 @@ private final class RouterBench {
             settings: settings, environment: linux, logger: logger, version: "",
             parts: { preconditionFailure("the daemon has not started") }, fatal: { _ in })
         var generator = linux.makeGenerator()
-        let (identity, keyring) = Founding.foundCluster(
+        let (identity, keyring) = ClusterBootstrap.createCluster(
             name: "m1", address: "192.0.2.1:7377", at: linux.time.wallClock, from: &generator)
         try daemon.lockState()
         try daemon.state.createNode(identity, keyring)
@@ -79,7 +80,7 @@ private final class RouterBench {
 
     /// Routes a frame from another node, and says whether the manager answered it or left its term.
     func reacts(to type: FrameType, from role: Role) throws -> Bool {
-        let (port, term) = (RecordingPort(role), manager.member.consensus.term)
+        let (port, term) = (RecordingChannelEnd(role), manager.member.consensus.term)
         (port.localKey, port.remoteKey) = (nodeKey, nodeKey.publicKey)
         let frame = FramedMessage(type: type, stream: 1, flags: [], body: try body(of: type))
         FrameRouter(manager: manager).routeFrame(frame, from: port)
@@ -132,8 +133,8 @@ private final class ObligingHost: ManagerHost {
     ]
 
     /// Routes an empty frame from a new client, and returns that client.
-    private func client(sending type: FrameType, stream: UInt32, _ bench: RouterBench) -> RecordingPort {
-        let client = RecordingPort(.unspecified)
+    private func client(sending type: FrameType, stream: UInt32, _ bench: RouterBench) -> RecordingChannelEnd {
+        let client = RecordingChannelEnd(.unspecified)
         let frame = FramedMessage(type: type, stream: stream, flags: [], body: Bytes())
         FrameRouter(daemon: bench.daemon, manager: bench.manager).routeFrame(frame, from: client)
         return client
@@ -180,7 +181,8 @@ private final class ObligingHost: ManagerHost {
             daemon: sender == .unspecified ? bench.daemon : nil, manager: atManager ? bench.manager : nil)
         for type in FrameType.allCases where type.isSecret {
             let body = Bytes([UInt8](repeating: 0xFF, count: 32))
-            router.routeFrame(FramedMessage(type: type, stream: 1, flags: [], body: body), from: RecordingPort(sender))
+            router.routeFrame(
+                FramedMessage(type: type, stream: 1, flags: [], body: body), from: RecordingChannelEnd(sender))
             #expect(body.allSatisfy { $0 == 0 }, "\(type)")
         }
     }

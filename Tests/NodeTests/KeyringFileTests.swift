@@ -1,10 +1,10 @@
 import Bytes
-import Custody
-import Disks
+import Cryptography
+import Membership
 import Model
-import Primitives
+import Platform
 import Sealing
-import Seams
+import SimulatedDisks
 import Simulator
 import Testing
 import Wire
@@ -17,8 +17,8 @@ private final class DiskHost: Environment, Work {
     var files: any Files { simulated }
     var work: any Work { self }
     var time: any Time { preconditionFailure("a state directory needs no clock") }
-    var network: any Network { preconditionFailure("a state directory needs no network") }
-    var caution: Caution { preconditionFailure("a state directory has no duties") }
+    var sockets: any Sockets { preconditionFailure("a state directory needs no network") }
+    var quarantine: CrashQuarantine { preconditionFailure("a state directory has no duties") }
     func makeGenerator() -> SecureGenerator { SecureGenerator() }
     func job<R: Sendable>(_ work: @escaping @Sendable () -> R, done: @escaping (R) -> Void) { done(work()) }
     func makeSerial(_ name: String, bound: Int) -> any SerialWorker { preconditionFailure("no thread is needed") }
@@ -35,7 +35,7 @@ private final class KeyringBench {
 
     init(isLocked: Bool) throws {
         var generator = SecureGenerator()
-        var (identity, keyring) = Founding.foundCluster(
+        var (identity, keyring) = ClusterBootstrap.createCluster(
             name: "m1", address: "192.0.2.1:7377", lock: LockPolicy { $0.autolock = true },
             at: Timestamp(seconds: 1_800_000_000), from: &generator)
         keyring.cluster?.addKeys(of: ClusterKeyring([.unlock], epoch: 2, random: &generator))

@@ -1,11 +1,11 @@
 import Bytes
-import Custody
 import Glibc
 import Linux
 import Managing
+import Membership
 import Model
-import Seams
-import Segments
+import Platform
+import RaftLog
 import TestSupport
 import Testing
 
@@ -29,7 +29,7 @@ import Testing
     /// Creates a node's state directory at `path`.
     private func begin(_ path: String) throws {
         var generator = linux.makeGenerator()
-        let (identity, keyring) = Founding.foundCluster(
+        let (identity, keyring) = ClusterBootstrap.createCluster(
             name: "m1", address: "192.0.2.1:7377", at: linux.time.wallClock, from: &generator)
         let state = StateDirectory(linux, path)
         try state.openAndLock()

@@ -1,6 +1,6 @@
 import Bytes
+import Cryptography
 import Noise
-import Primitives
 import Testing
 
 @Test func `a changed or truncated handshake message is refused, and so is every later one`() throws {

@@ -1,6 +1,6 @@
 import Bytes
+import Cryptography
 import Noise
-import Primitives
 import TestSupport
 import Testing
 
@@ -118,7 +118,7 @@ private let patterns: [String: Pattern] = {
         let refused = extra["x25519_public_keys_that_must_be_refused"] as? [String] ?? []
         #expect(!refused.isEmpty)
         for text in refused {
-            #expect(throws: PrimitivesError.weakKey) { _ = try mine.agree(with: PublicKey(bytes(text))!).count }
+            #expect(throws: CryptographyError.weakKey) { _ = try mine.agree(with: PublicKey(bytes(text))!).count }
         }
     }
 }

@@ -1,7 +1,7 @@
 import Bytes
+import Cryptography
 import Foundation
 import Noise
-import Primitives
 import TestSupport
 
 /// The published handshake vectors and the other files in their folder.

@@ -58,7 +58,7 @@ import Wire
         world.set(2, .active)
         world.settle(30)
         #expect(nodes(world) == all(1, 2, 3))
-        #expect(world.mostInOnePosition == 1)
+        #expect(world.maxInOnePosition == 1)
     }
 
     @Test func `a node that is down has no task, and gets one when it is back`() {
@@ -126,7 +126,7 @@ import Wire
         }
         #expect(world.status?.state == .completed)
         #expect(world.running.allSatisfy { $0.spec?.forceUpdate == 1 })
-        #expect(world.mostInOnePosition == 1)
+        #expect(world.maxInOnePosition == 1)
     }
 
     @Test func `a failing global task is restarted after a delay, unless the restart condition is none`() {

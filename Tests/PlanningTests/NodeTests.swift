@@ -170,6 +170,6 @@ import Wire
         world.update(World.spec(replicas: 2))
         world.settle(30)
         #expect(world.running.map(\.slot).sorted() == [1, 3])
-        #expect(world.mostInOnePosition == 1)
+        #expect(world.maxInOnePosition == 1)
     }
 }

@@ -133,7 +133,7 @@ private struct Storm {
         for _ in 0..<1500 { storm.act() }
         storm.calm()
         let world = storm.world
-        #expect(world.mostInOnePosition <= (storm.order == .startFirst ? 2 : 1), "seed \(seed)")
+        #expect(world.maxInOnePosition <= (storm.order == .startFirst ? 2 : 1), "seed \(seed)")
         #expect(world.running.count == (storm.isGlobal ? 5 : 4), "seed \(seed)")
         #expect(world.running.allSatisfy { $0.spec == world.spec.task }, "seed \(seed)")
         // There is no update status when all tasks had to be created again anyway.

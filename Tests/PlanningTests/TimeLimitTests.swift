@@ -72,7 +72,7 @@ import Wire
         #expect(first?.state == .shutdown)
         #expect(first?.status?.error == "task was stopped: preparing for more than 600 s")
         #expect(world.store.allTasks.map(\.failures).max() == 1)
-        #expect(world.mostInOnePosition == 1)
+        #expect(world.maxInOnePosition == 1)
     }
 
     @Test func `a task that its node never starts preparing is asked to stop`() {

@@ -42,7 +42,7 @@ import Wire
         #expect((world.status?.completed ?? .zero) > before)
         #expect(world.running.count == 4)
         #expect(world.running.allSatisfy { $0.spec?.forceUpdate == 1 })
-        #expect(world.mostInOnePosition == 1)
+        #expect(world.maxInOnePosition == 1)
         #expect(world.states == [.updating, .completed])
         #expect(world.isComplete)
     }
@@ -95,7 +95,7 @@ import Wire
             #expect(world.running.count >= 3)
         }
         #expect(world.status?.state == .completed)
-        #expect(world.mostInOnePosition == 2)
+        #expect(world.maxInOnePosition == 2)
         #expect(world.running.count == 3)
         #expect(world.running.allSatisfy { $0.spec?.forceUpdate == 1 })
     }
@@ -144,7 +144,7 @@ import Wire
         #expect(world.running.count == 4)
         // Tasks that were not yet replaced were never touched.
         #expect(!before.isDisjoint(with: world.running.map(\.id)))
-        #expect(world.mostInOnePosition == 1)
+        #expect(world.maxInOnePosition == 1)
         #expect(world.isComplete)
     }
 
@@ -369,7 +369,7 @@ import Wire
         world.update(World.spec(replicas: 2, force: 1))
         #expect(world.settle(within: 800) { $0.status?.state == .paused })
         #expect(world.status?.message.hasSuffix("which does not stop") == true)
-        #expect(world.mostInOnePosition == 1)
+        #expect(world.maxInOnePosition == 1)
     }
 
     @Test func `a newer update takes over from a running one`() {

@@ -45,7 +45,7 @@ struct World {
     /// Programs that really run, by node.
     var processes: [NodeID: Set<TaskID>] = [:]
     /// The most tasks of a position that ever had a node at the same time.
-    var mostInOnePosition = 0
+    var maxInOnePosition = 0
     /// The service's update states, in the order in which they were committed.
     var states: [UpdateState] = []
     /// Whether the planner broke a rule; see `World+Rules`.
@@ -364,7 +364,7 @@ extension World {
         for task in store.allTasks where task.nodeID != .none && !task.hasEnded {
             positions["\(task.serviceID) \(task.slot) \(task.boundNode)", default: 0] += 1
         }
-        mostInOnePosition = max(mostInOnePosition, positions.values.max() ?? 0)
+        maxInOnePosition = max(maxInOnePosition, positions.values.max() ?? 0)
     }
 
     mutating func settle(_ steps: Int = 60) { for _ in 0..<steps { step() } }

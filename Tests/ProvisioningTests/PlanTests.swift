@@ -1,5 +1,5 @@
 import Compose
-import Diagnosis
+import HostChecks
 import Provisioning
 import Testing
 

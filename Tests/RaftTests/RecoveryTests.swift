@@ -452,7 +452,7 @@ extension Lone {
     }
     note(lone.stall(lone.append([entry], after: 1)))
     for _ in 0..<1000 { note(lone.stall(lone.append([], after: 2, of: 2))) }
-    #expect(batches.count <= Consensus.mostTickets)
+    #expect(batches.count <= Consensus.maxTickets)
     // Once the disk catches up, the last acknowledgement is issued too.
     let before = messages
     while !batches.isEmpty { note(lone.stall(.persisted(batches.removeFirst()))) }

@@ -130,11 +130,11 @@ import Wire
     @Test func `one early message more than the bound ends the stream, and all of them are wiped`() {
         bench.connectsAtOnce = false
         let asker = bench.open(.program())
-        for _ in 0..<Relays.mostEarly { bench.receive(.execInput, ExecInput(), on: asker) }
+        for _ in 0..<Relays.maxEarly { bench.receive(.execInput, ExecInput(), on: asker) }
         #expect(!bench.hasEnded(asker))
         bench.receive(.execInput, ExecInput(), on: asker)
         #expect(bench.types(on: asker) == [.failure] && bench.hasEnded(asker))
-        #expect(bench.discarded.count == Relays.mostEarly + 1)
+        #expect(bench.discarded.count == Relays.maxEarly + 1)
         bench.answerDial()
         #expect(bench.legs.map(bench.types) == [[]] && bench.isCoreEmpty)
     }

@@ -37,12 +37,12 @@ import Wire
     }
 
     @Test func `only so many tasks are read at once, and more than that can't be followed`() throws {
-        let bench = RelayBench(tasks: UInt8(Relays.mostTasksRead + 1))
+        let bench = RelayBench(tasks: UInt8(Relays.maxTasksRead + 1))
         #expect(bench.logsEnds(on: bench.open(.web(follow: true))).last?.failure?.code == .invalid)
         bench.open(.web())
-        try #require(bench.legs.count == Relays.mostTasksRead)
+        try #require(bench.legs.count == Relays.maxTasksRead)
         bench.receive(.logsEnd, LogsEnd(), flags: [.response, .end], on: bench.legs[0])
-        #expect(bench.legs.count == Relays.mostTasksRead + 1)
+        #expect(bench.legs.count == Relays.maxTasksRead + 1)
     }
 
     @Test(arguments: [true, false])
@@ -146,10 +146,10 @@ import Wire
 
     @Test func `when too much is queued, only the reader with the longest queue must ask again`() throws {
         let (slow, slower) = (try one.join(.web(follow: true)), try one.join(.web(follow: true)))
-        one.manager.held = [slow.asker: Relays.mostHeldBytes / 2 - 1, slower.asker: Relays.mostHeldBytes / 2 + 1]
+        one.manager.held = [slow.asker: Relays.maxHeldBytes / 2 - 1, slower.asker: Relays.maxHeldBytes / 2 + 1]
         one.receiveChunk(of: one.tasks[0], on: slow.leg)
         #expect(!one.hasEnded(slower.asker))
-        one.manager.held[slow.asker] = Relays.mostHeldBytes / 2
+        one.manager.held[slow.asker] = Relays.maxHeldBytes / 2
         one.receiveChunk(of: one.tasks[0], on: slow.leg)
         #expect(one.logsEnds(on: slower.asker).last?.failure?.code == .unavailable && one.hasEnded(slower.asker))
         #expect(one.closed == [slower.asker, slower.leg] && one.types(on: slower.leg).last == .logsEnd)

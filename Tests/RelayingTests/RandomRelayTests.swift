@@ -46,7 +46,7 @@ private final class RandomPeers {
         case 18..<20: bench.pass(.milliseconds(pick(10, 100, 100, 300, 300, 300, 8000)))
         case 20:
             guard let stream = recentStream(of: pick(bench.askers, bench.legs)) else { return }
-            bench.manager.held = [stream: pick(0, Relays.heldBytes, Relays.mostHeldBytes + 1)]
+            bench.manager.held = [stream: pick(0, Relays.heldBytes, Relays.maxHeldBytes + 1)]
         case 21: bench.setSession(of: pick(among: bench.tasks), isOpen: pick(true, true, false))
         case 22: if pick(true, false) { bench.lead() } else { bench.followLeader(isKnown: pick(true, false)) }
         case 23: if let leg = recentStream(of: bench.legs) { bench.closeChannel(leg.channel) }

@@ -49,7 +49,7 @@ import Wire
     }
 
     @Test func `an opening that leaves no room for the managers' fields is refused`() {
-        let asker = bench.open(.program(in: String(repeating: "x", count: Relays.mostOpeningBytes)))
+        let asker = bench.open(.program(in: String(repeating: "x", count: Relays.maxOpeningBytes)))
         #expect(bench.exit(on: asker)?.failure?.message == "the command is too long" && bench.isCoreEmpty)
     }
 

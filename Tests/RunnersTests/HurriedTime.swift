@@ -1,5 +1,5 @@
 import Model
-import Seams
+import Platform
 
 /// The host's time, sped up so that a minute passes in a second: for testing timeouts.
 final class HurriedTime: Time {

@@ -2,7 +2,7 @@ import Bytes
 import Glibc
 import Linux
 import Model
-import Seams
+import Platform
 import Testing
 
 @testable import Runners
@@ -144,7 +144,7 @@ struct WatchdogTests {
             arguments: ["watchdog", "watch", "task=3", "patience=0", "folder=\(folder)"], environment: [])
         request.descriptors = [(child: 3, ours: reaper.pidfd)]
         let watchdog = try node.host.processes.spawn(request)
-        var end: Seams.ExitStatus?
+        var end: Platform.ExitStatus?
         watchdog.onExit { end = $0 }
         let value = try Folder("\(folder)/secrets/..g1")
         let file = unsafe openat(value.descriptor, "db", O_RDONLY)

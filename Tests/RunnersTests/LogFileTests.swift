@@ -1,7 +1,7 @@
 import Bytes
 import Foundation
 import Model
-import Seams
+import Platform
 import TestSupport
 import Testing
 import Wire

@@ -1,7 +1,7 @@
 import Bytes
 import Glibc
 import Model
-import Seams
+import Platform
 import Testing
 
 @testable import Runners

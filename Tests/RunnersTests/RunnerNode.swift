@@ -1,7 +1,7 @@
 import Bytes
 import Linux
 import Model
-import Seams
+import Platform
 
 @testable import Runners
 
@@ -23,19 +23,19 @@ class RunnerNode<R: Runner> {
     private(set) var launches: [TaskID: TaskLaunch] = [:]
     private var files: [TaskID: SecretsFileSystem] = [:]
     private let makeRunner: () -> R
-    private let patience: Duration
+    private let timeout: Duration
 
     /// - Parameters:
-    ///   - patience: how long a test waits for an expected event.
+    ///   - timeout: how long a test waits for an expected event.
     ///   - makeRunner: creates a runner from the scratch folder and state directory; called for each agent.
-    init(host: TestHost, patience: Duration, makeRunner: @escaping (_ scratch: Scratch, _ state: String) -> R) throws {
+    init(host: TestHost, timeout: Duration, makeRunner: @escaping (_ scratch: Scratch, _ state: String) -> R) throws {
         let scratch = Scratch()
         let state = scratch.folder("state")
         _ = scratch.folder("state/tasks")
         _ = scratch.folder("run", mode: 0o711)
         tasks = "\(scratch.path)/run/tasks"
         try TasksFolder.open(tasks)
-        (self.scratch, self.state, self.host, self.patience) = (scratch, state, host, patience)
+        (self.scratch, self.state, self.host, self.timeout) = (scratch, state, host, timeout)
         self.makeRunner = { makeRunner(scratch, state) }
         runner = self.makeRunner()
     }
@@ -74,7 +74,7 @@ class RunnerNode<R: Runner> {
     }
 
     /// Stages a generation in which each of `values` is at its place; a verification with the result sees it.
-    func stage(_ values: [(place: FilePlace, value: String)], for launch: TaskLaunch) throws -> [FileTree: String] {
+    func stage(_ values: [(place: FileLocation, value: String)], for launch: TaskLaunch) throws -> [FileTree: String] {
         var names: [FileTree: String] = [:]
         for tree in FileTree.allCases {
             let staged = values.filter { $0.place.tree == tree }.map {
@@ -150,7 +150,7 @@ class RunnerNode<R: Runner> {
     func wait(_ condition: () -> Bool) {
         // Forces a turn of the loop, so that end-of-turn handlers run.
         host.time.after(.zero) {}
-        precondition(host.linux.loop.run(until: condition, limit: patience), "waited for \(patience) in vain")
+        precondition(host.linux.loop.run(until: condition, limit: timeout), "waited for \(timeout) in vain")
     }
 
     /// Waits for the task's last event.

@@ -2,7 +2,7 @@ import Bytes
 import Glibc
 import Linux
 import Model
-import Seams
+import Platform
 import TestSupport
 
 @testable import Runners

@@ -1,6 +1,6 @@
 import Glibc
 import Model
-import Seams
+import Platform
 import Testing
 
 @testable import Runners

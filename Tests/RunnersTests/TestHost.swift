@@ -1,8 +1,8 @@
+import Cryptography
 import Glibc
 import Linux
 import Model
-import Primitives
-import Seams
+import Platform
 
 @testable import Runners
 
@@ -11,7 +11,7 @@ let canSandbox = geteuid() == 0 && exists("/usr/bin/bwrap")
 
 /// The real host, with control groups that the test chooses and optionally with faster time.
 final class TestHost: Host {
-    let caution = Caution()
+    let quarantine = CrashQuarantine()
     let linux = LinuxEnvironment()
     let cgroups: any Cgroups
     let time: any Time
@@ -20,7 +20,7 @@ final class TestHost: Host {
         time = isHurried ? HurriedTime(linux.time) : linux.time
     }
     var work: any Work { linux.work }
-    var network: any Network { linux.network }
+    var sockets: any Sockets { linux.sockets }
     var files: any Files { linux.files }
     func makeGenerator() -> SecureGenerator { linux.makeGenerator() }
     var processes: any Processes { linux.processes }

@@ -1,5 +1,5 @@
 import Model
-import Seams
+import Platform
 
 @testable import Runners
 
@@ -7,7 +7,7 @@ import Seams
 final class TestNode: RunnerNode<ProcessRunner> {
     init(allowsRoot: Bool = false, cgroups: any Cgroups = NoCgroups(), bubblewrap: String? = nil) throws {
         let host = TestHost(cgroups: cgroups)
-        try super.init(host: host, patience: .seconds(20)) { scratch, state in
+        try super.init(host: host, timeout: .seconds(20)) { scratch, state in
             var options = ProcessRunner.Options(stateDirectory: state)
             options.registry = DaemonRegistry("\(scratch.path)/registry")
             options.allowsRoot = allowsRoot

@@ -1,7 +1,7 @@
 import Glibc
 import Linux
 import Model
-import Seams
+import Platform
 import Testing
 
 @testable import Runners
@@ -71,8 +71,8 @@ extension RunnerNode {
         node.waitLog(task, "ready")
         let staged = try node.stage(
             [
-                (FilePlace.all(of: "db", in: .secrets)[0], "key"),
-                (FilePlace.all(of: "app/conf", in: .configs)[0], "new"),
+                (FileLocation.all(of: "db", in: .secrets)[0], "key"),
+                (FileLocation.all(of: "app/conf", in: .configs)[0], "new"),
             ],
             for: task)
         let script = "cat /run/secrets/db /run/secrets/..data/db /run/configs/app/conf /tmp/own >/dev/stdout"

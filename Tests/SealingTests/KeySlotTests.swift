@@ -1,6 +1,6 @@
 import Bytes
+import Cryptography
 import Model
-import Primitives
 import Sealing
 import Testing
 import Wire

@@ -63,8 +63,10 @@ func `a greedy user and a hostile worker crash no daemon and harm no other user`
     #expect(simulation.acknowledged > 0)
 }
 
-@Test(arguments: [Duty.Kind.planning, .assigning, .sending, .listening, .running, .saving])
-func `daemons that crash on one object make a careful start, report it, and allow its removal`(kind: Duty.Kind) throws {
+@Test(arguments: [WorkItem.Kind.planning, .assigning, .sending, .listening, .running, .saving])
+func `daemons that crash on one object make a careful start, report it, and allow its removal`(kind: WorkItem.Kind)
+    throws
+{
     let simulation = ClusterSimulation(seed: 1, managers: 3)
     try simulation.survive(faultIn: kind)
     #expect(simulation.crashes > 0)

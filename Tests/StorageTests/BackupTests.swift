@@ -1,9 +1,9 @@
 import Bytes
+import Cryptography
 import Foundation
 import Model
-import Primitives
+import RaftLog
 import Sealing
-import Segments
 import Store
 import TestSupport
 import Testing

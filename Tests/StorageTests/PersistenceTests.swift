@@ -1,6 +1,6 @@
 import Bytes
 import Model
-import Segments
+import RaftLog
 import Testing
 import Wire
 
@@ -450,8 +450,8 @@ extension PersistenceTests {
         var bench = idle()
         let (old, new) = (Bench.mark(5), Bench.mark(5, file: 9))
         _ = bench.step(.reading(old))
-        #expect(bench.step(.keyAdded(at: Index(5))) == [.turnLog])
-        #expect(bench.step(.logTurned(.finished)) == [.take])
+        #expect(bench.step(.keyAdded(at: Index(5))) == [.rotateLog])
+        #expect(bench.step(.logRotated(.finished)) == [.take])
         #expect(bench.step(.taken(new)).written == LogBatchView(mark: 5))
         #expect(bench.step(.written) == [.compact(.zero)])
         #expect(
@@ -461,17 +461,17 @@ extension PersistenceTests {
         #expect(bench.step(.swept(isClean: false)).isEmpty)
         let retries = (0..<40).flatMap { _ in bench.step(.tick) }
         #expect(retries.count { $0 == .sweepSnapshots(keeping: [SnapshotFile.name(new)]) } == 1)
-        #expect(bench.step(.swept(isClean: true)) == [.keyTurned])
+        #expect(bench.step(.swept(isClean: true)) == [.keyRotated])
     }
 
     @Test func `a turn takes its snapshot only when the snapshot would cover the old segments`() {
         var bench = idle()
         _ = bench.step(.keyAdded(at: Index(5)))
-        #expect(bench.step(.logTurned(.needsSnapshot(Index(8)))).isEmpty)
+        #expect(bench.step(.logRotated(.needsSnapshot(Index(8)))).isEmpty)
         #expect(bench.step(.applied(Index(7), bytes: 1, weight: 1)).isEmpty)
-        #expect(bench.step(.tick) == [.turnLog])
+        #expect(bench.step(.tick) == [.rotateLog])
         // The eighth entry was truncated.
-        #expect(bench.step(.logTurned(.needsSnapshot(Index(7)))) == [.take])
+        #expect(bench.step(.logRotated(.needsSnapshot(Index(7)))) == [.take])
     }
 
     @Test func `a snapshot that was begun before the turn does not count`() {
@@ -479,7 +479,7 @@ extension PersistenceTests {
         bench.core.snapshotEntries = 5
         bench.store(through: 5)
         _ = bench.step(.keyAdded(at: Index(5)))
-        #expect(bench.step(.logTurned(.finished)).isEmpty)
+        #expect(bench.step(.logRotated(.finished)).isEmpty)
         _ = bench.step(.taken(Bench.mark(5)))
         #expect(bench.step(.written).last == .take)
     }
@@ -490,8 +490,8 @@ extension PersistenceTests {
         _ = bench.step(.issued(bench.batch(2...3)))
         _ = bench.step(.applied(Index(3), bytes: 1, weight: 1))
         #expect(bench.step(.keyAdded(at: Index(3))).isEmpty)
-        #expect(!bench.step(.written).contains(.turnLog))
-        #expect(bench.step(.written).last == .turnLog)
+        #expect(!bench.step(.written).contains(.rotateLog))
+        #expect(bench.step(.written).last == .rotateLog)
     }
 
     @Test func `a turn discards a received snapshot of an older key that was not installed`() {
@@ -507,9 +507,9 @@ extension PersistenceTests {
     @Test func `a log without space is asked again after a second`() {
         var bench = Bench()
         _ = bench.step(.keyAdded(at: .zero))
-        #expect(bench.step(.logNotTurned).isEmpty)
+        #expect(bench.step(.logNotRotated).isEmpty)
         #expect((1..<20).flatMap { _ in bench.step(.tick) }.isEmpty)
-        #expect(bench.step(.tick) == [.turnLog])
-        #expect(bench.step(.logTurned(.finished)) == [.sweepSnapshots(keeping: [])])
+        #expect(bench.step(.tick) == [.rotateLog])
+        #expect(bench.step(.logRotated(.finished)) == [.sweepSnapshots(keeping: [])])
     }
 }

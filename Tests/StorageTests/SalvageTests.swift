@@ -1,8 +1,8 @@
 import Bytes
-import Disks
+import Cryptography
 import Model
-import Primitives
-import Segments
+import RaftLog
+import SimulatedDisks
 import Store
 import Testing
 

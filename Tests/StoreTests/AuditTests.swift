@@ -108,7 +108,7 @@ struct AuditTests {
     @Test func `beyond its size the trail drops its oldest records`() {
         var trail = AuditTrail()
         let large = AuditRecord { $0.detail = String(repeating: "x", count: 1000) }
-        for _ in 1...500 { trail.append(large, days: 90, mostBytes: 100_000) }
+        for _ in 1...500 { trail.append(large, days: 90, maxBytes: 100_000) }
         #expect((60_000...100_000).contains(trail.bytes) && trail.last == 500)
     }
 

@@ -14,7 +14,7 @@ func `a service is told of nodes that can't show its verify the new files`(shows
     var hand = Hand()
     var node = try #require(hand.store.allNodes.first)
     node.description = NodeDescription { ($0.runners, $0.showsStaged) = (["process"], shows) }
-    hand.store.put(node, Circumstances(index: hand.store.index, time: .zero, sealed: []), spec: false)
+    hand.store.put(node, ApplyContext(index: hand.store.index, time: .zero, sealed: []), spec: false)
     _ = hand.secret("db")
     var spec = hand.spec("web", [hand.reference("db")])
     spec.task?.program?.reaction = Reaction { $0.verify = [check] }

@@ -54,7 +54,7 @@ struct FootprintTests {
 
     @Test func `saving a stream is refused after it has crashed the daemon three times`() {
         var saved = hand.store.snapshot(
-            Caution(after: Array(repeating: Crash(in: SavedStore.duty, at: .zero), count: 3)))
+            CrashQuarantine(after: Array(repeating: Crash(in: SavedStore.workItem, at: .zero), count: 3)))
         #expect(throws: Failure.self) { try saved.nextPiece() }
     }
 

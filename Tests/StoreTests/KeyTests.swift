@@ -121,7 +121,7 @@ private final class KeyHand {
         let ready = NodeObservation { ($0.id, $0.status) = (keys.row(7).id, NodeStatus { $0.state = .ready }) }
         keys.run(.observeNodes(ObserveNodes { $0.nodes = [ready] }))
         let founder = Node { ($0.id, $0.member) = (NodeID(high: 5, low: 2), MemberID(1001)) }
-        keys.hand.store.beginAnew(with: founder, at: .zero)
+        keys.hand.store.forceNewCluster(with: founder, at: .zero)
         #expect(keys.store.countNodes(where: \.isReady) == 0 && keys.row(7).status?.mayHoldLease == true)
         #expect(NodeObservation(correcting: keys.row(7), to: .awaited, at: .zero) == nil)
         #expect(NodeObservation(correcting: keys.row(7), to: .absent, at: .zero)?.status?.state == .down)

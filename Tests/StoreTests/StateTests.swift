@@ -184,21 +184,21 @@ import Wire
 
     @Test func `a shelf keeps its keys in order, and its copies are unaffected by changes`() {
         var generator = SystemRandomNumberGenerator()
-        var shelf = Shelf<UInt64, Int>()
+        var map = OrderedMap<UInt64, Int>()
         var model: [UInt64: Int] = [:]
         for step in 0..<5000 {
             let key = UInt64.random(in: 0..<700, using: &generator)
             let value = step % 3 == 0 ? nil : step
-            shelf[key] = value
+            map[key] = value
             model[key] = value
         }
-        let copy = shelf
+        let copy = map
         let before = model.sorted { $0.key < $1.key }
-        #expect(shelf.map(\.key) == before.map(\.key))
-        #expect(shelf.map(\.value) == before.map(\.value))
-        #expect(shelf.count == model.count)
-        for key in 0..<700 as Range<UInt64> { shelf[key] = nil }
-        #expect(shelf.isEmpty && Array(shelf).isEmpty)
+        #expect(map.map(\.key) == before.map(\.key))
+        #expect(map.map(\.value) == before.map(\.value))
+        #expect(map.count == model.count)
+        for key in 0..<700 as Range<UInt64> { map[key] = nil }
+        #expect(map.isEmpty && Array(map).isEmpty)
         #expect(copy.map(\.value) == before.map(\.value))
     }
 
@@ -226,7 +226,7 @@ import Wire
         (old.id, founder.id) = (NodeID(high: 5, low: 1), NodeID(high: 5, low: 2))
         (old.member, founder.member) = (MemberID(1001), MemberID(1001))
         store.nodes[old.id] = old
-        store.beginAnew(with: founder, at: .zero)
+        store.forceNewCluster(with: founder, at: .zero)
         #expect(store.allNodes.map(\.id) == [founder.id])
     }
 
@@ -239,7 +239,7 @@ import Wire
         #expect(hand.run(.updateSecret(update), sealed: [1]).failure?.code == .conflict)
 
         hand.store.cluster?.spec = ClusterSpec()
-        #expect(hand.store.canBeginAnew)
+        #expect(hand.store.canForceNewCluster)
         let forgeries: [(inout ReplicatedStore) -> Void] = [
             { $0.term = Term(1 << 62 - 3) }, { $0.requests.forgotten = Index(.max) },
             { $0.cluster?.spec?.certificateSeconds = .max }, { $0.cluster?.spec?.leaseMilliseconds = .max },
@@ -247,7 +247,7 @@ import Wire
         for forge in forgeries {
             var store = hand.store
             forge(&store)
-            #expect(!store.canBeginAnew)
+            #expect(!store.canForceNewCluster)
         }
     }
 
@@ -262,7 +262,7 @@ import Wire
             #expect((number == 0 ? hand.service(spec) : hand.update("web", spec)).failure == nil)
         }
         let saved = pieces(hand.store)
-        #expect(saved.allSatisfy { $0.bytes.count <= StoreLimits.mostPieceBytes })
+        #expect(saved.allSatisfy { $0.bytes.count <= StoreLimits.maxPieceBytes })
         #expect(pieces(try Self.load(saved)) == saved)
     }
 

@@ -36,8 +36,8 @@ private func refusal(_ targets: String..., propagation: String = "") -> String? 
     }
 
     @Test func `a target that no node could write is refused`() {
-        #expect(refusal(String(repeating: "/d", count: FilePlace.mostParts)) == nil)
-        #expect(refusal(String(repeating: "/d", count: FilePlace.mostParts + 1))?.contains("too deep") == true)
+        #expect(refusal(String(repeating: "/d", count: FileLocation.maxParts)) == nil)
+        #expect(refusal(String(repeating: "/d", count: FileLocation.maxParts + 1))?.contains("too deep") == true)
         #expect(refusal("x", "/var/run/secrets/x")?.contains("conflicting target") == true)
     }
 }

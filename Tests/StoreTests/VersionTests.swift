@@ -207,7 +207,7 @@ extension Hand {
     @Test func `a removed manager counts as exposed to every secret`() throws {
         var hand = try Hand(isUsed: false)
         let manager = Node { ($0.id, $0.roleSince) = (NodeID(high: 7, low: 7), hand.store.index) }
-        hand.store.put(manager, Circumstances(index: hand.store.index, time: .zero, sealed: []), spec: true)
+        hand.store.put(manager, ApplyContext(index: hand.store.index, time: .zero, sealed: []), spec: true)
         #expect(hand.run(.removeNode(RemoveNode { ($0.id, $0.force) = (manager.id, true) })).failure == nil)
         #expect(hand.store.exposedSecrets(to: try hand.store.findExposedNodes(manager.id.description))(hand.db.id))
     }

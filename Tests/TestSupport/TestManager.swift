@@ -1,4 +1,5 @@
 import Bytes
+import ManagerState
 import Model
 import Store
 import Wire

@@ -25,8 +25,8 @@ struct GoldenTests {
             $0.element.split(separator: "\n", maxSplits: 1).last.map(String.init) ?? ""
         }
         let files = [
-            "proto/session.proto", "proto/link.proto", "Sources/Model/Session/Session.swift",
-            "Sources/Model/Link/FrameType.swift", "Tests/WireToolsTests/GoldenTests.swift",
+            "proto/session.proto", "proto/link.proto", "Sources/Protocol/Model/Session/Session.swift",
+            "Sources/Protocol/Model/Link/FrameType.swift", "Tests/WireToolsTests/GoldenTests.swift",
         ]
         let texts = try files.map { try String(contentsOf: Repository.root.appending(path: $0), encoding: .utf8) }
         #expect(blocks.count == files.count)

@@ -10,7 +10,7 @@ import Wire
 
     private func preparing(isDetached: Bool = false) -> ExecStream {
         var stream = ExecStream(ExecStart { ($0.command, $0.detached) = (["sh"], isDetached) }, nodeName: "w1")
-        #expect(stream.step(.requested(isTaskRunning: true, others: ExecStream.mostPrograms - 1)) == [.launch])
+        #expect(stream.step(.requested(isTaskRunning: true, others: ExecStream.maxPrograms - 1)) == [.launch])
         return stream
     }
 
@@ -27,7 +27,7 @@ import Wire
         return exit
     }
 
-    @Test(arguments: [(true, ExecStream.mostPrograms, FailureCode.unavailable), (false, 0, .notFound)])
+    @Test(arguments: [(true, ExecStream.maxPrograms, FailureCode.unavailable), (false, 0, .notFound)])
     func `a full node and a task that does not run are refused`(isRunning: Bool, others: Int, code: FailureCode) {
         var stream = ExecStream(ExecStart(), nodeName: "w1")
         #expect(stream.step(.requested(isTaskRunning: isRunning, others: others)) == [.measureBacklog])

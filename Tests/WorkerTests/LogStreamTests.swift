@@ -8,8 +8,8 @@ import Worker
 
     @Test func `a reader beyond the node's limit is refused`() {
         var (last, surplus) = (LogStream(of: task), LogStream(of: task))
-        #expect(last.step(.requested(others: LogStream.mostReaders - 1)) == [.startReading])
-        #expect(surplus.step(.requested(others: LogStream.mostReaders)) == [.measureBacklog])
+        #expect(last.step(.requested(others: LogStream.maxReaders - 1)) == [.startReading])
+        #expect(surplus.step(.requested(others: LogStream.maxReaders)) == [.measureBacklog])
         let failure = Failure(.unavailable, "too many readers of this node's logs")
         #expect(surplus.step(.backlog(0)) == [.sendEnd(LogsEnd { ($0.taskID, $0.failure) = (task, failure) }), .close])
     }

@@ -1,4 +1,4 @@
-import Figures
+import Metrics
 import Model
 import Testing
 import Text
@@ -8,9 +8,9 @@ import Wire
 
 struct SiteTests {
     private struct Source: SiteSource {
-        var standing = DaemonStanding.leader
-        func readStanding() -> DaemonStanding { standing }
-        func readCluster() -> Reading { Reading() }
+        var standing = DaemonState.leader
+        func readState() -> DaemonState { standing }
+        func readCluster() -> ClusterSample { ClusterSample() }
         func readOverview() -> String { "{}" }
     }
 
@@ -51,38 +51,38 @@ struct SiteTests {
     }
 
     @Test func `a task holds the version in its file, not one that it has refused`() {
-        var reading = Reading()
-        (reading.own, reading.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())
+        var sample = ClusterSample()
+        (sample.own, sample.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())
         let secret = Secret { ($0.id, $0.spec) = (SecretID(high: 1, low: 1), SecretSpec { $0.name = "db" }) }
         let held = HeldVersion {
             ($0.secretID, $0.version, $0.shown, $0.stage, $0.error) = (secret.id, 2, 1, .failed, "verify failed")
         }
-        reading.sources = [SourceSummary(ShownSecret { $0.secret = secret })]
+        sample.sources = [SourceSummary(ShownSecret { $0.secret = secret })]
         let tasks = [ShownTask { ($0.task, $0.held) = (StoredTask(), [held]) }]
-        #expect(Overview(reading: reading, tasks: tasks).json.text.contains("db v1, refused v2"))
+        #expect(Overview(sample: sample, tasks: tasks).json.text.contains("db v1, refused v2"))
     }
 
     @Test(arguments: [[], [BackupRecord.outdatedWarning]])
     func `the tile of the secrets says whether their backup is outdated`(warnings: [String]) {
-        var reading = Reading()
+        var sample = ClusterSample()
         let backups = BackupRecord { $0.stored = Timestamp(rawValue: 1) }
-        reading.own = ClusterStatus { $0.role = .manager }
-        reading.cluster = ClusterStatus { ($0.backups, $0.warnings) = (backups, warnings) }
-        let note = Overview(reading: reading).json["summary"]?.array?.last?["note"]?.string
+        sample.own = ClusterStatus { $0.role = .manager }
+        sample.cluster = ClusterStatus { ($0.backups, $0.warnings) = (backups, warnings) }
+        let note = Overview(sample: sample).json["summary"]?.array?.last?["note"]?.string
         #expect(note?.hasSuffix(", outdated") == !warnings.isEmpty)
     }
 
     @Test func `a long table is cut, and keeps the rows that need attention`() {
-        var reading = Reading()
-        (reading.own, reading.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())
-        reading.services = (1...300).map { number in
+        var sample = ClusterSample()
+        (sample.own, sample.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())
+        sample.services = (1...300).map { number in
             ShownService {
                 ($0.service, $0.desired) = (
                     Service { $0.spec = ServiceSpec { $0.name = "s\(number)" } }, number == 300 ? 1 : 0
                 )
             }
         }
-        let table = Overview(reading: reading).json["tables"]?.array?[1]
+        let table = Overview(sample: sample).json["tables"]?.array?[1]
         #expect(table?["more"] == 100 && table?["rows"]?.array?[0].array?[0]["text"] == "s300")
     }
 }

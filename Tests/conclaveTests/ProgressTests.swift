@@ -233,7 +233,7 @@ func `bars are shown only when a whole bar fits`(columns: Int, hasBar: Bool) {
     #expect(paper.text == "\u{1B}[2Kweb30: overall progress: 1 out of 1 tasks\n")
     paper.text = ""
     display.showProgress(names.map { shown.section(name: $0) })
-    #expect(paper.text.split(separator: "\n").count == ProgressDisplay.mostLines)
+    #expect(paper.text.split(separator: "\n").count == ProgressDisplay.maxLines)
 }
 
 @Test func `many tasks are only counted`() {

@@ -1,9 +1,9 @@
 import CommandLine
+import Cryptography
 import Logging
 import Managing
 import Node
 import NodeAgent
-import Primitives
 import Storage
 import Testing
 

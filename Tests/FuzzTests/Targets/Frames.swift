@@ -92,7 +92,7 @@ private struct Channel {
             kind & 1 == 0 ? .acceptor : .dialler, frameBytes: isWorker ? Limits.workerFrameBytes : Limits.frameBytes,
             window: kind & 4 == 4 ? 64 : Limits.initialCredit, at: now)
         if kind & 8 == 8 { end.sentFrameBytes = 16 }
-        if kind & 16 == 16 { end.mostRequests = 2 }
+        if kind & 16 == 16 { end.maxRequests = 2 }
     }
 
     mutating func step(_ input: inout Input) throws(LinkError) {
@@ -140,11 +140,11 @@ private struct Channel {
 
     /// Checks the bounds on the state that a peer can make this end keep.
     func check() throws(Broken) {
-        try Broken.unless(end.partial.count <= Multiplexer.mostPartial, "\(end.partial.count) messages in parts")
+        try Broken.unless(end.partial.count <= Multiplexer.maxPartial, "\(end.partial.count) messages in parts")
         let parts = end.partial.values.reduce(0) { $0 + $1.count }
         try Broken.unless(parts == end.partialBytes, "\(parts) bytes in parts, counted as \(end.partialBytes)")
-        try Broken.unless(end.refused.count <= Multiplexer.mostPartial, "\(end.refused.count) refused streams")
-        try Broken.unless(end.streams.requests <= end.mostRequests, "\(end.streams.requests) requests under way")
+        try Broken.unless(end.refused.count <= Multiplexer.maxPartial, "\(end.refused.count) refused streams")
+        try Broken.unless(end.streams.requests <= end.maxRequests, "\(end.streams.requests) requests under way")
         let waiting = zip(end.queues, end.heads).flatMap { $0[$1...] } + end.windows.values.flatMap(\.waiting)
         let bytes = waiting.reduce(0) { $0 + $1.body.count + FrameHeader.byteCount }
         try Broken.unless(bytes == end.queuedBytes, "\(bytes) bytes wait, counted as \(end.queuedBytes)")

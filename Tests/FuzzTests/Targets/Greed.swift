@@ -64,7 +64,7 @@ private struct JoinedCores {
 
     private mutating func ask() throws(Broken) {
         guard let request = try? Request.decode(wiping: user.nextRequest(node: "m1").encodedForWiping()),
-            let planned = try? Gateway(store).plan(request, generator: &ids)
+            let planned = try? RequestPlanner(store).plan(request, generator: &ids)
         else { return }
         var envelope: [UInt8] = []
         envelope.appendZeros(planned.value?.count ?? 0)

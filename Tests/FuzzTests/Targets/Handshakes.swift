@@ -1,7 +1,7 @@
 import Bytes
+import Cryptography
 import Model
 import Noise
-import Primitives
 import Wire
 
 @testable import Link

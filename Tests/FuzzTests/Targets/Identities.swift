@@ -1,6 +1,6 @@
 import Bytes
+import Cryptography
 import Model
-import Primitives
 import Wire
 
 @testable import Identity

@@ -1,10 +1,10 @@
 import Bytes
-import Disks
+import Cryptography
 import Model
-import Primitives
+import SimulatedDisks
 import Wire
 
-@testable import Segments
+@testable import RaftLog
 
 extension FuzzTarget {
     /// The plaintexts of a log's records, in sequence, as any holder of the log's key could write them.

@@ -4,7 +4,7 @@ import Sealing
 import Wire
 
 @testable import Raft
-@testable import Segments
+@testable import RaftLog
 @testable import Store
 
 extension MessageKind {

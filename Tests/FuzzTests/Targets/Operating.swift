@@ -1,7 +1,7 @@
+import Audit
 import Bytes
-import Chronicle
 import Compose
-import Diagnosis
+import HostChecks
 import Model
 import Provisioning
 import Wire

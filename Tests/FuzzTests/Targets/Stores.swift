@@ -82,12 +82,12 @@ extension ReplicatedStore {
         let found = brokenInvariant()
         if let found, found.hasPrefix("S2") { throw Broken(found) }
         var store = try reloaded()
-        guard canBeginAnew else { return }
+        guard canForceNewCluster else { return }
         var manager = Node()
         manager.id = NodeID(high: 77, low: 77)
         var generator = SplitMix(seed: 1)
         manager.member = drawFounder(from: &generator)
-        store.beginAnew(with: manager, at: time)
+        store.forceNewCluster(with: manager, at: time)
         if found == nil, let fault = store.brokenInvariant() { throw Broken("in the new cluster: \(fault)") }
         _ = try store.reloaded()
     }

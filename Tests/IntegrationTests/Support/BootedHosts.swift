@@ -16,7 +16,7 @@ extension Hosts {
     @discardableResult
     func must(_ host: Int, _ line: String, input: String? = nil) throws -> String {
         let finished = try run(host, line, input: input)
-        guard finished.code == 0 else { throw Trouble("host\(host)$ \(line)\n\(finished.all)") }
+        guard finished.code == 0 else { throw TestFailure("host\(host)$ \(line)\n\(finished.all)") }
         return finished.output
     }
 
@@ -49,7 +49,7 @@ final class BootedHosts: Hosts {
     /// Runs `Tools/hosts VERB FOLDER ARGUMENT`.
     func control(_ verb: String, _ argument: String) throws {
         let finished = try IntegrationTests.run(Self.tool, [verb, base, argument])
-        guard finished.code == 0 else { throw Trouble("hosts \(verb): \(finished.all)") }
+        guard finished.code == 0 else { throw TestFailure("hosts \(verb): \(finished.all)") }
     }
 
     func run(_ host: Int, _ line: String, input: String?) throws -> Finished {
@@ -81,7 +81,7 @@ enum Packages {
             rm -rf "$0" && Tools/package --debug --out "$0" && Tools/package --debug --revision 2 --deb-only --out "$0" && touch "$0/done"
             """
         let finished = try run("/usr/bin/env", ["-C", Repository.root.path, "bash", "-c", script, folder])
-        guard finished.code == 0 else { throw Trouble("the packages can't be made: \(finished.all)") }
+        guard finished.code == 0 else { throw TestFailure("the packages can't be made: \(finished.all)") }
         return folder
     }
 }

@@ -34,7 +34,7 @@ final class Browser {
             let message = try JSONSerialization.jsonObject(with: try nextMessage()) as? [String: Any]
             guard message?["id"] as? Int == lastID else { continue }
             guard let result = message?["result"] as? [String: Any] else {
-                throw Trouble("\(method): \(message ?? [:])")
+                throw TestFailure("\(method): \(message ?? [:])")
             }
             return result
         }
@@ -66,7 +66,7 @@ final class Browser {
                 return received[..<end]
             }
             let more = answers.availableData
-            guard !more.isEmpty else { throw Trouble("Chromium has ended: \(running.errors)") }
+            guard !more.isEmpty else { throw TestFailure("Chromium has ended: \(running.errors)") }
             received += more
         }
     }

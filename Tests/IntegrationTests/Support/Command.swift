@@ -57,7 +57,7 @@ final class Running: @unchecked Sendable {
         unsafe posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
         var started: pid_t = 0
         let code = unsafe posix_spawn(&started, program, &actions, &attributes, &words, &settings)
-        guard code == 0 else { throw Trouble("\(program) can't be run: error \(code)") }
+        guard code == 0 else { throw TestFailure("\(program) can't be run: error \(code)") }
         pid = started
     }
 

@@ -1,10 +1,10 @@
 import Bytes
+import Cryptography
 import Foundation
 import Identity
 import Link
 import Linux
 import Model
-import Primitives
 import Sealing
 import Wire
 
@@ -26,7 +26,7 @@ final class WaitingSocket {
         let connected = unsafe withUnsafePointer(to: &there) {
             unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { unsafe connect(descriptor, $0, size) }
         }
-        guard code == 0, connected == 0 else { throw Trouble("port \(port) can't be reached: error \(errno)") }
+        guard code == 0, connected == 0 else { throw TestFailure("port \(port) can't be reached: error \(errno)") }
         limit()
     }
 
@@ -40,7 +40,7 @@ final class WaitingSocket {
                 unsafe connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
             }
         }
-        guard connected == 0 else { throw Trouble("\(path) can't be reached: error \(errno)") }
+        guard connected == 0 else { throw TestFailure("\(path) can't be reached: error \(errno)") }
         limit()
     }
 
@@ -56,10 +56,12 @@ final class WaitingSocket {
                 unsafe bind(listener, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
             }
         }
-        guard code == 0, listen(listener, 1) == 0 else { throw Trouble("port \(port) can't be opened: error \(errno)") }
+        guard code == 0, listen(listener, 1) == 0 else {
+            throw TestFailure("port \(port) can't be opened: error \(errno)")
+        }
         try listening()
         var waiting = pollfd(fd: listener, events: Int16(POLLIN), revents: 0)
-        guard unsafe poll(&waiting, 1, 60_000) == 1 else { throw Trouble("nobody dialled port \(port)") }
+        guard unsafe poll(&waiting, 1, 60_000) == 1 else { throw TestFailure("nobody dialled port \(port)") }
         descriptor = accept(listener, nil, nil)
         limit()
     }
@@ -67,8 +69,8 @@ final class WaitingSocket {
     deinit { close(descriptor) }
 
     private func limit() {
-        var patience = timeval(tv_sec: 20, tv_usec: 0)
-        unsafe setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
+        var timeout = timeval(tv_sec: 20, tv_usec: 0)
+        unsafe setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
     }
 
     private static func address(_ host: UInt32, _ port: UInt16) -> sockaddr_in {
@@ -104,7 +106,7 @@ struct Dialler {
     /// - Parameter folder: the state directory of a stopped daemon, or of a node that the test may replace.
     init(state folder: String, port: Int) throws {
         let loaded = try StateDirectory(LinuxEnvironment(), folder).loadNode()
-        guard let (identity, keyring) = loaded else { throw Trouble("no node lives in \(folder)") }
+        guard let (identity, keyring) = loaded else { throw TestFailure("no node lives in \(folder)") }
         self.identity = identity
         self.keyring = keyring
         self.port = port
@@ -128,7 +130,7 @@ struct Dialler {
 
     /// Opens a channel, sends one message, and returns the first frames that come back; empty: none do.
     private func exchange(_ type: FrameType, _ body: Bytes, cut: Int) throws -> (answer: Bytes, bytes: Int) {
-        guard let key = keyring.ticketKey, let nodeKey = keyring.nodeKey else { throw Trouble("no keys") }
+        guard let key = keyring.ticketKey, let nodeKey = keyring.nodeKey else { throw TestFailure("no keys") }
         let socket = try WaitingSocket(tcp: port, from: source)
         var generator = SecureGenerator()
         var handshake = try LinkHandshake(

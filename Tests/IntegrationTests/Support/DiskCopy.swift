@@ -3,8 +3,8 @@ import Foundation
 import Linux
 import Managing
 import Model
+import RaftLog
 import Sealing
-import Segments
 import Storage
 import Store
 import Wire
@@ -33,17 +33,17 @@ struct DiskCopy {
             """)
         environment = LinuxEnvironment()
         guard let loaded = try StateDirectory(environment, folder.path).loadNode() else {
-            throw Trouble("\(node) is not part of a cluster")
+            throw TestFailure("\(node) is not part of a cluster")
         }
         (identity, keyring) = loaded
     }
 
     /// The sealed bytes of a secret's value in the newest snapshot. A new payload key leaves them as they are.
     func ciphertext(of secret: String) throws -> Data {
-        guard let name = names(in: "snapshots").max() else { throw Trouble("there is no snapshot") }
+        guard let name = names(in: "snapshots").max() else { throw TestFailure("there is no snapshot") }
         let store = try ReplicatedStore(openSnapshot(name, LogKeys(keyring)))
         guard let sealed = store.secret(named: secret)?.versions.last?.sealed else {
-            throw Trouble("the snapshot has no secret \(secret)")
+            throw TestFailure("the snapshot has no secret \(secret)")
         }
         return Data(try ValueEnvelope.decode(sealed).ciphertext.array)
     }

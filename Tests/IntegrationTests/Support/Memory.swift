@@ -68,7 +68,7 @@ func search(_ canaries: [Canary], in pid: Int32) throws -> [Sighting] {
         }
     }
     let memory = unsafe open("/proc/\(pid)/mem", O_RDONLY | O_CLOEXEC)
-    guard memory >= 0 else { throw Trouble("the memory of \(pid) can't be read: error \(errno)") }
+    guard memory >= 0 else { throw TestFailure("the memory of \(pid) can't be read: error \(errno)") }
     defer { close(memory) }
     let forms = canaries.flatMap { canary in
         canary.forms.map { (name: "\($0.name) of \(canary.mark.prefix(4))", bytes: $0.bytes) }

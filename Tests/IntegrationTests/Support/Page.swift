@@ -36,7 +36,7 @@ struct Page {
             } else if let file = before.firstMatch(of: /`(\/[^`]+)`:$/) {
                 steps.append(.write(path: String(file.1), text: block.joined(separator: "\n") + "\n"))
             } else {
-                throw Trouble("\(path): the block behind '\(before)' is neither commands nor a file")
+                throw TestFailure("\(path): the block behind '\(before)' is neither commands nor a file")
             }
         }
     }
@@ -59,7 +59,9 @@ struct Page {
         let prompt = /(?:host(\d))?\$ (.*)/
         var (lines, steps) = (block, [Step]())
         while let line = lines.popFirst() {
-            guard let match = line.wholeMatch(of: prompt) else { throw Trouble("output without a command: \(line)") }
+            guard let match = line.wholeMatch(of: prompt) else {
+                throw TestFailure("output without a command: \(line)")
+            }
             var command = String(match.2)
             while command.hasSuffix("\\"), let next = lines.popFirst() { command += "\n" + next }
             let shown = lines.prefix { $0.wholeMatch(of: prompt) == nil }
@@ -80,7 +82,7 @@ struct Page {
                 try hosts.must(1, "mkdir -p $(dirname \(path)) && cat >\(path)", input: text)
             case .run(let host, let command, let shown):
                 let pasted = command.contains("…") ? printed.last { Self.matches($0, command) } : command
-                guard let pasted else { throw Trouble("nothing was printed that could be pasted as: \(command)") }
+                guard let pasted else { throw TestFailure("nothing was printed that could be pasted as: \(command)") }
                 printed += try Self.run(pasted, on: host, of: hosts, showing: shown).lines
             }
         }
@@ -103,7 +105,7 @@ struct Page {
             return isAsShown(finished) || shown.isEmpty && !finished.output.contains("Cannot connect to the Conclave")
         }
         guard let last = tries.last, isAsShown(last) else {
-            throw Trouble(
+            throw TestFailure(
                 "host\(host)$ \(command)\nshould show: \(shown)\nfirst: \(tries[0].all)\nlast: \(tries[tries.count - 1].all)"
             )
         }

@@ -31,7 +31,7 @@ struct RealEngine {
         let failed = starting.map { $0.wait() }.filter { $0.code != 0 }
         guard failed.isEmpty else {
             for engine in engines { engine.stop() }
-            throw Trouble("Tools/engine start \(kind): \(failed.map(\.all))")
+            throw TestFailure("Tools/engine start \(kind): \(failed.map(\.all))")
         }
         return engines
     }
@@ -72,7 +72,7 @@ struct RealEngine {
     private func tool(_ arguments: [String]) throws {
         let (program, arguments) = line(Self.script, arguments)
         let finished = try run(program, arguments)
-        if finished.code != 0 { throw Trouble("Tools/engine \(arguments): \(finished.all)") }
+        if finished.code != 0 { throw TestFailure("Tools/engine \(arguments): \(finished.all)") }
     }
 
     private static let script = URL(filePath: #filePath).deletingLastPathComponent()

@@ -37,7 +37,7 @@ final class RealRegistry {
             "/usr/bin/curl", ["-sI", "-u", "\(user):\(password)", "http://\(host)/v2/busybox/manifests/1"])
         let name = "Docker-Content-Digest: "
         guard let line = answer.output.split(whereSeparator: \.isNewline).first(where: { $0.hasPrefix(name) }) else {
-            throw Trouble("Tools/registry at \(host) gives no digest for busybox:1: \(answer.all)")
+            throw TestFailure("Tools/registry at \(host) gives no digest for busybox:1: \(answer.all)")
         }
         return String(line.dropFirst(name.count))
     }
@@ -46,7 +46,7 @@ final class RealRegistry {
         let said = String(decoding: output.fileHandleForReading.readData(ofLength: word.count + 1), as: UTF8.self)
         guard said == word + "\n" else {
             let end = process.isRunning ? "it runs" : "it ended with \(process.terminationStatus)"
-            throw Trouble("Tools/registry does not say \(word) at \(host): \(end), \(said)")
+            throw TestFailure("Tools/registry does not say \(word) at \(host): \(end), \(said)")
         }
     }
 

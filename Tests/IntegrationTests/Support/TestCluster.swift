@@ -88,7 +88,7 @@ final class TestCluster: @unchecked Sendable {
         daemons[node] = try Running(words[0], Array(words.dropFirst()), environment: variables(node))
         // A daemon that has exited will not come up.
         let isUp = try eventually { try !isAlive(node) || conclave(node, "status", "--local").code != 6 }
-        if !isUp || !isAlive(node) { throw Trouble("\(node) did not come up:\n\(log(node))") }
+        if !isUp || !isAlive(node) { throw TestFailure("\(node) did not come up:\n\(log(node))") }
     }
 
     /// Ends a daemon at once, as a crash would.
@@ -111,7 +111,7 @@ final class TestCluster: @unchecked Sendable {
     /// Waits until a daemon ends by itself, and returns its exit code.
     func end(_ node: String) throws -> Int32 {
         let daemon = try #require(daemons[node])
-        guard eventually({ !daemon.isRunning }) else { throw Trouble("\(node) is still running:\n\(log(node))") }
+        guard eventually({ !daemon.isRunning }) else { throw TestFailure("\(node) is still running:\n\(log(node))") }
         daemons[node] = nil
         return daemon.wait().code
     }
@@ -147,7 +147,7 @@ final class TestCluster: @unchecked Sendable {
     func must(_ node: String, arguments: [String], input: String? = nil) throws -> String {
         let finished = try conclave(node, arguments: arguments, input: input.map { Data($0.utf8) })
         guard finished.code == 0 else {
-            throw Trouble("conclave \(arguments.joined(separator: " ")) on \(node): \(finished.all)\n\(log(node))")
+            throw TestFailure("conclave \(arguments.joined(separator: " ")) on \(node): \(finished.all)\n\(log(node))")
         }
         return finished.output.hasSuffix("\n") ? String(finished.output.dropLast()) : finished.output
     }
@@ -178,7 +178,7 @@ final class TestCluster: @unchecked Sendable {
         }
         if !isFormed {
             let nodes = try conclave(managers[0], "node", "ls").all
-            throw Trouble("the cluster did not form: \(nodes)\n\(log(managers[0]))")
+            throw TestFailure("the cluster did not form: \(nodes)\n\(log(managers[0]))")
         }
     }
 
@@ -201,7 +201,7 @@ final class TestCluster: @unchecked Sendable {
                 .filter { $0.hasPrefix("Running Running") }.count == count
         }
         if !isRunning {
-            throw Trouble(
+            throw TestFailure(
                 "\(service) does not run \(count) tasks:\n\(try conclave(asked, "service", "ps", "--no-trunc", service).all)"
             )
         }
@@ -213,7 +213,7 @@ final class TestCluster: @unchecked Sendable {
             try nodes.allSatisfy { try must(asked, "node", "inspect", $0).contains("\"container\"") }
         }
         if !areFound {
-            throw Trouble("an engine is not found: \(try nodes.map { try must(asked, "node", "inspect", $0) })")
+            throw TestFailure("an engine is not found: \(try nodes.map { try must(asked, "node", "inspect", $0) })")
         }
     }
 
@@ -310,7 +310,7 @@ final class TestCluster: @unchecked Sendable {
     }
 }
 
-struct Trouble: Error, CustomStringConvertible {
+struct TestFailure: Error, CustomStringConvertible {
     let description: String
     init(_ description: String) { self.description = description }
 }

@@ -8,7 +8,7 @@ extension NetworkHosts where E == any Error {
         let prefix = "cnclt-\(UUID().uuidString.prefix(6).lowercased())"
         try self.init(prefix, subnet: subnet, count: count) { words in
             let finished = try run("/usr/sbin/ip", words)
-            guard finished.code == 0 else { throw Trouble("ip \(words.joined(separator: " ")): \(finished.all)") }
+            guard finished.code == 0 else { throw TestFailure("ip \(words.joined(separator: " ")): \(finished.all)") }
         }
     }
 }

@@ -56,7 +56,7 @@ final class WholeHosts: Hosts {
             ])
         holders.append(holder)
         guard eventually({ !holder.output.isEmpty || !holder.isRunning }), holder.isRunning else {
-            throw Trouble("host\(host) did not come up: \(holder.errors)")
+            throw TestFailure("host\(host) did not come up: \(holder.errors)")
         }
     }
 
@@ -77,7 +77,7 @@ final class WholeHosts: Hosts {
         try must(host, "[ ! -e pid ] || { kill $(cat pid); tail --pid $(cat pid) -s 0.05 -f /dev/null; }")
         try must(host, "conclaved \(options) >>conclaved.log 2>&1 & echo $! >pid")
         guard try eventually({ try run(host, "conclave status --local").code == 0 }) else {
-            throw Trouble("the daemon of host\(host) did not come up:\n\(try log(host))")
+            throw TestFailure("the daemon of host\(host) did not come up:\n\(try log(host))")
         }
     }
 

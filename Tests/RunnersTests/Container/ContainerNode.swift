@@ -1,7 +1,7 @@
 import Bytes
 import HTTP
 import Model
-import Seams
+import Platform
 import Text
 import Wire
 
@@ -18,7 +18,7 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
 
     init(socket: String, host: TestHost = TestHost(cgroups: NoCgroups()), mountsBeneath: Bool = true) throws {
         self.socket = socket
-        try super.init(host: host, patience: .seconds(60)) { _, state in
+        try super.init(host: host, timeout: .seconds(60)) { _, state in
             var options = ContainerRunner.Options(stateDirectory: state)
             options.sockets = [.unix(path: socket)]
             options.mountsBeneath = mountsBeneath

@@ -3,7 +3,7 @@ import DockerJSON
 import Glibc
 import HTTP
 import Model
-import Seams
+import Platform
 import TestSupport
 import Testing
 import Text

@@ -1,6 +1,6 @@
 import Glibc
 import Model
-import Seams
+import Platform
 import Testing
 import Wire
 
@@ -22,7 +22,7 @@ extension ContainerNode {
     }
 
     fileprivate func writeConfig(_ value: String, _ task: TaskLaunch) throws {
-        try give(value, to: task, in: .configs, path: FilePlace.mountedFolder + Self.target)
+        try give(value, to: task, in: .configs, path: FileLocation.mountedFolder + Self.target)
     }
 
     func changeConfig(_ value: String, _ task: TaskLaunch) throws {

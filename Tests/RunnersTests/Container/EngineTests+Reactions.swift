@@ -1,6 +1,6 @@
 import Glibc
 import Model
-import Seams
+import Platform
 import Testing
 import Wire
 
@@ -11,8 +11,8 @@ extension ContainerNode {
     fileprivate func stageBoth(_ task: TaskLaunch) throws -> [FileTree: String] {
         try stage(
             [
-                (FilePlace.all(of: "db", in: .secrets)[0], "key"),
-                (FilePlace.all(of: Self.target, in: .configs)[0], "new"),
+                (FileLocation.all(of: "db", in: .secrets)[0], "key"),
+                (FileLocation.all(of: Self.target, in: .configs)[0], "new"),
             ],
             for: task)
     }

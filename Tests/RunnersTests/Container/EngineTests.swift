@@ -3,7 +3,7 @@ import Glibc
 import HTTP
 import Linux
 import Model
-import Seams
+import Platform
 import Testing
 import Text
 import Wire

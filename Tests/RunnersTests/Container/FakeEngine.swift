@@ -1,7 +1,7 @@
 import Bytes
 import Glibc
 import Model
-import Seams
+import Platform
 import Testing
 
 @testable import Runners
@@ -35,7 +35,7 @@ final class FakeEngine {
     init(_ host: TestHost, _ folder: String, answer: @escaping (Request) -> Answer) throws {
         socket = "\(folder)/engine.sock"
         var accept: (any Connection) -> Void = { $0.abort() }
-        listener = try host.network.listen(.unix(path: socket), ListenOptions()) { accept($0) }
+        listener = try host.sockets.listen(.unix(path: socket), ListenOptions()) { accept($0) }
         accept = { [unowned self] connection in
             let client = Client(connection) { [unowned self] request in
                 requests.append(request)

@@ -1,0 +1,341 @@
+import Bytes
+import Glibc
+import Model
+import Platform
+import Worker
+
+// MARK: - Effects
+
+extension AgentDriver {
+    func carryOut(_ effect: Agent.Effect) {
+        switch effect {
+        case .dial(let manager):
+            isLinked = true
+            link.dialManager(manager)
+        case .hangUp:
+            guard isLinked else { return }
+            unlink()
+            link.hangUp()
+        case .register(var message):
+            stamp(&message.tasks)
+            stamp(&message.held)
+            sendSessionMessage(.register, message)
+        case .heartbeat(let message): sendSessionMessage(.heartbeat, message)
+        case .acknowledge(var message):
+            stamp(&message.held)
+            sendSessionMessage(.assignmentApplied, message)
+        case .report(var message):
+            stamp(&message.tasks)
+            stamp(&message.held)
+            sendSessionMessage(.reportTasks, message)
+        case .open(let value):
+            link.openDelivery(value) { [weak self] opened in
+                self?.stepAgent(.opened(value.taskID, value.secretID, version: value.version, opened))
+            }
+        case .prepare(let task, let files, let credentials): prepareTask(task, files, credentials)
+        case .start(let id): startTask(id)
+        case .publish(let id, let generation, let files):
+            unshown[id] = (generation, files)
+            staged[id] = nil
+            // The next agent must know that a notice is owed, whenever this one dies. No other record is waited for: a
+            // `start` may follow.
+            guard hasUnrecordedNotice(id) else { return publishFiles(id, generation) }
+            recordChange(of: id) { [self] in publishFiles(id, generation) }
+        case .verify(let id, let generation, let files, let action):
+            unshown[id] = nil
+            verifyFiles(files, of: id, generation, by: action)
+        case .discard(let id):
+            staged[id] = nil
+            taskFiles.discardStagedFiles(id)
+        case .notify(let id, let generation, let action): performAction(action, in: id, generation)
+        case .check(let id, let number, let check): self.runHealthCheck(id, number, check)
+        case .stop(let id, let grace): runner(of: id).stopTask(id, grace: .milliseconds(min(grace, Self.longestGrace)))
+        case .cleanUp(let id):
+            // The task's outcome is recorded before the runner forgets it.
+            recordChange(of: id) { [self] in cleanUpTask(id, pause: .seconds(1)) }
+        case .forget(let id): forgetTask(id)
+        case .remember(let managers): link.rememberManagers(managers)
+        case .wakeAt: break  // `rearmTimer` handles it.
+        }
+    }
+
+    /// One day, in milliseconds; a longer grace period is surely a mistake.
+    private static let longestGrace: UInt64 = 86_400_000
+    /// How many tries, one a second, a generation that lacks space may wait for an older one to be removed.
+    static let quickTries = 8
+
+    /// Fills in when each task entered its state, by the wall clock, which the core does not know.
+    private func stamp(_ reports: inout [TaskReport]) {
+        for place in reports.indices {
+            guard var status = reports[place].status else { continue }
+            stampStatus(&status, of: reports[place].taskID)
+            reports[place].status = status
+        }
+    }
+
+    /// Fills in how the memory that holds the values is protected.
+    private func stamp(_ held: inout [HeldVersion]) {
+        for place in held.indices { held[place].protection = taskFiles.protection(of: held[place].taskID) }
+    }
+
+    /// Fills in when a task entered its state and, if it was running before that, when it began to run.
+    private func stampStatus(_ status: inout TaskStatus, of id: TaskID) {
+        let known = since[id]
+        if known?.state != status.state {
+            let began = known?.state == .running ? known?.at : nil
+            since[id] = (status.state, environment.time.wallClock, began ?? .zero)
+        }
+        status.since = since[id]?.at ?? .zero
+        status.started = since[id]?.began ?? .zero
+    }
+
+    // MARK: - Start
+
+    private func prepareTask(_ task: StoredTask, _ files: [PublishedFile], _ credentials: SecretBox?) {
+        guard discarding[task.id] == nil else {
+            discarding[task.id] = { [weak self] in self?.prepareTask(task, files, credentials) }
+            return
+        }
+        guard !environment.quarantine.omits(WorkItem(.running, task)) else {
+            return stepAgent(
+                .runner(task.id, .program(.failed(reason: WorkItem(.running, task).notice(of: nodeName)))))
+        }
+        let plan = plan
+        let world = environment.files
+        let find = { @Sendable in Result { () throws(SystemError) in try plan.user(of: task, in: world) } }
+        let found = { [self] (user: Result<UserTable.User, SystemError>) in
+            switch user {
+            case .success(let user): recordTask(task, files, credentials, as: user)
+            case .failure(let error): rejectTask(task.id, error)
+            }
+        }
+        if plan.readsUserTable(task) { environment.work.job(find, done: found) } else { found(find()) }
+    }
+
+    /// Records a task before any part of it exists, so that a crash leaves no orphans.
+    private func recordTask(
+        _ task: StoredTask, _ files: [PublishedFile], _ credentials: SecretBox?, as user: UserTable.User
+    ) {
+        var note = TaskNote()
+        note.boot = plan.options.boot
+        note.task = task
+        note.uid = user.uid
+        note.gid = user.gid
+        noted[task.id] = note
+        if concernsWarnings(task) { reviewUsers() }
+        records.saveRecord(task.id, note) { [self] error in
+            if let error { return rejectTask(task.id, error) }
+            do throws(SystemError) {
+                try working(on: task.id) { () throws(SystemError) in
+                    try prepareWithRunner(task, files, credentials, as: user)
+                }
+            } catch {
+                rejectTask(task.id, error)
+            }
+        }
+    }
+
+    private func prepareWithRunner(
+        _ task: StoredTask, _ files: [PublishedFile], _ credentials: SecretBox?, as user: UserTable.User
+    ) throws(SystemError) {
+        let owned = try plan.ownedFiles(files, of: task.spec, uid: user.uid, gid: user.gid)
+        // A program that can't be started must not get its values first.
+        _ = try plan.launch(of: task, as: user, folders: nil)
+        let folders = try taskFiles.prepareFiles(task.id, owned, required: plan.requiresMemory(task))
+        let launch = try plan.launch(of: task, as: user, folders: folders)
+        launches[task.id] = launch
+        runner(of: task.id).prepareTask(launch, credentials: credentials) { [self] result in
+            switch result {
+            case .success(let prepared): stepAgent(.runner(task.id, .prepared(prepared)))
+            case .failure(let error): rejectTask(task.id, error)
+            }
+        }
+    }
+
+    private func rejectTask(_ id: TaskID, _ error: SystemError) {
+        stepAgent(.runner(id, .program(.failed(reason: "\(error)"))))
+    }
+
+    private func startTask(_ id: TaskID) {
+        guard let launch = launches[id] else { preconditionFailure("task \(id) was started before it was prepared") }
+        runner(of: id).startTask(launch) { [weak self] event in self?.handleTaskEvent(id, event) }
+    }
+
+    func handleTaskEvent(_ id: TaskID, _ event: TaskEvent) {
+        if let adopt = adopting.removeValue(forKey: id) { return adopt(event) }
+        stepAgent(.runner(id, .program(event)))
+    }
+
+    // MARK: - Files
+
+    /// Publishes a task's newest files. A failed write is reported once, and retried until it succeeds or newer files
+    /// arrive.
+    private func publishFiles(_ id: TaskID, _ generation: UInt64, tries: Int = 0, isTold: Bool = false) {
+        guard let newest = unshown[id], newest.generation == generation, let launch = launches[id] else { return }
+        do throws(SystemError) {
+            try taskFiles.publishFiles(
+                id, try plan.ownedFiles(newest.files, of: launch.spec, uid: launch.uid, gid: launch.gid))
+            refreshMounts(id, generation)
+        } catch {
+            let isLate = error.code != ENOSPC || tries >= Self.quickTries
+            if isLate, !isTold { reportUnpublished(id, generation, error) }
+            let pause = min(60, max(1, tries - Self.quickTries))
+            environment.time.after(.seconds(pause)) { [weak self] in
+                self?.publishFiles(id, generation, tries: tries + 1, isTold: isTold || isLate)
+            }
+        }
+    }
+
+    /// A generation counts as published once the individually mounted files are replaced too. A failure is reported
+    /// once, and retried until newer files arrive.
+    private func refreshMounts(_ id: TaskID, _ generation: UInt64, tries: Int = 0) {
+        guard unshown[id]?.generation == generation else { return }
+        runner(of: id).refreshFiles(of: id) { [weak self] result in
+            guard let self, unshown[id]?.generation == generation else { return }
+            guard case .failure(let error) = result else {
+                unshown[id] = nil
+                return stepAgent(.runner(id, .published(generation: generation)))
+            }
+            if tries == 0 { reportUnpublished(id, generation, error) }
+            environment.time.after(.seconds(min(60, tries + 1))) { [weak self] in
+                self?.refreshMounts(id, generation, tries: tries + 1)
+            }
+        }
+    }
+
+    private func reportUnpublished(_ id: TaskID, _ generation: UInt64, _ error: SystemError) {
+        notice("task \(id) did not receive an updated file: \(error)")
+        stepAgent(.runner(id, .publishFailed(generation: generation, "\(error)")))
+    }
+
+    // MARK: - End
+
+    /// The runner cleans up first: nothing is wiped while a process of the task may be alive (W2).
+    private func cleanUpTask(_ id: TaskID, pause: Duration) {
+        unshown[id] = nil
+        staged[id] = nil
+        runner(of: id).cleanUp(id) { [self] result in
+            switch result {
+            case .success:
+                taskFiles.wipeFiles(id)
+                stepAgent(.runner(id, .cleaned))
+            case .failure(let error):
+                notice("task \(id) is not cleaned up yet: \(error)")
+                environment.time.after(pause) { [weak self] in
+                    self?.cleanUpTask(id, pause: min(pause * 2, .seconds(60)))
+                }
+            }
+        }
+    }
+
+    private func forgetTask(_ id: TaskID) {
+        launches[id] = nil
+        if concernsWarnings(noted.removeValue(forKey: id)?.task) { reviewUsers() }
+        clearUnwritten(id)
+        lateNotes.remove(id)
+        since[id] = nil
+        records.removeRecord(id) { [self] error in
+            if let error { notice("the folder of task \(id) was not removed: \(error)") }
+        }
+    }
+
+    /// Records what the next agent must know: the versions in the task's files, and whether and how the task ended.
+    ///
+    /// - Parameter done: called when the record is on disk or its write has failed; at once if no write is urgent.
+    func recordChange(of id: TaskID, done: @escaping () -> Void = {}) {
+        guard let held = agent.task(id), let note = noted[id] else { return done() }
+        let (shown, unnotified) = (held.files.shown, held.files.unnotified)
+        let isKnown =
+            note.isOver == (held.phase == .cleaning) && note.shown.isEmpty == shown.isEmpty
+            && !hasUnrecordedNotice(id)
+            && note.task?.status?.containerID ?? "" == held.status.containerID
+            // Only the record keeps the time at which a task began to run.
+            && (held.status.state != .running || note.task?.status?.state == .running)
+        guard isKnown else { return writeRecord(noteOf: held, done: done) }
+        let isCurrent =
+            note.shown == shown && note.unnotified.count == unnotified.count && note.isHealthy == held.isHealthy
+            && note.task?.status?.state == held.status.state
+        if !isCurrent { writeLater(noteOf: id) }
+        done()
+    }
+
+    private func hasUnrecordedNotice(_ id: TaskID) -> Bool {
+        agent.task(id)?.files.unnotified.contains { noted[id]?.unnotified[$0] == nil } ?? false
+    }
+
+    /// A record can wait if only its versions, its health or a state before running are out of date: an agent that does
+    /// not know of the latest version is sent it again. So a rollout to many tasks never waits for the disk.
+    private func writeLater(noteOf id: TaskID) {
+        lateNotes.insert(id)
+        guard noteTimer == nil else { return }
+        noteTimer = environment.time.after(.seconds(1)) { [weak self] in self?.writeLateRecords() }
+    }
+
+    /// Writes the records one at a time: all at once would keep the pool's threads from urgent work.
+    private func writeLateRecords() {
+        guard !isShut, let id = lateNotes.min() else {
+            noteTimer = nil
+            return
+        }
+        lateNotes.remove(id)
+        guard let held = agent.task(id) else { return writeLateRecords() }
+        writeRecord(noteOf: held) { [weak self] in self?.writeLateRecords() }
+    }
+
+    private func writeRecord(noteOf held: HeldTask, done: @escaping () -> Void = {}) {
+        let id = held.task.id
+        lateNotes.remove(id)
+        guard held.phase != .cleaned, var note = noted[id] else { return done() }
+        note.shown = held.files.shown
+        note.unnotified = held.files.unnotified.map { SourceVersion($0, 0) }
+        note.isOver = held.phase == .cleaning
+        note.isHealthy = held.isHealthy
+        var status = held.status
+        stampStatus(&status, of: id)
+        note.task?.status = status
+        // The spec now includes the image's health check.
+        note.task?.spec = held.task.spec
+        noted[id] = note
+        records.saveRecord(id, note) { [self] error in
+            if let error { retryRecord(of: id, after: error) } else { clearUnwritten(id) }
+            done()
+        }
+    }
+
+    /// A record that the disk refused is written again until that succeeds. The failure is logged once.
+    private func retryRecord(of id: TaskID, after error: SystemError) {
+        if unwritten.insert(id).inserted {
+            notice("the record of task \(id) was not written to the state directory: \(error)")
+            try? environment.files.makeDirectory(unwrittenMark(of: id), mode: 0o700)
+        }
+        environment.time.after(.seconds(5)) { [weak self] in
+            if self?.unwritten.contains(id) == true { self?.writeLater(noteOf: id) }
+        }
+    }
+
+    /// Tells the next agent that a task's record may lack a notice that is owed. The run directory is in memory, so it
+    /// has room when the disk is full, and it lasts as long as the task can.
+    func unwrittenMark(of id: TaskID) -> String { "\(plan.options.runDirectory)/unwritten-\(id)" }
+
+    private func clearUnwritten(_ id: TaskID) {
+        if unwritten.remove(id) != nil { try? environment.files.removeTree(unwrittenMark(of: id)) }
+    }
+
+    // MARK: - Leaving
+
+    func concludeLeave() {
+        guard leaveDone != nil, agent.unfinishedTasks.isEmpty, let done = leaveDone else { return }
+        leaveDone = nil
+        taskFiles.wipeOrphanedFiles(keeping: [])
+        var left = 1
+        let one = {
+            left -= 1
+            if left == 0 { done() }
+        }
+        for id in noted.keys.sorted() {
+            left += 1
+            records.removeRecord(id) { _ in one() }
+        }
+        environment.time.atEndOfTurn { one() }
+    }
+}

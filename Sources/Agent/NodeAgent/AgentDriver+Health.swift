@@ -1,0 +1,31 @@
+import Model
+import Platform
+import Worker
+
+// MARK: - Health checks
+
+extension AgentDriver {
+    /// Runs a health check inside the task; the result goes to the core as one event.
+    func runHealthCheck(_ id: TaskID, _ number: UInt64, _ check: HealthCheck) {
+        var launch = ExecLaunch()
+        launch.arguments =
+            check.test.first == "CMD-SHELL"
+            ? ["/bin/sh", "-c", check.test.dropFirst().joined(separator: " ")] : Array(check.test.dropFirst())
+        let limit = Duration.milliseconds(check.effectiveTimeoutMilliseconds)
+        runProbe(launch, in: id, within: limit) { [weak self] end, output in
+            let words = output.isEmpty ? "" : ": \(output.prefix(bytes: Self.maxHealthBytes))"
+            let result: HealthWatch.Result =
+                switch end {
+                case .exited(0): .passed
+                case .exited(let code): .failed("exit code \(code)\(words)")
+                case .failed(let reason): .failed(reason)
+                case .timedOut: .failed("the health check took over \(limit.components.seconds) s")
+                case .unreachable, .noView: .unknown
+                }
+            self?.stepAgent(.checked(id, number: number, result))
+        }
+    }
+
+    /// As much output as a line of `service ps` can show.
+    private static let maxHealthBytes = 200
+}

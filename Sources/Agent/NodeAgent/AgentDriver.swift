@@ -1,0 +1,250 @@
+import Bytes
+import Model
+import Platform
+import Worker
+
+/// Carries out the effects of a node's agent: its session over an `AgentLink`, its tasks through a `Runner`, their
+/// files through `TaskFiles`, and their records in the state directory.
+///
+/// Runs on the loop's thread. An event that arrives while effects are being carried out is queued, so the core is never
+/// re-entered. Slow work runs as a job; only a task's own in-memory file system is written synchronously.
+package final class AgentDriver {
+    package struct Options: Hashable, Sendable {
+        /// The daemon's state directory, which must exist with mode 0700; `tasks/` is created in it.
+        package var stateDirectory: String
+        package var runDirectory: String
+        /// Paths that are hidden from every task, in addition to the two directories above.
+        package var maskedPaths: [String] = []
+        package var users = TaskUsers()
+        /// The ID of the host's present boot; empty: not known.
+        package var boot = ""
+
+        package init(stateDirectory: String, runDirectory: String) {
+            self.stateDirectory = stateDirectory
+            self.runDirectory = runDirectory
+        }
+
+        var tasksFolder: String { "\(stateDirectory)/tasks" }
+        func folder(of task: TaskID) -> String { "\(tasksFolder)/\(task)" }
+        var logsFolder: String { "\(stateDirectory)/logs" }
+        func logPath(of task: TaskID) -> String { "\(logsFolder)/\(task).log" }
+    }
+
+    /// The node's name, for people.
+    let nodeName: String
+    package internal(set) var description: NodeDescription
+    /// Receives a one-line warning that needs no answer; never a secret's value. Does nothing by default.
+    package var notice: (String) -> Void = { _ in }
+    /// Like `notice`, for good news.
+    package var inform: (String) -> Void = { _ in }
+
+    let environment: any Environment
+    let runners: [any Runner]
+    let taskFiles: any TaskFiles
+    let plan: LaunchPlan
+    let records: TaskRecords
+    package unowned let link: any AgentLink
+    package internal(set) var agent: Agent
+
+    // Events, in order of arrival.
+    private var waiting: [Agent.Event] = []
+    private var isStepping = false
+    /// Whether the tasks of an earlier agent are known; until then events are only queued.
+    package private(set) var hasBegun = false
+    private(set) var isShut = false
+    private var timer: (any Platform.Timer)?
+
+    // The link.
+    var isLinked = false
+    /// The stream that carries the session's frames.
+    var sessionStream: UInt32 = 1
+    var execs: [UInt32: OpenExec] = [:]
+    /// The number of detached programs that run inside tasks.
+    var detachedExecs = 0
+    /// Readers of tasks' output, by their stream.
+    var logs: [UInt32: OpenLogs] = [:]
+    /// The tasks whose resource usage is being measured, by the asker's stream.
+    var usages: [UInt32: TaskID] = [:]
+    var streamTimer: (any Platform.Timer)?
+
+    // Tasks.
+    var launches: [TaskID: TaskLaunch] = [:]
+    /// Each task's newest generation of files that is not published yet; it replaces an older one that waits for space.
+    var unshown: [TaskID: (generation: UInt64, files: [PublishedFile])] = [:]
+    /// The generation that each task is verifying, and its folders.
+    var staged: [TaskID: (generation: UInt64, folders: [FileTree: String])] = [:]
+    /// Each task's latest record; of the task itself, only the desired state ever changes.
+    var noted: [TaskID: TaskNote] = [:]
+    /// Tasks whose records are out of date, and the timer that writes them.
+    var lateNotes: Set<TaskID> = []
+    var noteTimer: (any Platform.Timer)?
+    /// Tasks whose last record the disk refused.
+    var unwritten: Set<TaskID> = []
+    /// Each task's last reported state, when it entered that state, and when it began to run before that; 0: it did
+    /// not.
+    var since: [TaskID: (state: TaskState, at: Timestamp, began: Timestamp)] = [:]
+    /// Tasks of an earlier agent whose state the runner has yet to report.
+    var adopting: [TaskID: (TaskEvent?) -> Void] = [:]
+    /// Tasks whose leftovers are being removed, such as after an unreadable record, each with the action that follows.
+    var discarding: [TaskID: () -> Void] = [:]
+
+    // Users.
+    /// The `userBase` of every task from a leader whose version does not know that field; else 0.
+    package var impliedUserBase: UInt32 = 0
+    var isReviewingUsers = false
+    /// Whether tasks came or went during the review.
+    var isReviewDue = false
+    var loggedWarnings: Set<String> = []
+
+    // Leaving.
+    var isLeaving = false
+    var leaveDone: (() -> Void)?
+
+    /// - Parameters:
+    ///   - runners: the ways to run tasks, at least one; each refuses tasks that are not meant for it.
+    ///   - description: as `NodeFacts.describe` makes it.
+    ///   - sealKey: the public key that deliveries are sealed to, generated at this start; 32 bytes.
+    ///   - link: outlives the driver.
+    package init(
+        environment: any Environment, runners: [any Runner], taskFiles: any TaskFiles, nodeName: String,
+        options: Options, description: NodeDescription, sealKey: Bytes, link: any AgentLink
+    ) {
+        precondition(sealKey.count == 32, "a key to seal to has 32 bytes, not \(sealKey.count)")
+        precondition(!runners.isEmpty, "no way to run tasks")
+        self.environment = environment
+        self.runners = runners
+        self.taskFiles = taskFiles
+        self.nodeName = nodeName
+        self.description = description
+        self.link = link
+        plan = LaunchPlan(options: options)
+        records = TaskRecords(environment, options)
+        agent = Agent(
+            description: description, sealKey: sealKey, generator: SplitMix(seed: environment.time.random()),
+            quarantine: environment.quarantine)
+    }
+
+    /// Starts the agent: adopts the tasks of an earlier agent, then dials.
+    ///
+    /// - Parameter managers: the managers last remembered, or learned when joining; may be empty on a manager, which
+    ///   learns them later.
+    package func startAgent(managers: [ManagerAddress]) {
+        precondition(!hasBegun, "the agent is started a second time")
+        adoptAll { [weak self] adopted in
+            guard let self else { return }
+            hasBegun = true
+            waiting.insert(.started(adopted: adopted, managers: managers), at: 0)
+            drainEvents()
+            if !adopted.isEmpty { reviewUsers() }
+        }
+    }
+
+    /// Starts every runner; `tasks` are those of an earlier agent.
+    func beginRunners(keeping tasks: [TaskID]) {
+        for runner in runners {
+            runner.startRunner(keeping: tasks) { [weak self] in
+                guard let self else { return }
+                let before = description.runners
+                NodeFacts.describe(runners, in: &description)
+                for each in runners where before.contains(each.name) != (each.unavailable == nil) {
+                    if let reason = each.unavailable {
+                        notice("\(each.name) tasks can't be started: \(reason)")
+                    } else {
+                        inform("\(each.name) tasks can be started")
+                    }
+                }
+                stepAgent(.described(description))
+            }
+        }
+    }
+
+    /// The runner for a task with this spec.
+    func runner(for spec: TaskSpec?) -> any Runner {
+        runners.first { $0.name == spec?.runner } ?? runners[0]
+    }
+
+    /// The runner of task `id`, which was prepared or adopted.
+    func runner(of id: TaskID) -> any Runner { runner(for: launches[id]?.spec) }
+
+    /// Stops every task, wipes their files and removes their records; then calls `done`, once.
+    package func leaveCluster(done: @escaping () -> Void) {
+        guard !isLeaving else { return }
+        isLeaving = true
+        leaveDone = done
+        stepAgent(.leave)
+    }
+
+    /// Stops the driver when the daemon ends: the tasks keep running, and the next agent adopts them. Nothing is called
+    /// after this.
+    package func shutDown() {
+        isShut = true
+        timer?.cancel()
+        noteTimer?.cancel()
+        unlink()
+    }
+
+    /// The agent's state in one line, for people.
+    package var status: String {
+        guard hasBegun else { return "looking for tasks of an earlier agent" }
+        let live = agent.liveTasks.count
+        let lease = agent.holdsLease(at: environment.time.now) ? "lease held" : "no lease"
+        return "\(agent.sessionText), \(lease), \(live) \(live == 1 ? "task" : "tasks")"
+    }
+
+    /// Whether the session is active.
+    package var isActive: Bool { agent.isActive }
+
+    // MARK: - Events
+
+    func stepAgent(_ event: Agent.Event) {
+        waiting.append(event)
+        drainEvents()
+    }
+
+    private func drainEvents() {
+        guard hasBegun, !isStepping, !isShut else { return }
+        isStepping = true
+        var next = 0
+        while next < waiting.count, !isShut {
+            let event = waiting[next]
+            next += 1
+            let effects = working(on: event.task) {
+                agent.step(event, at: environment.time.now, time: environment.time.wallClock)
+            }
+            rearmTimer(effects)
+            for effect in effects { working(on: effect.task) { carryOut(effect) } }
+            switch event {
+            case .runner(let task, _), .checked(let task, _, _): recordChange(of: task)
+            case .started(let adopted, _): for one in adopted { recordChange(of: one.task.id) }
+            default: break
+            }
+        }
+        waiting = []
+        isStepping = false
+        concludeLeave()
+    }
+
+    /// Runs `body` so that a crash in it counts against the task's service.
+    func working<Value, Failed>(on task: TaskID?, _ body: () throws(Failed) -> Value) throws(Failed) -> Value {
+        let workItem = task.flatMap { agent.task($0) }.map { WorkItem(.running, $0.task) }
+        // A task whose duty is skipped is only rejected.
+        guard let workItem, !environment.quarantine.omits(workItem) else { return try body() }
+        return try environment.quarantine.during(workItem, body)
+    }
+
+    // MARK: - The clock
+
+    private func rearmTimer(_ effects: [Agent.Effect]) {
+        timer?.cancel()
+        timer = nil
+        for case .wakeAt(let moment) in effects { scheduleWake(at: moment) }
+    }
+
+    private func scheduleWake(at moment: Moment) {
+        timer = environment.time.after(moment - environment.time.now) { [weak self] in
+            guard let self else { return }
+            timer = nil
+            if environment.time.now < moment { scheduleWake(at: moment) } else { stepAgent(.wake) }
+        }
+    }
+}

@@ -1,0 +1,81 @@
+import Bytes
+import Model
+import Platform
+import Worker
+
+extension AgentDriver {
+    /// Runs a program inside a task, and kills it after `limit`.
+    ///
+    /// - Parameter done: called once, with the end of the output; the task's values are taken out of it.
+    func runProbe(
+        _ launch: ExecLaunch, in id: TaskID, within limit: Duration, done: @escaping (Probe.End, String) -> Void
+    ) {
+        let values = quotableValues(of: id)
+        let probe = Probe(time: environment.time, limit: limit) { [weak self] end, tail in
+            done(end, tail.takeText(hiding: values + (self?.quotableValues(of: id) ?? [])))
+        }
+        probe.attachExecution(runner(of: id).exec(id, launch) { event in probe.handleProbeEvent(event) })
+    }
+
+    private func quotableValues(of id: TaskID) -> [SecretBox] {
+        agent.task(id).map { $0.values.map(\.value) + $0.formerValues } ?? []
+    }
+}
+
+/// One run of a program inside a task: a health check, a verification or a notice.
+final class Probe {
+    enum End {
+        case exited(Int32)
+        /// The program never ran.
+        case failed(String)
+        /// The program never ran, since the task can't be shown staged files.
+        case noView
+        case timedOut
+        /// The task could not be reached, which is not its fault.
+        case unreachable(String)
+    }
+
+    private var done: ((End, inout OutputTail) -> Void)?
+    private var execution: (any Execution)?
+    private var timer: (any Platform.Timer)?
+    private var tail = OutputTail()
+    private var hasBegun = false
+
+    fileprivate init(time: any Time, limit: Duration, done: @escaping (End, inout OutputTail) -> Void) {
+        self.done = done
+        timer = time.after(limit) { [weak self] in self?.probeTimedOut() }
+    }
+
+    fileprivate func attachExecution(_ execution: any Execution) { if done != nil { self.execution = execution } }
+
+    fileprivate func handleProbeEvent(_ event: ExecEvent) {
+        switch event {
+        case .started: hasBegun = true
+        case .inputDrained: break
+        case .output(let bytes), .errorOutput(let bytes):
+            if done != nil { tail.appendOutput(bytes) }
+            event.wipe()
+        case .ended(let code): endProbe(.exited(code))
+        case .failed(ExecLaunch.noView, _): endProbe(.noView)
+        case .failed(_, let reason): endProbe(.failed(reason))
+        case .unreachable(let reason): endProbe(.unreachable(reason))
+        }
+    }
+
+    private func endProbe(_ end: End) {
+        reportEnd(end)
+        execution = nil
+    }
+
+    private func probeTimedOut() {
+        // The execution is kept until its end is reported: a program that is still starting must be killed too.
+        execution?.kill()
+        reportEnd(hasBegun ? .timedOut : .unreachable("the program did not start in time"))
+    }
+
+    private func reportEnd(_ end: End) {
+        timer?.cancel()
+        var tail = exchange(&tail, with: OutputTail())
+        done.take()?(end, &tail)
+    }
+}

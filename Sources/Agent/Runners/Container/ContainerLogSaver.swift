@@ -1,0 +1,56 @@
+import Model
+import Platform
+
+/// Copies an ended container's output from the engine to the task's log, where it outlives the container.
+final class ContainerLogSaver {
+    private let host: any Host
+    private let file: LogFile
+    private var done: ((Bool) -> Void)?
+    private var source: EngineLogs?
+    private var timer: (any Platform.Timer)?
+    private var isBegun = false
+
+    /// Output that the engine has not sent within this time is lost, so that an ended task is not held up.
+    private static let timeout = Duration.seconds(30)
+
+    /// - Parameter done: receives whether all obtainable output was saved.
+    init(_ host: any Host, _ file: LogFile, done: @escaping (Bool) -> Void) {
+        self.host = host
+        self.file = file
+        self.done = done
+    }
+
+    func startSaving(_ engine: Engine, _ container: String, terminal: Bool) {
+        timer = host.time.after(Self.timeout) { self.finishSaving(true) }
+        source = EngineLogs(engine, container, LogQuery(), terminal: terminal) { self.handleLogEvent($0) }
+    }
+
+    private func handleLogEvent(_ event: EngineLogs.Event) {
+        switch event {
+        case .lines(let lines): saveLines(lines)
+        case .ended: finishSaving(true)
+        case .failed(let error): finishSaving(!error.isUnreachable)
+        }
+    }
+
+    /// The first lines replace any that were saved before: an earlier agent may not have finished.
+    private func saveLines(_ lines: [LogLine]) {
+        source?.pause()
+        let isFirst = !isBegun
+        isBegun = true
+        host.work.job { [file] in
+            if isFirst { file.clear() }
+            file.append(lines)
+        } done: { [self] in
+            source?.resume()
+        }
+    }
+
+    private func finishSaving(_ isAll: Bool) {
+        timer?.cancel()
+        source?.stopReading()
+        source = nil
+        done?(isAll)
+        done = nil
+    }
+}

@@ -1,0 +1,96 @@
+import DockerJSON
+import Model
+import Platform
+import Text
+import Wire
+
+/// The container that the engine is asked to create for a task. Pure: the same launch gives the same container.
+struct ContainerPlan {
+    let launch: TaskLaunch
+    let limits: EngineLimits
+    /// Identifies this daemon among the daemons that share the engine.
+    let node: String
+    var isForPodman = false
+
+    var program: ProgramSpec { launch.spec.program ?? ProgramSpec() }
+    var container: ContainerSpec { launch.spec.container ?? ContainerSpec() }
+    var image: ImageName { ImageName(container.image) }
+    /// The container's name, as the engine's own command line shows it.
+    var name: String { "\(launch.name).\(launch.task)" }
+
+    /// Networks that are not built in, in the order in which they are joined.
+    var networks: [NetworkAttachment] { launch.spec.networks.filter { !Self.isBuiltIn($0.network) } }
+
+    private static func isBuiltIn(_ network: String) -> Bool { ["none", "host", "bridge"].contains(network) }
+
+    /// The first network, which is joined when the container is created; the others are joined before it starts.
+    var mode: String { launch.spec.networks.first?.network ?? "bridge" }
+
+    // MARK: - The container
+
+    /// The body of `containers/create`.
+    func body() -> JSON {
+        var body: JSONObject = [
+            "Image": JSON(container.image.isEmpty ? "" : image.reference), "Env": program.environment.dockerJSON,
+            "Labels": labels, "Tty": JSON(program.terminal), "OpenStdin": JSON(program.openInput),
+            // The agent runs health checks itself, in the same way for all runners.
+            "Healthcheck": ["Test": ["NONE"]], "HostConfig": .object(hostConfig()),
+        ]
+        if !program.command.isEmpty { body["Entrypoint"] = program.command.dockerJSON }
+        if !program.arguments.isEmpty { body["Cmd"] = program.arguments.dockerJSON }
+        if !program.user.isEmpty { body["User"] = JSON(program.user) }
+        if !program.directory.isEmpty { body["WorkingDir"] = JSON(program.directory) }
+        if mode != "host" { body["Hostname"] = JSON(launch.hostname) }
+        if !program.stopSignal.isEmpty { body["StopSignal"] = JSON(program.stopSignal) }
+        if let first = networks.first, first.network == mode {
+            body["NetworkingConfig"] = ["EndpointsConfig": .object([mode: first.engineEndpointJSON])]
+        }
+        return .object(body)
+    }
+
+    private var labels: JSON {
+        var labels = JSONObject()
+        for (name, value) in container.labels { labels[name] = JSON(value) }
+        labels[EngineLabel.task] = JSON("\(launch.task)")
+        labels[EngineLabel.node] = JSON(node)
+        labels[EngineLabel.name] = JSON(launch.name)
+        return .object(labels)
+    }
+
+    private func hostConfig() -> JSONObject {
+        var host: JSONObject = [
+            "NetworkMode": JSON(mode), "Mounts": .array(mounts), "RestartPolicy": ["Name": "no"],
+            "Ulimits": .array(limits.ulimits(of: program.ulimits).map(\.dockerJSON)),
+            "ReadonlyRootfs": JSON(program.readOnly),
+            "LogConfig": Self.log,
+        ]
+        if isForPodman { host["Binds"] = program.mounts.compactMap(PodmanMounts.bind).dockerJSON }
+        if let memory = launch.limits.memoryBytes {
+            host["Memory"] = JSON(memory)
+            if launch.limits.forbidsSwap { host["MemorySwap"] = JSON(memory) }
+        }
+        if let processors = launch.limits.nanoCPUs { host["NanoCpus"] = JSON(processors) }
+        if let processes = launch.limits.processes { host["PidsLimit"] = JSON(processes) }
+        if let usesInit = program.usesInit { host["Init"] = JSON(usesInit) }
+        if !program.groups.isEmpty { host["GroupAdd"] = program.groups.dockerJSON }
+        if !program.capabilitiesAdded.isEmpty { host["CapAdd"] = program.capabilitiesAdded.dockerJSON }
+        if !program.capabilitiesDropped.isEmpty { host["CapDrop"] = program.capabilitiesDropped.dockerJSON }
+        if !program.hosts.isEmpty { host["ExtraHosts"] = program.engineHostsJSON }
+        return host
+    }
+
+    /// Two log files, so that a rotation loses only half of the output. Podman keeps one file and truncates it.
+    private static let log: JSON = [
+        "Type": "json-file", "Config": ["max-size": JSON("\(LogFile.usualBytes)"), "max-file": "2"],
+    ]
+
+    // MARK: - Mounts
+
+    /// The service's mounts and the task's own files. Engines mount shorter targets first, whatever the order here.
+    private var mounts: [JSON] {
+        program.mounts.filter { !isForPodman || PodmanMounts.bind($0) == nil }.map(\.engineJSON)
+            + ContainerLayout(launch).binds.map {
+                ["Type": "bind", "Source": JSON($0.source), "Target": JSON($0.target), "ReadOnly": true]
+            }
+    }
+}

@@ -1,0 +1,202 @@
+import Bytes
+import DockerJSON
+import Glibc
+import Model
+import Platform
+import Text
+
+/// Runs images as containers in this host's engine, Docker or Podman.
+///
+///     daemon ──HTTP over a unix socket──▶ engine ──▶ container
+///        └────────────pidfd of the container's process 1──┘
+///
+/// The engine creates, starts, inspects and removes containers. Anything that must not depend on the engine bypasses
+/// it: a pidfd detects a task's end and delivers its signals, and the task's secrets are in a file system that the
+/// daemon owns and the container bind-mounts. So tasks survive an engine restart, unless the engine stops them itself.
+package final class ContainerRunner: Runner, TaskKeeper {
+    package struct Options {
+        /// The sockets at which to look for the engine, in order; empty: this node runs no containers.
+        package var sockets: [SocketAddress] = ["/var/run/docker.sock", "/run/docker.sock", "/run/podman/podman.sock"]
+            .map { .unix(path: $0) }
+        /// The daemon's state directory, which identifies it among the daemons that share an engine.
+        package var stateDirectory: String
+        /// `false`: mounted files are replaced as on a kernel before 6.5, so that tests cover that path on any kernel.
+        var mountsBeneath = true
+        /// `false`: as on a kernel before 5.12.
+        package var showsStaged = Kernel.mountsViews
+
+        package init(stateDirectory: String) {
+            self.stateDirectory = stateDirectory
+        }
+    }
+
+    package let name = "container"
+    let host: any Host
+    let options: Options
+    let networks: ContainerNetworks
+    private let finder: EngineFinder
+    var tasks: [TaskID: ContainerTask] = [:]
+    /// The tasks inherited from an earlier agent.
+    private var kept: Set<TaskID> = []
+
+    /// The interval between sweeps for orphans.
+    private static let sweepPause = Duration.seconds(60)
+
+    package init(host: any Host, options: Options) {
+        self.host = host
+        self.options = options
+        finder = EngineFinder(options.sockets, sockets: host.sockets, time: host.time)
+        networks = ContainerNetworks(node: options.stateDirectory, time: host.time)
+    }
+
+    package var unavailable: String? { finder.reason }
+
+    package var attributes: [(name: String, value: String)] {
+        finder.engine.map { [(name: NodeDescription.engineAttribute, value: "\($0.socket)")] } ?? []
+    }
+
+    package var showsStaged: Bool { options.showsStaged && engine?.sharesKernel != false }
+
+    /// The engine, once it has been found; requests fail while it is unavailable.
+    var engine: Engine? { finder.engine }
+    var limits: EngineLimits { finder.limits }
+
+    /// Calls `body` once it is known whether there is an engine.
+    func whenKnown(_ body: @escaping () -> Void) { finder.whenKnown(body) }
+
+    // MARK: - Runner
+
+    package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {
+        kept = Set(tasks)
+        finder.startPolling { [weak self] in
+            changed()
+            self?.sweepOrphans()
+        }
+        sweepLater()
+    }
+
+    package func prepareTask(
+        _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    ) {
+        precondition(tasks[launch.task] == nil, "task \(launch.task) is prepared a second time")
+        let task = ContainerTask(launch, runner: self)
+        tasks[launch.task] = task
+        task.prepare(credentials: credentials, done: done)
+    }
+
+    package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+        guard let task = tasks[launch.task] else { preconditionFailure("task \(launch.task) was not prepared") }
+        task.startContainer(events)
+    }
+
+    package func adoptTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+        precondition(tasks[launch.task] == nil, "task \(launch.task) is adopted a second time")
+        let task = ContainerTask(launch, runner: self)
+        tasks[launch.task] = task
+        task.adopt(events)
+    }
+
+    package func refreshFiles(of task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
+        guard let task = tasks[task] else { return done(.success(())) }
+        task.mountedFiles.refresh(done: done)
+    }
+
+    package func stopTask(_ task: TaskID, grace: Duration) { tasks[task]?.stop(grace: grace) }
+    package func signalTask(_ task: TaskID, _ number: Int32) -> Bool { tasks[task]?.signal(number) ?? false }
+    package func programRuns(_ task: TaskID) -> Bool { tasks[task]?.liveProgram != nil }
+
+    package func forecastSignal(_ number: Int32, to task: TaskID) -> SignalForecast {
+        // Under a runtime with a kernel of its own, the host's process is not the program.
+        guard let task = tasks[task], let program = task.liveProgram, engine?.sharesKernel != false else {
+            return SignalForecast(.received)
+        }
+        let role: SignalReceiver.Role = task.launch.spec.program?.usesInit == true ? .engineInit : .first
+        return SignalReceiver(pid: program.pid, startTime: program.startTime, role: role).forecast(number)
+    }
+
+    package func folder(of tree: FileTree, in launch: TaskLaunch) -> String {
+        ContainerLayout(launch).treeFolders[tree] ?? tree.folder
+    }
+    package func killTask(_ task: TaskID) { tasks[task]?.kill() }
+
+    package func exec(
+        _ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void
+    ) -> any Execution {
+        guard launch.staged.isEmpty else {
+            let session = ExecSession(host: host, events: events)
+            session.startVerification(launch, in: tasks[task], engine)
+            return session
+        }
+        let session = ContainerExec(launch, host: host, events: events)
+        session.createExec(in: tasks[task], engine)
+        return session
+    }
+
+    package func logs(
+        _ launch: TaskLaunch, _ query: LogQuery, events: @escaping (LogEvent) -> Void
+    ) -> (any LogReading)? {
+        guard launch.logPath != nil else { return nil }
+        let reader = ContainerLogReader(self, launch, query, events: events)
+        reader.startReading()
+        return reader
+    }
+
+    /// The source of a task's output; the log file if the task is gone.
+    func output(of task: TaskID) -> ContainerTask.Output { tasks[task]?.output ?? .file }
+
+    func logFile(_ launch: TaskLaunch) -> LogFile? {
+        launch.logPath.map { LogFile(path: $0, most: LogFile.usualBytes) }
+    }
+
+    package func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void) {
+        let fail = { (why: String) in done(.failure(SystemError("read the task's resource usage", detail: why))) }
+        guard let engine, let id = tasks[task]?.id else {
+            host.time.atEndOfTurn { [self] in fail(unavailable ?? "it has no container") }
+            return
+        }
+        engine.usage(of: id) { result in
+            switch result {
+            case .success(let usage): done(.success(usage))
+            case .failure(let error): fail("\(error)")
+            }
+        }
+    }
+
+    package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
+        release(task) { [weak self] result in
+            if case .success = result { self?.kept.remove(task) }
+            done(result)
+        }
+    }
+
+    // MARK: - Orphans
+
+    private func sweepLater() {
+        host.time.after(Self.sweepPause) { [weak self] in
+            self?.sweepOrphans()
+            self?.sweepLater()
+        }
+    }
+
+    /// Removes this daemon's containers that belong to no task, and unused networks. They are left when an agent dies
+    /// between creating and recording one, when its records are lost, or when the engine creates one after a timeout.
+    private func sweepOrphans() {
+        guard let engine, unavailable == nil else { return }
+        let label = "\(EngineLabel.node)=\(options.stateDirectory)"
+        engine.containers(labels: [label]) { [weak self] result in
+            guard let self, case .success(let found) = result else { return }
+            removeOrphans(found.filter(isOrphan).compactMap { $0["Id"]?.string }[...], engine)
+        }
+    }
+
+    private func isOrphan(_ container: JSON) -> Bool {
+        let task = container["Labels"]?[EngineLabel.task]?.string.flatMap { TaskID($0) }
+        return task.map { tasks[$0] == nil && !kept.contains($0) } ?? true
+    }
+
+    /// Networks are removed last: a network that still has a container can't be removed.
+    private func removeOrphans(_ orphans: ArraySlice<String>, _ engine: Engine) {
+        guard let id = orphans.first else { return networks.sweepNetworks(engine) }
+        engine.removeContainer(id) { [weak self] _ in self?.removeOrphans(orphans.dropFirst(), engine) }
+    }
+}

@@ -1,0 +1,317 @@
+import Bytes
+import DockerJSON
+import HTTP
+import Model
+import Platform
+import Text
+
+/// The container engine behind one socket: Docker or Podman, through the API that both speak.
+///
+/// Each request has its own connection: the socket is local, and no request waits for another. The answer is delivered
+/// exactly once, and never from inside the call.
+package final class Engine {
+    package typealias Answer<T> = (Result<T, EngineError>) -> Void
+
+    let socket: SocketAddress
+    let isPodman: Bool
+    /// Whether the engine's default runtime makes ordinary processes of this kernel, unlike gVisor or Kata.
+    private(set) var sharesKernel = true
+    private let prefix: String
+    private let sockets: any Sockets
+    private let time: any Time
+
+    /// The API version that these requests are written for.
+    private static let version = APIVersion(1, 41)
+    /// The runtimes that are known to share the host's kernel.
+    private static let plainRuntimes = ["runc", "crun", "youki", "nvidia"]
+    /// An engine under load is slow, but not silent for this long.
+    package static let silence = Duration.seconds(60)
+    /// A pull reports progress whenever it receives data.
+    private static let pullSilence = Duration.seconds(300)
+    /// The maximum size of a response; the longest is a list of containers.
+    private static let maxBytes = 8 << 20
+
+    /// - Parameter oldest: the oldest API version that the engine says it supports.
+    init(socket: SocketAddress, oldest: APIVersion, isPodman: Bool, sockets: any Sockets, time: any Time) {
+        self.socket = socket
+        self.isPodman = isPodman
+        self.sockets = sockets
+        self.time = time
+        prefix = "/v\(max(Self.version, oldest))"
+    }
+
+    // MARK: - Requests
+
+    /// Sends a request and reads the whole response; an empty body is `null`.
+    package func requestJSON(
+        _ request: HTTPRequest, silence: Duration = Engine.silence, done: @escaping Answer<JSON>
+    ) {
+        Self.performRequest(request, at: socket, prefix: prefix, sockets, time, silence: silence, done: done)
+    }
+
+    /// Sends a request for which only the status matters. A success's body is ignored: Podman's may be a plain `OK`.
+    private func requestAction(_ request: HTTPRequest, done: @escaping Answer<Void>) {
+        Self.performRequest(request, at: socket, prefix: prefix, sockets, time, silence: Self.silence, readsBody: false)
+        {
+            done($0.map { _ in })
+        }
+    }
+
+    /// Sends a request whose response is a stream.
+    private func requestStream(
+        _ request: HTTPRequest, silence: Duration?, events: @escaping (EngineCall.Event) -> Void
+    ) -> EngineCall {
+        EngineCall(
+            request, to: socket, prefix: prefix, sockets: sockets, time: time, silence: silence, events: events)
+    }
+
+    /// Probes `socket` and returns the engine behind it, or the reason why there is none.
+    package static func find(
+        at socket: SocketAddress, sockets: any Sockets, time: any Time, done: @escaping Answer<Engine>
+    ) {
+        performRequest(HTTPRequest(.get, "version"), at: socket, prefix: "", sockets, time, silence: .seconds(10)) {
+            result in
+            switch result {
+            case .success(let answer):
+                guard let newest = APIVersion(answer["ApiVersion"]?.string ?? ""), newest >= version else {
+                    let said = answer["ApiVersion"]?.string ?? "nothing"
+                    let reason = "container engine API version \(version) is required; the engine reports \(said)"
+                    return done(.failure(.refused(status: 200, reason)))
+                }
+                let oldest = APIVersion(answer["MinAPIVersion"]?.string ?? "") ?? version
+                let parts = answer["Components"]?.array?.compactMap { $0["Name"]?.string } ?? []
+                let isPodman = parts.contains("Podman Engine")
+                let engine = Engine(socket: socket, oldest: oldest, isPodman: isPodman, sockets: sockets, time: time)
+                engine.sharesKernel = parts.contains { part in plainRuntimes.contains { part.contains($0) } }
+                done(.success(engine))
+            case .failure(let error): done(.failure(error))
+            }
+        }
+    }
+
+    private static func performRequest(
+        _ request: HTTPRequest, at socket: SocketAddress, prefix: String, _ sockets: any Sockets, _ time: any Time,
+        silence: Duration, readsBody: Bool = true, done: @escaping Answer<JSON>
+    ) {
+        var head = HTTPHead()
+        var body: [UInt8] = []
+        var call: EngineCall?
+        call = EngineCall(request, to: socket, prefix: prefix, sockets: sockets, time: time, silence: silence) {
+            event in
+            switch event {
+            case .head(let said): head = said
+            case .body where head.isGood && !readsBody: break
+            case .body(let bytes):
+                guard body.count + bytes.count <= maxBytes else {
+                    call?.cancel()
+                    call = nil
+                    return done(.failure(.garbled("it is over \(maxBytes) bytes")))
+                }
+                body += bytes
+            case .drained: break
+            case .ended:
+                call = nil
+                done(decodeResponse(head, body))
+            case .failed(let error):
+                call = nil
+                done(.failure(error))
+            }
+        }
+    }
+
+    static func decodeResponse(_ head: HTTPHead, _ body: [UInt8]) -> Result<JSON, EngineError> {
+        let json = body.allSatisfy { $0 <= 32 } ? JSON.null : try? JSON.read(body)
+        guard head.isGood else {
+            let said = json?["message"]?.string ?? String(decoding: body.prefix(200), as: UTF8.self)
+            return .failure(.refused(status: head.status, (said.isEmpty ? "status \(head.status)" : said).asReason))
+        }
+        return json.map { .success($0) } ?? .failure(.garbled("it is not JSON"))
+    }
+}
+
+// MARK: - Images
+
+extension Engine {
+    func image(_ name: ImageName, done: @escaping Answer<JSON>) {
+        requestJSON(HTTPRequest(.get, "images", name.reference, "json"), done: done)
+    }
+
+    /// The digest by which an image with several digests was pulled. Podman also lists the digest of the image for this
+    /// platform, which other nodes may be unable to use. `nil`: the engine does not report it, as with Docker.
+    func digest(_ name: ImageName, done: @escaping (String?) -> Void) {
+        requestJSON(HTTPRequest(.get, "libpod", "images", name.reference, "json")) { result in
+            done((try? result.get())?["Digest"]?.string)
+        }
+    }
+
+    /// Pulls an image. `credentials` is the value of `X-Registry-Auth`.
+    func pull(_ name: ImageName, credentials: SecretBox?, done: @escaping Answer<Void>) {
+        let request = HTTPRequest(
+            .post, "images", "create",
+            query: [("fromImage", name.repository), ("tag", name.digest ?? name.tag ?? "latest")])
+        var progress = PullProgress()
+        var call: EngineCall?
+        call = EngineCall(
+            request, to: socket, prefix: prefix, sockets: sockets, time: time, silence: Self.pullSilence,
+            credentials: credentials
+        ) { event in
+            switch event {
+            case .head(let head): progress.head = head
+            case .body(let bytes): progress.parseProgress(bytes)
+            case .drained: break
+            case .ended:
+                call = nil
+                done(progress.outcome)
+            case .failed(let error):
+                call = nil
+                done(.failure(error))
+            }
+        }
+        _ = call
+    }
+}
+
+// MARK: - Containers
+
+extension Engine {
+    /// The containers that have all of `labels`, in any state.
+    func containers(labels: [String], done: @escaping Answer<[JSON]>) {
+        listContainers(["label": .array(labels.map { JSON($0) })], done: done)
+    }
+
+    /// The containers that are in a network, started or not.
+    func containers(in network: String, done: @escaping Answer<[JSON]>) {
+        listContainers(["network": [JSON(network)]], done: done)
+    }
+
+    private func listContainers(_ filters: JSON, done: @escaping Answer<[JSON]>) {
+        requestJSON(HTTPRequest(.get, "containers", "json", query: [("all", "1"), ("filters", filters.text)])) {
+            done($0.map { $0.array ?? [] })
+        }
+    }
+
+    /// - Returns: the container's ID.
+    func createContainer(_ name: String, _ body: JSON, done: @escaping Answer<String>) {
+        let request = HTTPRequest(
+            .post, "containers", "create", query: [("name", name)], body: Bytes(utf8: body.text))
+        requestJSON(request) { done(Self.identifier($0)) }
+    }
+
+    /// Creates a volume; also succeeds if a volume with that name exists.
+    func createVolume(_ volume: JSON, done: @escaping Answer<Void>) {
+        let request = HTTPRequest(.post, "volumes", "create", body: Bytes(utf8: volume.text))
+        requestAction(request) { [self] result in
+            // Podman looks for the name before it creates, and refuses the second of two tasks that start together.
+            if case .failure(.refused) = result { requestAction(request, done: done) } else { done(result) }
+        }
+    }
+
+    func startContainer(_ id: String, done: @escaping Answer<Void>) {
+        requestAction(HTTPRequest(.post, "containers", id, "start"), done: done)
+    }
+
+    func unpause(_ id: String, done: @escaping Answer<Void>) {
+        requestAction(HTTPRequest(.post, "containers", id, "unpause"), done: done)
+    }
+
+    func inspectContainer(_ id: String, done: @escaping Answer<ContainerState>) {
+        requestJSON(HTTPRequest(.get, "containers", id, "json")) { done($0.map { ContainerState(dockerJSON: $0) }) }
+    }
+
+    /// A container's current resource usage.
+    func usage(of id: String, done: @escaping Answer<TaskUsage>) {
+        let query = [(name: "stream", value: "false"), (name: "one-shot", value: "true")]
+        requestJSON(HTTPRequest(.get, "containers", id, "stats", query: query)) {
+            done($0.map { TaskUsage(dockerJSON: $0) })
+        }
+    }
+
+    /// Streams a container's output, each line after its timestamp; with `follow`, until the container ends.
+    func logs(
+        of id: String, follow: Bool, since: Timestamp, tail: UInt64?, events: @escaping (EngineCall.Event) -> Void
+    ) -> EngineCall {
+        let (seconds, rest) = since.rawValue.quotientAndRemainder(dividingBy: 1_000_000_000)
+        let fraction = "\(1_000_000_000 + rest)".dropFirst()
+        var query = [("stdout", "1"), ("stderr", "1"), ("timestamps", "1"), ("since", "\(seconds).\(fraction)")]
+        if follow { query.append(("follow", "1")) }
+        if let tail { query.append(("tail", "\(tail)")) }
+        let request = HTTPRequest(.get, "containers", id, "logs", query: query.map { (name: $0.0, value: $0.1) })
+        // A program may stay silent forever, and Podman sends nothing until it writes.
+        return requestStream(request, silence: follow ? nil : Self.silence, events: events)
+    }
+
+    /// Removes a container in any state, with its anonymous volumes. Succeeds if the container is already gone.
+    func removeContainer(_ id: String, done: @escaping Answer<Void>) {
+        requestAction(HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", "1")])) { result in
+            if case .failure(let error) = result, !error.isMissing { return done(.failure(error)) }
+            done(.success(()))
+        }
+    }
+
+    private static func identifier(_ result: Result<JSON, EngineError>) -> Result<String, EngineError> {
+        result.flatMap { answer in
+            answer["Id"]?.string.map { .success($0) } ?? .failure(.garbled("it has no ID for the created object"))
+        }
+    }
+}
+
+// MARK: - Programs in containers
+
+extension Engine {
+    func createExec(in id: String, _ body: JSON, done: @escaping Answer<String>) {
+        requestJSON(HTTPRequest(.post, "containers", id, "exec", body: Bytes(utf8: body.text))) {
+            done(Self.identifier($0))
+        }
+    }
+
+    /// Starts an exec; the engine hands over the connection for the program's input and output.
+    func startExec(_ id: String, terminal: Bool, events: @escaping (EngineCall.Event) -> Void) -> EngineCall {
+        let body: JSON = ["Detach": false, "Tty": JSON(terminal)]
+        var request = HTTPRequest(.post, "exec", id, "start", body: Bytes(utf8: body.text))
+        request.wantsUpgrade = true
+        return requestStream(request, silence: Self.silence, events: events)
+    }
+
+    func inspectExec(_ id: String, done: @escaping Answer<JSON>) {
+        requestJSON(HTTPRequest(.get, "exec", id, "json"), done: done)
+    }
+
+    func resizeExec(_ id: String, _ size: WindowSize, done: @escaping Answer<Void>) {
+        let query = [(name: "h", value: "\(size.rows)"), (name: "w", value: "\(size.columns)")]
+        requestAction(HTTPRequest(.post, "exec", id, "resize", query: query), done: done)
+    }
+}
+
+// MARK: - Networks
+
+extension Engine {
+    /// Looks up a network by name or ID; refused if several networks have the name.
+    func network(_ name: String, done: @escaping Answer<EngineNetwork>) {
+        requestJSON(HTTPRequest(.get, "networks", name)) { done($0.map { EngineNetwork(dockerJSON: $0) }) }
+    }
+
+    /// All networks with a name (engines allow duplicates) or with a label, oldest first.
+    func networks(_ filter: (name: String, value: String), done: @escaping Answer<[EngineNetwork]>) {
+        let filters: JSON = .object([filter.name: [JSON(filter.value)]])
+        requestJSON(HTTPRequest(.get, "networks", query: [("filters", filters.text)])) {
+            done($0.map { ($0.array ?? []).map { EngineNetwork(dockerJSON: $0) }.sorted() })
+        }
+    }
+
+    /// - Returns: the network's ID.
+    func createNetwork(_ name: String, labels: JSON, done: @escaping Answer<String>) {
+        let body: JSON = ["Name": JSON(name), "Driver": "bridge", "CheckDuplicate": true, "Labels": labels]
+        requestJSON(HTTPRequest(.post, "networks", "create", body: Bytes(utf8: body.text))) {
+            done(Self.identifier($0))
+        }
+    }
+
+    func connectContainer(_ id: String, to network: String, _ endpoint: JSON, done: @escaping Answer<Void>) {
+        let body: JSON = ["Container": JSON(id), "EndpointConfig": endpoint]
+        requestAction(HTTPRequest(.post, "networks", network, "connect", body: Bytes(utf8: body.text)), done: done)
+    }
+
+    func removeNetwork(_ id: String, done: @escaping Answer<Void>) {
+        requestAction(HTTPRequest(.delete, "networks", id), done: done)
+    }
+}

@@ -1,0 +1,237 @@
+import Model
+import Wire
+
+// MARK: - The life of a task on this node
+//
+//     accepted ──values held──▶ preparing ──▶ ready ──▶ starting ──▶ running
+//         │                        │            │           │           │
+//         └────────────────────────┴────────────┴───────────┴───────────┴──▶ cleaning ──▶ cleaned
+//
+// A program that may be alive is first stopped; only its end leads to `cleaning` (W2).
+
+extension Agent {
+    mutating func adoptTask(_ adopted: AdoptedTask, at now: Moment, _ effects: inout [Effect]) {
+        let id = adopted.task.id
+        guard tasks[id] == nil else { return }
+        var held = HeldTask(adopted.task)
+        held.files.recall(adopted.shown, unnotified: adopted.unnotified)
+        held.needsWrite = !held.files.sources.isEmpty
+        held.isOfEarlierBoot = adopted.isOfEarlierBoot
+        order.append(id)
+        switch adopted.found {
+        case .unknown:
+            held.phase = .starting
+            held.wasHealthy = adopted.isHealthy
+            tasks[id] = held
+            // A task that was running is assumed to be still running: its start time matters for restarts.
+            setTaskState(id, held.status.state == .running ? .running : .starting, "waiting for the container engine")
+        case .program(.started(let pid)):
+            held.phase = .running
+            held.status.pid = UInt32(clamping: pid)
+            tasks[id] = held
+            programStarted(id, isHealthy: adopted.isHealthy, at: now)
+        case .program(.ended(let code, let message)):
+            held.phase = .running
+            tasks[id] = held
+            programExited(id, code: code, message: message, &effects)
+        case .program(.failed) where held.status.state < .running:
+            // The daemon stopped while the task was starting. That is not the service's fault, and must not stop an
+            // update.
+            tasks[id] = held
+            setTaskState(id, .shutdown, "the node's daemon stopped before the task started")
+            cleanUpTask(id, &effects)
+        case .program(.failed(let why)):
+            tasks[id] = held
+            failTask(id, .failed, why, &effects)
+        case .over:
+            tasks[id] = held
+            cleanUpTask(id, &effects)
+        }
+    }
+
+    mutating func acceptTask(_ task: StoredTask, at now: Moment, _ effects: inout [Effect]) {
+        if tasks[task.id] == nil {
+            var held = HeldTask(task)
+            held.status = TaskStatus()
+            held.isStale = true
+            order.append(task.id)
+            tasks[task.id] = held
+            setTaskState(task.id, .accepted, "accepted")
+        } else if let known = tasks[task.id], task.desired >= known.task.desired {
+            // Desired states only advance; the status is this node's to report, so the dispatcher's is ignored.
+            tasks[task.id]?.task.desired = task.desired
+            tasks[task.id]?.isRemoved = false
+        }
+        if task.desired >= .shutdown { endTask(task.id, at: now, &effects) }
+    }
+
+    mutating func removeTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
+        guard let held = tasks[id] else { return }
+        tasks[id]?.isRemoved = true
+        if held.phase == .cleaned { forgetTask(id, &effects) } else { endTask(id, at: now, &effects) }
+    }
+
+    /// Moves a task to its next phase if that phase's prerequisites are met.
+    mutating func advanceTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
+        guard let held = tasks[id], !held.isStopping else { return }
+        switch held.phase {
+        case .accepted:
+            let credentials = held.registry.flatMap {
+                held.value(of: $0.secretID, held.files.wanted[.secret($0.secretID)]?.version)
+            }
+            guard held.registry == nil || credentials != nil, let files = advanceFiles(of: id, at: now, &effects) else {
+                return
+            }
+            tasks[id]?.phase = .preparing
+            setTaskState(id, .preparing, "preparing")
+            effects.append(.prepare(held.task, files, credentials: credentials))
+        case .ready:
+            // Without a lease, or before a new session's first assignment, the slot may have moved to another node:
+            // running tasks continue, but no new one starts (D2).
+            guard held.task.desired >= .running, holdsLease(at: now), applied > 0,
+                opening.isEmpty
+            else { return }
+            // Values that arrived during the image fetch are published first: many programs read their secrets only
+            // once.
+            advanceFiles(of: id, at: now, &effects)
+            tasks[id]?.phase = .starting
+            setTaskState(id, .starting, "starting")
+            effects.append(.start(id))
+        case .running, .starting: advanceFiles(of: id, at: now, &effects)
+        case .preparing, .cleaning, .cleaned: return
+        }
+    }
+
+    /// Ends a task: stops its program if it may be alive, else cleans up at once.
+    mutating func endTask(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
+        guard let held = tasks[id], !held.isStopping else { return }
+        switch held.phase {
+        case .starting, .running:
+            tasks[id]?.isStopping = true
+            effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds))
+        case .preparing:
+            tasks[id]?.isStopping = true  // `prepared` or `failed` will come, and then it is cleaned.
+        case .accepted, .ready:
+            tasks[id]?.isStopping = true
+            setTaskState(id, .shutdown, "shutdown")
+            cleanUpTask(id, &effects)
+        case .cleaning, .cleaned: return
+        }
+    }
+
+    mutating func handleRunnerEvent(_ id: TaskID, _ event: RunnerEvent, at now: Moment, _ effects: inout [Effect]) {
+        guard let held = tasks[id] else { return }
+        switch event {
+        case .prepared(let prepared):
+            guard held.phase == .preparing else { return }
+            tasks[id]?.phase = .ready
+            recordPreparation(prepared, of: id)
+            filesPublished(of: id, at: now, &effects)
+            setTaskState(id, .ready, "prepared")
+            if held.isStopping {
+                setTaskState(id, .shutdown, "shutdown")
+                cleanUpTask(id, &effects)
+            } else {
+                advanceTask(id, at: now, &effects)
+            }
+        case .program(.started(let pid)):
+            guard held.phase == .starting else { return }
+            tasks[id]?.phase = .running
+            tasks[id]?.status.pid = UInt32(clamping: pid)
+            programStarted(id, isHealthy: held.wasHealthy, at: now)
+            advanceTask(id, at: now, &effects)
+        case .program(.ended(let code, let message)): programExited(id, code: code, message: message, &effects)
+        case .program(.failed(let why)):
+            guard held.phase == .preparing || held.phase == .starting else { return }
+            failTask(id, held.phase == .preparing ? .rejected : .failed, why, &effects)
+        case .published(let generation):
+            if generation == held.generation { filesPublished(of: id, at: now, &effects) }
+        case .publishFailed(let generation, let why):
+            if generation == held.generation { publishingFailed(of: id, why) }
+        case .actionEnded(let generation, let result):
+            if generation == held.generation { actionEnded(in: id, result, at: now, &effects) }
+        case .cleaned:
+            guard held.phase == .cleaning else { return }
+            tasks[id]?.phase = .cleaned
+            if held.isRemoved { forgetTask(id, &effects) }
+        }
+    }
+
+    private mutating func programExited(_ id: TaskID, code: Int32, message: String, _ effects: inout [Effect]) {
+        guard let held = tasks[id], held.isLive else { return }
+        tasks[id]?.status.exitCode = code
+        if held.isStopping {
+            setTaskState(id, .shutdown, "shutdown")
+        } else if held.isOfEarlierBoot, !(0..<128).contains(code) {
+            // The program did not exit by itself. As after a lost node, its successor starts without a delay.
+            setTaskState(id, .shutdown, "the node's host was restarted")
+        } else if let complaint = held.complaint {
+            tasks[id]?.status.error = complaint
+            setTaskState(id, .failed, "started")
+        } else if code == 0 {
+            setTaskState(id, .complete, "finished")
+        } else {
+            tasks[id]?.status.error = message.isEmpty ? "task: non-zero exit (\(code))" : message
+            setTaskState(id, .failed, "started")
+        }
+        cleanUpTask(id, &effects)
+    }
+
+    private mutating func failTask(_ id: TaskID, _ state: TaskState, _ why: String, _ effects: inout [Effect]) {
+        if tasks[id]?.isStopping == true {
+            // The task was being stopped anyway, so it is not at fault for never running.
+            setTaskState(id, .shutdown, "shutdown")
+        } else {
+            tasks[id]?.status.error = why.abridged
+            setTaskState(id, state, state == .rejected ? "preparing" : "starting")
+        }
+        cleanUpTask(id, &effects)
+    }
+
+    private mutating func cleanUpTask(_ id: TaskID, _ effects: inout [Effect]) {
+        tasks[id]?.phase = .cleaning
+        watched.removeAll { $0 == id }
+        tasks[id]?.dropAllValues()
+        tasks[id]?.change = nil
+        tasks[id]?.shownConfigs = [:]
+        tasks[id]?.files.forgetLines()
+        effects.append(.cleanUp(id))
+    }
+
+    private mutating func forgetTask(_ id: TaskID, _ effects: inout [Effect]) {
+        tasks[id] = nil
+        order.removeAll { $0 == id }
+        dirty.removeAll { $0 == id }
+        effects.append(.forget(id))
+    }
+
+    mutating func setTaskState(_ id: TaskID, _ state: TaskState, _ message: String) {
+        tasks[id]?.status.state = state
+        tasks[id]?.status.message = message
+        if !dirty.contains(id) { dirty.append(id) }
+    }
+
+    /// Sends the next report. Only one is under way at a time; changes in the meantime go with the next one.
+    mutating func sendReport(_ effects: inout [Effect]) {
+        guard case .active(let session) = session, reporting == 0, !dirty.isEmpty || !dirtyHeld.isEmpty else { return }
+        reportNumber += 1
+        reporting = reportNumber
+        var report = ReportTasks()
+        report.session = session
+        report.number = reportNumber
+        (report.tasks, report.held) = takeUnreported()
+        effects.append(.report(report))
+    }
+
+    /// Removes and returns the oldest unreported task statuses and held versions, as many as fit into one message.
+    mutating func takeUnreported() -> (tasks: [TaskReport], held: [HeldVersion]) {
+        let reports = dirty.map { id in
+            TaskReport {
+                $0.taskID = id
+                $0.status = tasks[id]?.status.bounded
+            }
+        }.prefix(fitting: Self.listBytes)
+        dirty.removeFirst(reports.count)
+        return (reports, dirtyHeld.takeFirst(fitting: Self.listBytes))
+    }
+}

@@ -1,0 +1,181 @@
+import Bytes
+import Model
+
+/// A task on this node, and the values that it needs.
+package struct HeldTask: Sendable {
+    /// The task's progress on this node.
+    package enum Phase: Equatable, Sendable {
+        /// The task waits for its values.
+        case accepted
+        /// Its file system is being made.
+        case preparing
+        case ready
+        case starting
+        case running
+        /// The task has ended; its files are being wiped.
+        case cleaning
+        /// Nothing is left but the record.
+        case cleaned
+    }
+
+    package var task: StoredTask
+    package var phase = Phase.accepted
+    package var status = TaskStatus()
+    /// The values of the versions that the files show or should show; held only while the task needs them.
+    package var values: [HeldValue] = []
+    /// The last values that were replaced, if commands run in the task: a program may quote the one that it still uses.
+    package private(set) var formerValues: [SecretBox] = []
+    package internal(set) var files: TaskLedger
+    /// Whether the host has booted since the task was begun.
+    var isOfEarlierBoot = false
+    /// The number of the last change of the files.
+    var generation: UInt64 = 0
+    /// The change of the files that is under way.
+    var change: FileChange?
+    /// Whether versions or contents arrived since the files were last compared with them.
+    var isStale = false
+    /// Whether the files may differ from what is held for the versions that they show.
+    var needsWrite = false
+    /// The data of the configs that the files show, which the node may no longer be assigned.
+    var shownConfigs: [ConfigKey: Bytes] = [:]
+    /// The first health check whose success confirms the last change; `nil`: none is awaited.
+    var confirmingCheck: UInt64?
+    var isStopping = false
+    /// `nil`: the task has no health check.
+    var health: HealthWatch?
+    /// The reason why the task is being stopped although it should run: it is unhealthy.
+    var complaint: String?
+    /// Whether an earlier agent found the task healthy; used until its engine confirms that it runs.
+    var wasHealthy = false
+    /// Whether the task was found healthy; recorded for the next agent.
+    package var isHealthy: Bool { health?.isHealthy ?? wasHealthy }
+    /// Whether the manager has removed the task, which is then forgotten once it is cleaned.
+    var isRemoved = false
+
+    init(_ task: StoredTask) {
+        self.task = task
+        files = TaskLedger(of: task)
+        status = task.status ?? TaskStatus()
+    }
+
+    /// Whether the task's program may be alive.
+    package var isLive: Bool {
+        switch phase {
+        case .starting, .running: true
+        case .accepted, .preparing, .ready, .cleaning, .cleaned: false
+        }
+    }
+
+    /// Whether the task's program runs, and has passed its health check if it has one.
+    var isReady: Bool { phase == .running && health?.isHealthy != false }
+
+    /// Whether the task has not ended: nothing would wipe a value that arrived later.
+    var mayHoldValues: Bool { phase != .cleaning && phase != .cleaned }
+
+    /// The credentials for the image's registry, which the task does not see.
+    var registry: SecretReference? { task.spec?.container?.registry }
+
+    func value(of secret: SecretID, _ version: UInt64?) -> SecretBox? {
+        values.first { $0.secretID == secret && $0.version == version }?.value
+    }
+
+    /// Notes content that has arrived. A restored cluster reuses version numbers, so the bytes are compared too.
+    mutating func noteContent(of source: Source, _ version: UInt64, replacesOther: Bool) {
+        isStale = true
+        guard replacesOther, files.showing[source]?.version == version else { return }
+        needsWrite = true
+        files.oweNotice(of: [source])
+    }
+
+    /// Forgets the values that the files neither show nor should show. The registry's credentials are used only once.
+    mutating func dropUnneededValues() {
+        let (files, isPrepared) = (files, phase != .accepted)
+        func isUnneeded(_ value: HeldValue) -> Bool {
+            let source = Source.secret(value.secretID)
+            let needs = [files.showing[source], files.wanted[source]].flatMap { [$0?.version, $0?.previous] }
+            return !needs.contains(value.version) || isPrepared && files.references(to: source).isEmpty
+        }
+        let dropped = values.filter { isUnneeded($0) && !files.references(to: .secret($0.secretID)).isEmpty }
+        values.removeAll(where: isUnneeded)
+        guard !dropped.isEmpty, runsCommands else { return }
+        formerValues = (formerValues + dropped.map(\.value)).suffix(Self.formerPerFile * files.sources.count)
+        while formerValues.count > dropped.count, formerValues.reduce(0, { $0 + $1.count }) > Self.formerBytes {
+            formerValues.removeFirst()
+        }
+    }
+
+    mutating func dropAllValues() {
+        values = []
+        formerValues = []
+    }
+
+    private static let formerPerFile = 4
+    private static let formerBytes = 64 * 1024
+
+    private var runsCommands: Bool {
+        health != nil || files.references.compactMap(\.reaction).contains { !$0.verify.isEmpty || !$0.command.isEmpty }
+    }
+}
+
+/// A value that a task needs, in locked memory.
+package struct HeldValue: Sendable {
+    package var secretID: SecretID
+    package var version: UInt64
+    package var value: SecretBox
+}
+
+/// A version of a config that tasks of this node need.
+struct ConfigKey: Hashable, Sendable {
+    var config: ConfigID
+    var version: UInt64
+}
+
+/// A value that is being opened.
+struct OpeningKey: Hashable, Sendable {
+    var task: TaskID
+    var secret: SecretID
+    var version: UInt64
+}
+
+/// A file of a task's generation.
+package struct PublishedFile: Sendable {
+    package enum Content: Equatable, Sendable {
+        case secret(SecretBox)
+        case config(Bytes)
+    }
+
+    package var target: FileTarget
+    package var content: Content
+    /// Whether it belongs to `/run/secrets`; else to `/run/configs`.
+    package var isSecret: Bool { if case .secret = content { true } else { false } }
+}
+
+/// A task that an earlier agent of this node left behind, according to its record and the runner's inspection.
+package struct AdoptedTask: Sendable {
+    package enum Found: Equatable, Sendable {
+        /// The runner's answer; `failed`: the task was never started, or nothing is known about it.
+        case program(TaskEvent)
+        /// The task's engine has not answered yet; its later answer decides.
+        case unknown
+        /// The task had already ended, according to its recorded status; it may not be cleaned up yet.
+        case over
+    }
+
+    package var task: StoredTask
+    package var found: Found
+    /// The versions that the task's files show.
+    package var shown: [HeldVersion]
+    /// Whether the task was found healthy.
+    package var isHealthy: Bool
+    /// The files whose change the task may not have been told of.
+    package var unnotified: [Source] = []
+    /// Whether the host has booted since the task was begun.
+    package var isOfEarlierBoot = false
+
+    package init(task: StoredTask, found: Found, shown: [HeldVersion], isHealthy: Bool = false) {
+        self.task = task
+        self.found = found
+        self.shown = shown
+        self.isHealthy = isHealthy
+    }
+}

@@ -1,0 +1,267 @@
+import Model
+import Wire
+
+/// The versions that one task's files show and should show, and how far each has come: its lines of the ledger.
+///
+///     offered:  delivered ──▶ verified ──┐      shown:  swapped ──▶ notified
+///                   └──────▶ failed      └───────────────▲   └────▶ failed
+package struct TaskLedger: Sendable {
+    /// In the order of the spec.
+    let references: [SourceReference]
+    /// Each of them once.
+    let sources: [Source]
+    /// As the dispatcher last said.
+    var wanted: [Source: SourceVersion] = [:]
+    private(set) var showing: [Source: SourceVersion] = [:]
+    private let task: TaskID
+    private let bySource: [Source: [SourceReference]]
+    private var shownLines: [Source: HeldVersion] = [:]
+    /// The lines of wanted versions that the files do not show.
+    private var offeredLines: [Source: HeldVersion] = [:]
+    /// The offered versions that a verification has refused.
+    private var refused: Set<Source> = []
+    private var owed: Set<Source> = []
+    private var changed: Set<Source> = []
+
+    init(of task: StoredTask) {
+        self.task = task.id
+        references = task.spec.files
+        bySource = Dictionary(grouping: references, by: \.source)
+        var seen: Set<Source> = []
+        sources = references.map(\.source).filter { seen.insert($0).inserted }
+    }
+
+    /// The files that show versions on trial which no verification has judged: the program started with them, or this
+    /// host can't verify them before the swap.
+    var unverified: [Source] {
+        sources.filter { source in
+            guard let want = wanted[source], want.trial, let line = shownLines[source] else { return false }
+            return line.version == want.version && line.verified == .zero && line.stage != .failed
+        }
+    }
+
+    func references(to source: Source) -> [SourceReference] { bySource[source] ?? [] }
+
+    /// The lines of the versions that the files show, for the task's record; a command's output stays off the disk.
+    package var shown: [HeldVersion] {
+        sources.compactMap { shownLines[$0] }.map { line in
+            var line = line
+            line.output = ""
+            return line
+        }
+    }
+
+    /// The files whose change the task has yet to be told of.
+    package var unnotified: [Source] { sources.filter(owed.contains) }
+
+    /// The lines as they are reported.
+    var lines: [HeldVersion] { sources.compactMap(line) }
+
+    private func line(of source: Source) -> HeldVersion? {
+        var line = offeredLines[source] ?? shownLines[source]
+        line?.shown = showing[source]?.version ?? 0
+        return line
+    }
+
+    /// The lines that have changed since the last call.
+    mutating func takeChangedLines() -> [HeldVersion] {
+        defer { changed = [] }
+        return changed.isEmpty ? [] : sources.filter(changed.contains).compactMap(line)
+    }
+
+    /// Takes over an earlier agent's record. That may be older than the files, so it confirms nothing.
+    mutating func recall(_ lines: [HeldVersion], unnotified: [Source]) {
+        for var line in lines where bySource[line.source] != nil {
+            line.confirmed = false
+            shownLines[line.source] = line
+            showing[line.source] = SourceVersion(line.source, line.version)
+        }
+        oweNotice(of: unnotified)
+    }
+
+    mutating func forgetLines() {
+        showing = [:]
+        shownLines = [:]
+        offeredLines = [:]
+        owed = []
+        changed = []
+    }
+
+    // MARK: - Before the swap
+
+    /// Begins a line for each wanted version that is new, or that a higher attempt asks for again.
+    mutating func offerWanted(at time: Timestamp, isHeld: (SourceVersion) -> Bool) {
+        for want in sources.compactMap({ wanted[$0] }) {
+            let (source, old) = (want.source, offeredLines[want.source])
+            if let old, old.version == want.version, old.attempt >= want.attempt { continue }
+            refused.remove(source)
+            offeredLines[source] = nil
+            if old != nil { changed.insert(source) }
+            guard want.version != showing[source]?.version else { continue }
+            var line = HeldVersion {
+                $0.taskID = task
+                $0.source = source
+                $0.version = want.version
+                $0.attempt = want.attempt
+            }
+            if isHeld(want) {
+                line.stage = .delivered
+                line.delivered = time
+            } else {
+                line.stage = .failed
+                line.error = "the value could not be opened"
+            }
+            offeredLines[source] = line
+            changed.insert(source)
+        }
+    }
+
+    /// The versions of the next generation: the wanted ones, unless they were refused. `nil`: some are not known yet.
+    var nextVersions: [SourceVersion]? {
+        let next = sources.compactMap { refused.contains($0) ? showing[$0] : wanted[$0] }
+        return next.count == sources.count ? next : nil
+    }
+
+    /// Edits the offered lines of `versions`, unless others have been offered since.
+    mutating func editOffered(_ versions: [SourceVersion], _ edit: (inout HeldVersion) -> Void) {
+        for version in versions {
+            guard var line = offeredLines[version.source], line.version == version.version else { continue }
+            edit(&line)
+            offeredLines[version.source] = line
+            changed.insert(version.source)
+        }
+    }
+
+    mutating func markVerified(_ versions: [SourceVersion], _ result: CommandResult, at time: Timestamp) {
+        editOffered(versions) {
+            $0.stage = .verified
+            $0.verified = Self.stamp(time)
+            $0.output = result.output
+        }
+    }
+
+    /// Zero would mean that the verification is still to be done.
+    private static func stamp(_ time: Timestamp) -> Timestamp { max(time, Timestamp(rawValue: 1)) }
+
+    /// Keeps the task on what it shows, for `versions`, until other versions or a higher attempt are wanted.
+    ///
+    /// - Parameter culprits: the files whose verification failed.
+    mutating func refuse(_ versions: [SourceVersion], _ result: CommandResult, for culprits: [Source]) {
+        let subject = versions.count > 1 ? subject(culprits) : ""
+        editOffered(versions) {
+            $0.stage = .failed
+            $0.output = result.output
+            $0.error = "verify\(subject) failed: \(result.failure ?? "")"
+        }
+        refused.formUnion(versions.map(\.source))
+    }
+
+    /// One command may judge several files, and its output tells which of them is wrong.
+    private func subject(_ culprits: [Source]) -> String {
+        let names = culprits.prefix(3).compactMap { references(to: $0).first?.name }
+        return " of " + names.joined(separator: ", ") + (culprits.count > 3 ? ", …" : "")
+    }
+
+    // MARK: - From the swap on
+
+    /// Notes that the task must be told of these files, if it asks for that.
+    mutating func oweNotice(of sources: [Source]) {
+        owed.formUnion(sources.filter { references(to: $0).contains { $0.reaction?.notifies == true } })
+    }
+
+    /// Notes that the files show `versions`. A higher attempt repeats what has failed since.
+    mutating func markShown(_ versions: [SourceVersion], atStart: Bool, at time: Timestamp) {
+        for version in versions {
+            let (source, old) = (version.source, shownLines[version.source])
+            showing[source] = version
+            guard !refused.contains(source) else { continue }
+            var line = old ?? HeldVersion()
+            if line.version != version.version {
+                line = HeldVersion {
+                    $0.taskID = task
+                    $0.source = source
+                    $0.version = version.version
+                }
+                if offeredLines[source]?.version == version.version {
+                    line = offeredLines.removeValue(forKey: source) ?? line
+                }
+                line.stage = .swapped
+                line.error = ""
+                line.swapped = time
+                line.atStart = atStart
+            } else if line.stage == .failed, line.attempt < version.attempt {
+                if line.atStart || line.verified == .zero {
+                    line.stage = .swapped
+                    line.error = ""
+                }
+                if !line.atStart { oweNotice(of: [source]) }
+            }
+            if owed.contains(source) {
+                line.stage = .swapped
+                line.error = ""
+                line.confirmed = false
+                line.atStart = false
+            }
+            if version.trial, line.verified == .zero { line.confirmed = false }
+            line.attempt = max(line.attempt, version.attempt)
+            shownLines[source] = line
+            if line != old { changed.insert(source) }
+        }
+    }
+
+    /// - Parameter isLast: whether no other notice of the same file follows.
+    mutating func markNotified(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
+        guard var line = shownLines[source], line.stage != .failed else { return }
+        line.output = result.output
+        if let failure = result.failure {
+            line.stage = .failed
+            line.error = "on-change failed: \(failure)"
+        } else if isLast {
+            line.stage = .notified
+            line.notified = time
+        }
+        if isLast || result.failure != nil { owed.remove(source) }
+        shownLines[source] = line
+        changed.insert(source)
+    }
+
+    /// - Parameter isLast: whether no other verification of the same file follows.
+    mutating func markVerifiedInPlace(_ source: Source, _ result: CommandResult, isLast: Bool, at time: Timestamp) {
+        guard var line = shownLines[source], line.stage != .failed else { return }
+        line.output = result.output
+        if isLast { line.verified = Self.stamp(time) }
+        shownLines[source] = line
+        changed.insert(source)
+    }
+
+    /// Fails shown versions that a verification has refused, and the members of their sets that await a notice.
+    ///
+    /// - Returns: the files that have failed.
+    mutating func refuseShown(_ culprits: [Source], _ result: CommandResult) -> [Source] {
+        let attempts = Set(culprits.compactMap { shownLines[$0]?.attempt })
+        let failed = culprits + unnotified.filter { shownLines[$0].map { attempts.contains($0.attempt) } == true }
+        for source in failed {
+            owed.remove(source)
+            guard var line = shownLines[source], line.stage != .failed else { continue }
+            let subject = culprits.contains(source) ? "" : subject(culprits)
+            line.stage = .failed
+            line.output = result.output
+            line.confirmed = false
+            line.error = "verify\(subject) failed after the \(line.atStart ? "start" : "swap"): \(result.failure ?? "")"
+            shownLines[source] = line
+            changed.insert(source)
+        }
+        return failed
+    }
+
+    /// Whether a line waits for `confirmShown`.
+    var hasUnconfirmed: Bool { shownLines.values.contains { !$0.confirmed && $0.stage != .failed } }
+
+    mutating func confirmShown() {
+        let open = owed.union(unverified)
+        for (source, line) in shownLines where !line.confirmed && line.stage != .failed && !open.contains(source) {
+            shownLines[source]?.confirmed = true
+            changed.insert(source)
+        }
+    }
+}

@@ -1,0 +1,150 @@
+import Glibc
+import Text
+
+/// The options of a program that also come from its environment and its configuration file.
+///
+/// The command line wins over the environment, the environment over the file, and the file over the default. A list is
+/// taken whole from the first of them that has it. The file has lines `option = value`, and comments after `#`.
+package struct Settings: Sendable {
+    private let program: String
+    private let standardPath: String
+    package let flags: [Flag]
+
+    private static let fileBytes = 1 << 20
+
+    /// - Parameter path: the file that is read, if it exists, unless `--config` names another.
+    package init(program: String, path: String, flags: [Flag]) {
+        self.program = program
+        standardPath = path
+        self.flags = flags
+    }
+
+    /// The option that names the file.
+    package var fileFlag: Flag {
+        .text("config", nil, "path", "Configuration file", standard: standardPath)
+    }
+
+    /// The rule of precedence, for the program's help.
+    package var discussion: String {
+        """
+        Each option can also be set in the environment, as \(variable(flags[0].name)) stands for --\(flags[0].name), or in \
+        \(standardPath), as a line "option = value". The command line wins over the environment, and the \
+        environment over the file.
+        """
+    }
+
+    /// A file that explains every option, and sets none.
+    package var commentedFile: String {
+        let head =
+            "The settings of \(program), as \"option = value\". \(program)'s command line and variables such as "
+            + "\(variable(flags[0].name)) win over this file. Repeat the line of an option that takes several values."
+        func comment(_ text: String) -> String { Wrap.lines(text, width: 78).map { "# \($0)\n" }.joined() }
+        return flags.reduce(comment(head)) { text, flag in
+            let value = flag.takesValue ? flag.standard : "false"
+            return text + "\n" + comment(flag.helpText + ".") + "#\(flag.name) =\(value.isEmpty ? "" : " ")\(value)\n"
+        }
+    }
+
+    /// The command line with the options that it omits taken from the environment and the file.
+    ///
+    /// - Throws: the first fault, with its variable, or its line and column.
+    package func complete<Action>(_ parsed: Parsed<Action>, environment: (String) -> String?) throws(UsageError)
+        -> Parsed<Action>
+    {
+        let named = parsed.said["config"]?.last ?? environment(variable("config"))
+        let path = named ?? standardPath
+        let filed = try read(Self.content(of: path, isOptional: named == nil), path: path)
+        var parsed = parsed
+        for flag in flags where !parsed.isGiven(flag.name) {
+            var values = filed[flag.name] ?? []
+            if let text = environment(variable(flag.name)), !text.isEmpty {
+                values = (flag.isRepeatable ? text.split(separator: ",").map(String.init) : [text]).map {
+                    Setting(value: $0, place: "$" + variable(flag.name))
+                }
+                for setting in values { try setting.check(flag) }
+            }
+            // A command that reads the settings need not declare them all as its own options.
+            if parsed.standards[flag.name] == nil, !flag.standard.isEmpty {
+                parsed.standards[flag.name] = flag.standard
+            }
+            guard !values.isEmpty else { continue }
+            parsed.said[flag.name] = values.map(\.value)
+            parsed.settings[flag.name] = values
+        }
+        return parsed
+    }
+
+    /// The settings in a file's text, by option. An empty value sets nothing.
+    func read(_ text: String, path: String) throws(UsageError) -> [String: [Setting]] {
+        var settings: [String: [Setting]] = [:]
+        for (number, whole) in zip(1..., text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)) {
+            func place(_ part: Substring) -> String {
+                "\(path):\(number):\(whole.distance(from: whole.startIndex, to: part.startIndex) + 1)"
+            }
+            let comment = whole.indices.first { whole[$0] == "#" && whole[..<$0].last?.isWhitespace != false }
+            let line = whole[..<(comment ?? whole.endIndex)].trimmed
+            guard !line.isEmpty else { continue }
+            // A line that is not understood is not shown: it may be a key that was pasted into the wrong place.
+            let name = line.prefix { $0.isLowercase || $0 == "-" || $0 == "_" }
+            let rest = line[name.endIndex...].trimmed
+            guard !name.isEmpty, rest.first == "=" else {
+                throw UsageError("\(place(name.isEmpty ? line : rest)): a line must have the form option = value")
+            }
+            guard let flag = flags.first(where: { $0.name == name }) else {
+                let near = NearestName.find(String(name), in: flags.map(\.name))
+                throw UsageError("\(place(name)): unknown option \(name.prefix(40))", try: near ?? "\(program) --help")
+            }
+            if let first = settings[flag.name]?.first, !flag.isRepeatable {
+                throw UsageError(
+                    "\(place(name)): \(name) is already set at \(first.place)", try: "remove one of the two lines")
+            }
+            var value = rest.dropFirst().trimmed
+            let start = place(value)
+            if value.count > 1, value.first == "\"", value.last == "\"" { value = value.dropFirst().dropLast() }
+            guard !value.isEmpty else { continue }
+            let setting = Setting(value: String(value), place: start)
+            try setting.check(flag)
+            settings[flag.name, default: []].append(setting)
+        }
+        return settings
+    }
+
+    private func variable(_ option: String) -> String {
+        String("\(program)-\(option)".uppercased().map { $0 == "-" ? "_" : $0 })
+    }
+
+    private static func content(of path: String, isOptional: Bool) throws(UsageError) -> String {
+        func failure() -> UsageError { UsageError("\(path) can't be read: \(unsafe String(cString: strerror(errno)))") }
+        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        guard descriptor >= 0 else { if isOptional, errno == ENOENT { return "" } else { throw failure() } }
+        defer { close(descriptor) }
+        var bytes = [UInt8](repeating: 0, count: fileBytes + 1)
+        let count = unsafe Glibc.read(descriptor, &bytes, fileBytes + 1)
+        guard count >= 0 else { throw failure() }
+        guard count <= fileBytes else { throw UsageError("\(path) is larger than \(fileBytes) bytes") }
+        return String(decoding: bytes[..<count], as: UTF8.self)
+    }
+}
+
+/// A value from the environment or a file.
+struct Setting: Equatable {
+    var value: String
+    /// `FILE:LINE:COLUMN`, or `$VARIABLE`.
+    var place: String
+
+    func check(_ flag: Flag) throws(UsageError) {
+        if let complaint = flag.complaint(about: value) { throw failure(of: flag.name, complaint) }
+    }
+
+    func failure(of option: String, _ reason: String) -> UsageError {
+        UsageError("\(place): invalid value \"\(value.printable)\" for \(option): \(reason)")
+    }
+}
+
+extension Substring {
+    fileprivate var trimmed: Substring {
+        var rest = drop(while: \.isWhitespace)
+        while rest.last?.isWhitespace == true { rest.removeLast() }
+        return rest
+    }
+}

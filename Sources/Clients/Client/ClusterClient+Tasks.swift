@@ -1,0 +1,112 @@
+import Linux
+import Model
+import Wire
+
+// MARK: - Task logs
+
+extension ClusterClient {
+    /// A message in a stream of logs.
+    package enum LogMessage {
+        case source(LogsSource)
+        case chunk(LogsChunk)
+        /// The end of one task's log.
+        case end(LogsEnd)
+        /// The stream broke off, and the rest is requested again.
+        case interrupted(Failure)
+    }
+
+    /// Reads the output of tasks; the next chunk comes once `body` has returned.
+    ///
+    /// When following, requests the rest again if the leader is lost or can't buffer the unread output.
+    ///
+    /// - Throws: `Failure` when no output could be read, or from `body`.
+    package func readLogs(_ start: LogsStart, _ body: (LogMessage) throws(Failure) -> Void) throws(Failure) {
+        var start = start
+        var places: [TaskID: LogsPosition] = [:]
+        while true {
+            var isBegun = false
+            do throws(Failure) {
+                return try readLogStream(start) { message throws(Failure) in
+                    isBegun = true
+                    if case .chunk(let chunk) = message { places[chunk.taskID] = chunk.position(after: places) }
+                    try body(message)
+                }
+            } catch {
+                guard start.follow, isBegun, error.code == .unavailable || error.code == .notLeader else { throw error }
+                try body(.interrupted(error))
+                // Only the newest positions that fit: older tasks write nothing more.
+                start.known = places.values.sorted { $0.time > $1.time }.prefix(4096).sorted { $0.taskID < $1.taskID }
+            }
+        }
+    }
+
+    private func readLogStream(_ start: LogsStart, _ body: (LogMessage) throws(Failure) -> Void) throws(Failure) {
+        let stream = openStream()
+        connection.sendFrame(.logsStart, stream: stream, start.encoded())
+        while true {
+            let message = try nextMessage(stream, until: nil)
+            switch message.type {
+            case .logsSource: if let source = try? LogsSource.decode(message.body) { try body(.source(source)) }
+            case .logsChunk:
+                if let chunk = try? LogsChunk.decode(message.body) { try body(.chunk(chunk)) }
+                connection.returnCredit(message.body.count, of: stream)
+            case .logsEnd:
+                guard let end = try? LogsEnd.decode(message.body) else { throw .unexpected }
+                if !message.isLast { try body(.end(end)) } else if let failure = end.failure { throw failure }
+                if message.isLast { return }
+            case .failure:
+                throw (try? Failure.decode(message.body)) ?? Failure(.unspecified, "the logs can't be read")
+            default: break
+            }
+        }
+    }
+}
+
+extension LogsChunk {
+    fileprivate func position(after places: [TaskID: LogsPosition]) -> LogsPosition {
+        LogsPosition {
+            $0.taskID = taskID
+            $0.next = next
+            $0.time = max(time, places[taskID]?.time ?? .zero)
+        }
+    }
+}
+
+// MARK: - Resource usage
+
+extension ClusterClient {
+    /// Usage requests in flight at once: a quarter of one client's limit.
+    private static let maxUsages = 64
+
+    /// The current resource usage of each of `tasks`, in order, or the reason why it is unknown.
+    ///
+    /// - Throws: `Failure` from the connection.
+    package func usage(of tasks: [TaskID]) throws(Failure) -> [TaskUsage] {
+        var usages: [TaskUsage] = []
+        while usages.count < tasks.count {
+            let streams = tasks[usages.count...].prefix(Self.maxUsages).map(requestUsage)
+            let deadline = loop.now + timeout
+            for stream in streams { usages.append(try awaitUsage(stream, until: deadline)) }
+        }
+        return usages
+    }
+
+    private func requestUsage(of task: TaskID) -> UInt32 {
+        let start = GetUsage { $0.task = task.description }
+        let stream = openStream()
+        connection.sendFrame(.getUsage, stream: stream, start.encoded())
+        return stream
+    }
+
+    private func awaitUsage(_ stream: UInt32, until deadline: Moment) throws(Failure) -> TaskUsage {
+        var usage = TaskUsage()
+        do throws(Failure) {
+            let message = try nextMessage(stream, until: deadline)
+            if message.type == .taskUsage, let told = try? TaskUsage.decode(message.body) { return told }
+            usage.failure = (try? Failure.decode(message.body)) ?? .unexpected
+        } catch  where error.code == .timedOut {
+            usage.failure = error
+        }
+        return usage
+    }
+}

@@ -1,0 +1,59 @@
+import Glibc
+import Linux
+import Model
+import Platform
+
+/// A place where a client finds a daemon.
+enum ControlHost: Equatable {
+    /// `unix:///path`, or a path; kept as it was given, for messages.
+    case socket(String)
+    /// `ssh://[user@]host[:port]`: the default control socket of another host, through `conclave dial-stdio` there.
+    case ssh(String)
+
+    /// How long after a daemon's stop a client waits for its restart, and then for the other managers to unlock it.
+    static let restartLimit = Duration.seconds(15)
+    static let unlockLimit = Duration.seconds(5)
+
+    /// The places in a list with commas; at least one.
+    static func list(_ text: String) -> [ControlHost] {
+        text.split(separator: ",", omittingEmptySubsequences: false).map {
+            $0.hasPrefix("ssh://") ? .ssh(String($0)) : .socket(String($0))
+        }
+    }
+
+    /// Whether a daemon here began to stop less than `limit` ago.
+    func hasStopped(within limit: Duration) -> Bool {
+        guard case .socket(let text) = self, case .unix(let path)? = SocketAddress(text) else { return false }
+        return StopMark.age(of: path).map { $0 < limit } ?? false
+    }
+
+    /// Runs `loop` until the connection is open.
+    func dial(_ loop: Loop) throws(Failure) -> ControlConnection {
+        switch self {
+        case .socket(let text): return try ControlConnection(loop, socket: text)
+        case .ssh(let url):
+            let (connection, ssh) = try Self.startSSH(url, loop)
+            // ssh accepts bytes long before it knows whether a daemon is there; the daemon greets first.
+            _ = loop.run(until: { connection.receivedBytes > 0 || ssh.isDone }, limit: .seconds(15))
+            guard connection.receivedBytes == 0 else { return connection }
+            ssh.sendSignal(SIGKILL)
+            connection.closeConnection()
+            throw Failure(
+                .unavailable, "Cannot connect to the Conclave daemon at \(url)",
+                why: ssh.errors.split(whereSeparator: \.isNewline).first.map(String.init) ?? "no answer",
+                try: "ssh \(url) conclave status")
+        }
+    }
+
+    private static func startSSH(_ url: String, _ loop: Loop) throws(Failure) -> (ControlConnection, ChildProgram) {
+        do throws(SystemError) {
+            let ends = try loop.openSocketPair()
+            defer { loop.closeDescriptor(ends.far) }
+            let connection = ControlConnection(loop, over: try loop.openPipeStream(ends.near))
+            let words = ChildProgram.ssh + ["--", url, "conclave", "dial-stdio"]
+            return (connection, try ChildProgram(loop, words, input: ends.far, output: ends.far))
+        } catch {
+            throw Failure(.unspecified, "ssh can't be started", why: "\(error)")
+        }
+    }
+}

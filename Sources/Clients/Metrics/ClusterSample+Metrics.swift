@@ -1,0 +1,100 @@
+import DockerJSON
+import Model
+
+// `Manual.docc/Operations.md` explains each of these figures.
+extension ClusterSample {
+    private typealias Sample = Metric.Sample
+
+    package var metrics: [Metric] {
+        let states = DaemonState.allCases.map { Sample(["state": $0.rawValue], $0 == standing) }
+        var metrics = [Metric("daemon_state", "1 for the state that the daemon is in.", states)]
+        if let own { metrics += Self.nodeMetrics(own) }
+        if let own, own.role == .manager, let counts = own.counts { metrics += Self.managerMetrics(own, counts) }
+        if let cluster { metrics += Self.clusterMetrics(cluster) + objectMetrics }
+        return metrics
+    }
+
+    private static func nodeMetrics(_ own: ClusterStatus) -> [Metric] {
+        let info = Metric(
+            "daemon_info", "The daemon's node, role and version.",
+            [Sample(["node": own.name, "role": own.roleWord, "version": own.version], 1)])
+        guard let counts = own.counts else { return [info] }
+        return [
+            info, Metric("start_timestamp_seconds", "When the node started.", counts.started.seconds),
+            Metric(
+                "certificate_expiry_timestamp_seconds", "When the node's certificate expires.",
+                own.certificateEnd.seconds),
+            Metric("disk_free_bytes", "Free space for the state directory.", counts.diskFreeBytes),
+            Metric("memory_locked", "1 if the daemon's secrets can't be swapped out.", own.memoryLocked),
+            Metric("node_tasks", "Live tasks on this node.", counts.tasks),
+        ]
+    }
+
+    private static func managerMetrics(_ own: ClusterStatus, _ counts: NodeCounts) -> [Metric] {
+        [
+            Metric("feature_level", "The feature level that the cluster works at.", own.level),
+            Metric("log_applied_index", "The last entry that this manager has applied.", own.applied.rawValue),
+            Metric("log_bytes", "The size of the Raft log on this manager's disk.", own.logBytes),
+            Metric("log_writes_total", "Synchronous writes of the Raft log.", counts.logWrites),
+            Metric(
+                "log_write_seconds_total", "The time that those writes took.",
+                [Sample([:], Double(counts.logWriteMilliseconds) / 1000)]),
+            Metric("leader_changes_total", "Leaders that this manager has seen.", counts.leaderChanges),
+            Metric("requests_total", "Requests of this manager's clients.", counts.requests),
+            Metric(
+                "requests_unserved_total", "Requests that failed for lack of a leader, of time or of room.",
+                counts.requestsUnserved),
+            Metric("task_failures_total", "Tasks that failed or were rejected, on any node.", counts.taskFailures),
+            Metric("nodes_lost_total", "Nodes that were marked down.", counts.nodesLost),
+            Metric("joins_refused_total", "Joiners that this manager has turned away.", counts.joinsRefused),
+            Metric(
+                "audit_used_ratio", "The share of its size limit that the audit trail takes.",
+                [Sample([:], Double(own.audit?.bytes ?? 0) / Double(StoreLimits.auditBytes))]),
+        ]
+    }
+
+    private static func clusterMetrics(_ cluster: ClusterStatus) -> [Metric] {
+        func each(_ value: (MemberStatus) -> UInt64) -> [Sample] {
+            cluster.members.map { Sample(["manager": $0.name, "member": "\($0.member)"], value($0)) }
+        }
+        let backups = cluster.backups ?? BackupRecord()
+        return [
+            Metric("survivable_failures", "Managers that may still fail.", max(0, cluster.survivableFailures)),
+            Metric(
+                "manager_healthy", "1 if the leader reaches the manager, and its log takes entries.",
+                each { $0.isSound ? 1 : 0 }),
+            Metric("manager_lag_entries", "Entries of the leader's log that the manager lacks.", each(cluster.lag)),
+            Metric("backup_timestamp_seconds", "When the last backup was stored; 0 if never.", backups.stored.seconds),
+            Metric("expiring", "Secrets and configs that have expired, or will soon.", cluster.expiring),
+            Metric("warnings", "Warnings in conclave status.", cluster.warnings.count + cluster.careful.count),
+        ]
+    }
+
+    private var objectMetrics: [Metric] {
+        func each(_ sources: [SourceSummary], _ value: (SourceSummary) -> UInt64) -> [Sample] {
+            sources.map { Sample(["kind": $0.object.source.kind, "name": $0.object.name], value($0)) }
+        }
+        let ready = nodes.compactMap(\.node).map {
+            Sample(["node": $0.name, "id": $0.id.short], $0.status?.state == .ready)
+        }
+        let states: [RolloutState] = [.staged, .preparing, .running, .monitoring, .paused, .rollingBack]
+        return [
+            Metric("node_ready", "1 if the node has a session with the leader.", ready),
+            Metric(
+                "service_running_tasks", "Running tasks of the service.",
+                services.map { Sample(["service": $0.service?.name ?? ""], $0.running) }),
+            Metric(
+                "service_desired_tasks", "Tasks that the service should have.",
+                services.map { Sample(["service": $0.service?.name ?? ""], $0.desired) }),
+            Metric(
+                "expiry_timestamp_seconds", "When the version in use expires.",
+                each(sources.filter { $0.expires != .zero }, \.expires.seconds)),
+            Metric(
+                "tasks_behind", "Running tasks that lack the current version.",
+                each(sources.filter { $0.using > 0 }) { $0.using - min($0.using, $0.holding) }),
+            Metric(
+                "rollouts", "Rollouts that have not ended, by state.",
+                states.map { state in Sample(["state": state.word], rollouts.count { $0.rollout?.state == state }) }),
+        ]
+    }
+}

@@ -1,0 +1,77 @@
+import Model
+
+/// All that one daemon has said about itself and its cluster at one moment.
+package struct ClusterSample {
+    /// The daemon's own status; `nil`: it does not answer.
+    package var own: ClusterStatus?
+    /// The leader's status; `nil`: the daemon is no manager, or has no leader.
+    package var cluster: ClusterStatus?
+    /// Why a part is missing that this daemon should have.
+    package var failure: Failure?
+    /// Without `cluster`, the lists are a manager's own copy, which knows of no running task.
+    package var nodes: [ShownNode] = []
+    package var services: [ShownService] = []
+    package var sources: [SourceSummary] = []
+    /// Newest first.
+    package var rollouts: [ShownRollout] = []
+
+    package init() {}
+
+    package var standing: DaemonState {
+        guard let own else { return .down }
+        if own.locked { return .locked }
+        switch own.role {
+        case .worker: return own.counts?.hasSession ?? own.state.hasPrefix("active") ? .worker : .disconnected
+        case .manager:
+            guard let cluster else { return .noQuorum }
+            return cluster.members.contains { $0.leader && $0.nodeID == own.nodeID } ? .leader : .standby
+        default: return .outside
+        }
+    }
+}
+
+/// What a daemon can do at present.
+package enum DaemonState: String, CaseIterable, Sendable {
+    case leader
+    /// A manager that follows a leader, and serves every request through it.
+    case standby
+    case worker
+    /// A worker without a session.
+    case disconnected
+    /// A manager without a leader.
+    case noQuorum = "no-quorum"
+    case locked
+    /// Not part of a cluster.
+    case outside
+    /// The daemon does not answer.
+    case down
+}
+
+/// A secret or a config, as far as both are shown alike.
+package struct SourceSummary {
+    package let object: any Versioned
+    package let current: UInt64
+    /// The running tasks that use the object, and those of them that have its current version.
+    package let using: UInt64
+    package let holding: UInt64
+    package let services: [String]
+
+    package init(_ shown: ShownSecret) {
+        object = shown.secret ?? Secret()
+        current = shown.current
+        using = shown.using
+        holding = shown.holding
+        services = shown.services
+    }
+
+    package init(_ shown: ShownConfig) {
+        object = shown.config ?? Config()
+        current = shown.current
+        using = shown.using
+        holding = shown.holding
+        services = shown.services
+    }
+
+    /// The end of the version in use; zero: it has none.
+    package var expires: Timestamp { object[version: object.completed]?.expires ?? .zero }
+}

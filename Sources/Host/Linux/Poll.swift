@@ -1,0 +1,99 @@
+import CLinux
+import CUV
+import Glibc
+import Platform
+
+/// Readiness of one descriptor, which it owns and closes.
+@safe
+final class Poll {
+    let descriptor: Descriptor
+    private let loop: Loop
+    /// Freed by libuv's close callback; `nil` once closing has begun.
+    private var uv: UnsafeMutablePointer<uv_poll_t>?
+    private var events: Int32 = 0
+    /// The set that watches the descriptor in libuv's place, if one does.
+    private var background: BackgroundPolls?
+    /// Called with readiness for reading and for writing.
+    var ready: ((_ readable: Bool, _ writable: Bool) -> Void)?
+
+    /// Called on a hang-up or error of a socket that is not being read; once for each `setInterest`.
+    var disturbed: (() -> Void)?
+
+    /// Owns `descriptor` from here on: it is closed also when this throws.
+    init(_ loop: Loop, _ descriptor: Descriptor) throws(SystemError) {
+        self.loop = loop
+        self.descriptor = descriptor
+        let uv = UnsafeMutablePointer<uv_poll_t>.allocate(capacity: 1)
+        let code = unsafe uv_poll_init(loop.uv, uv, descriptor)
+        guard code == 0 else {
+            unsafe uv.deallocate()
+            unsafe self.uv = nil
+            _ = Glibc.close(descriptor)
+            throw SystemError("watch a descriptor", code: code)
+        }
+        unsafe self.uv = uv
+        unsafe uv.pointee.data = Unmanaged.passRetained(self).toOpaque()
+    }
+
+    /// Sets the events to wait for. `end`: the peer's hang-up, detected without reading.
+    func setInterest(read: Bool, write: Bool, end: Bool = false) {
+        watchEvents((read ? CL_READABLE : 0) | (write ? CL_WRITABLE : 0) | (end ? CL_DISCONNECT : 0))
+    }
+
+    /// From now on the descriptor is served only within the background's share of a turn.
+    func moveToBackground() {
+        let wanted = events
+        watchEvents(0)
+        background = loop.background
+        watchEvents(wanted)
+    }
+
+    private func watchEvents(_ wanted: Int32) {
+        guard let uv = unsafe uv, wanted != events else { return }
+        let before = events
+        events = wanted
+        if let background {
+            if background.changeEvents(of: self, from: before, to: wanted) { return }
+            // The kernel's limit of watches is reached; libuv takes the descriptor back.
+            background.changeEvents(of: self, from: before, to: 0)
+            self.background = nil
+        }
+        if wanted == 0 {
+            unsafe uv_poll_stop(uv)
+            return
+        }
+        unsafe uv_poll_start(uv, wanted) { handle, status, events in
+            unsafe Unmanaged<Poll>.fromOpaque(handle!.pointee.data).takeUnretainedValue()
+                .deliverEvents(events, hasFailed: status < 0)
+        }
+    }
+
+    /// - Parameter hasFailed: the next read or write reports the error; until a new `setInterest` nothing is watched.
+    func deliverEvents(_ found: Int32, hasFailed: Bool) {
+        loop.beginTurn()
+        let wanted = events
+        let found = hasFailed ? CL_READABLE | CL_WRITABLE | wanted : found & wanted
+        if hasFailed { watchEvents(0) }
+        ready?(found & CL_READABLE != 0, found & CL_WRITABLE != 0)
+        if found & CL_DISCONNECT != 0 { disturbed?() }
+    }
+
+    /// Stops and closes the descriptor, unless it is `kept`.
+    func close(keeping kept: Bool = false) {
+        guard let handle = unsafe uv else { return }
+        watchEvents(0)
+        unsafe uv = nil
+        ready = nil
+        disturbed = nil
+        unsafe handle.closeHandle()
+        if !kept { loop.closeDescriptor(descriptor) }
+    }
+}
+
+extension SystemError {
+    /// An error with the system's message; `code` is an errno of either sign.
+    init(_ operation: String, _ subject: String = "", code: Int32) {
+        let code = code < 0 ? -code : code
+        self.init(operation, subject, code: code, detail: errorText(code))
+    }
+}

@@ -1,0 +1,121 @@
+import Bytes
+import Identity
+import Managing
+import Model
+import NodeAgent
+import Platform
+import Store
+import Transport
+import Wire
+
+// MARK: - The control socket
+
+extension Daemon {
+    /// The monitor socket's users are not administrators, and must not use up the daemon's descriptors or memory.
+    static let maxMonitors = 16
+
+    func acceptClient(_ connection: any Connection, isMonitor: Bool) {
+        guard !isMonitor || monitors.count < Self.maxMonitors else { return connection.abort() }
+        let parameters = LinkParameters {
+            $0.version = 1
+            $0.maxFrame = UInt32(Limits.frameBytes)
+            $0.window = UInt32(Limits.initialCredit)
+            $0.software = "conclaved \(version)"
+        }
+        let peer = Peer(control: connection, environment: environment, parameters: parameters)
+        clients[peer.number] = peer
+        if isMonitor { monitors.insert(peer.number) }
+        peer.onMessage = { [weak self, weak peer] message in
+            guard let self, let peer else { return }
+            FrameRouter(daemon: self, isMonitor: isMonitor, manager: currentManager).routeFrame(message, from: peer)
+        }
+        peer.onClosed = { [weak self, weak peer] in
+            guard let self, let peer else { return }
+            clients[peer.number] = nil
+            monitors.remove(peer.number)
+            restoring?.senderClosed(peer)
+            currentManager?.channelEndClosed(peer)
+        }
+    }
+
+    var notManager: Failure {
+        if case .locked = phase { return .locked }
+        guard case .inside = phase else {
+            return Failure(
+                .denied, "This node is not a swarm manager.",
+                try: "\"conclave swarm init\" or \"conclave swarm join\" to connect this node to a swarm")
+        }
+        return Failure(
+            .denied,
+            "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. Please run "
+                + "this command on a manager node.")
+    }
+
+    /// Answers the requests that concern this process, and passes all others to its manager.
+    func receiveRequest(_ request: Request, on stream: UInt32, from port: ChannelEnd) {
+        func answer(_ result: Result<Reply, Failure>) {
+            do throws(Failure) { port.sendReply(try result.get(), stream: stream) } catch {
+                port.sendReply(Reply(failure: error), stream: stream)
+            }
+        }
+        switch request.operation {
+        case .unlockNode(let wish): unlockNode(wish, answer)
+        case .getStatus(let get) where get.local || currentManager == nil:
+            answer(.success(Reply { $0.result = .status(localStatus()) }))
+        case .leaveCluster where isLocked:
+            var failure = Failure.locked
+            failure.advice += "; to leave without the key, stop conclaved and remove \(state.path)"
+            answer(.failure(failure))
+        case _ where isLocked: answer(.failure(.locked))
+        case .initCluster(let wish): createCluster(wish, answer)
+        case .joinCluster(let wish): joinCluster(wish, within: request.effectiveTimeout, answer)
+        case .leaveCluster(let wish): leaveCluster(wish, answer)
+        case .restoreCluster(let wish): restoreCluster(wish, from: port, stream: stream, answer)
+        default:
+            guard let manager = currentManager else { return answer(.failure(notManager)) }
+            manager.receiveRequest(request, on: stream, from: port)
+        }
+    }
+
+    package var isLocked: Bool { if case .locked = phase { true } else { false } }
+
+    private func localStatus() -> ClusterStatus {
+        var status = ClusterStatus { $0.name = settings.name }
+        if case .inside(let node) = phase {
+            status.nodeID = node.identity.nodeID
+            status.name = node.identity.name
+            status.clusterID = node.identity.clusterID
+            status.role = node.manager == nil ? .worker : .manager
+            status.state = node.agentStatus
+            status.address = node.identity.address
+            status.counts = node.counts
+            status.certificateEnd = Timestamp(seconds: node.identity.certificateBody.notAfter)
+            status.warnings = node.overdueCertificate.map { [$0] } ?? node.clockWarnings
+            status.warnings += node.promotionFailure.map { ["this node can't be a manager yet: \($0)"] } ?? []
+            status.warnings += node.inspectedAgent?.description.warnings ?? []
+            if let manager = node.manager {
+                status = manager.addingOwnStatus(to: status)
+            } else {
+                status.careful = environment.quarantine.notices(of: node.identity.name, nil)
+            }
+        } else if case .locked(let locked) = phase {
+            status.nodeID = locked.identity.nodeID
+            status.clusterID = locked.identity.clusterID
+            status.role = .manager
+            status.address = locked.identity.address
+            status.state = locked.state
+            status.locked = true
+            status.name = locked.identity.name
+        } else if case .entering = phase {
+            status.state = joining == nil ? "being restored from a backup" : "joining a swarm"
+            if let row = joining?.awaitedRow, row != .none {
+                status.state = "waiting for approval; on a manager: conclave node approve \(row)"
+            }
+        } else if case .leaving = phase {
+            status.state = "leaving its swarm; its tasks are being stopped"
+        }
+        status.version = version
+        status.memoryLocked = SecretArena.shared.isLocked
+        return status
+    }
+}

@@ -1,0 +1,122 @@
+import Bytes
+import Cryptography
+import KeyManagement
+import Logging
+import Managing
+import Model
+import Platform
+import Sealing
+import Wire
+
+// MARK: - A locked manager
+
+extension Daemon {
+    /// Opens the keyring with the unlock file, or else waits for an operator or for the other managers.
+    func awaitUnlock() throws(Failure) {
+        let (identity, slots) = try state.readLock()
+        let locked = LockedNode(identity, slots: slots, overrides: settings.peers, environment: environment)
+        phase = .locked(locked)
+        if let content = readUnlockContent() {
+            do throws(Failure) {
+                return try openKeyring(
+                    of: locked, with: try KeySlot.findKey(for: content, among: slots), by: "its unlock file")
+            } catch  where error.code == .denied {
+                logger.warning(
+                    "\(settings.unlockFile) does not unlock this manager",
+                    ["why": "a new or changed file gets its slot once the manager has been unlocked in another way"])
+            }
+        }
+        logger.warning("this manager is locked", ["try": "conclave swarm unlock"])
+        locked.startAsking { [weak self] key in
+            guard let self else { return }
+            do throws(Failure) { try openKeyring(of: locked, with: key, by: "the other managers") } catch {
+                fatal(error)
+            }
+        }
+    }
+
+    func unlockNode(_ wish: UnlockNode, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+        guard case .locked(let locked) = phase else {
+            return done(
+                .failure(
+                    node == nil
+                        ? Failure(.denied, "this node is not part of a swarm")
+                        : Failure(.conflict, "swarm is not locked")))
+        }
+        guard let text = wish.key else { return done(.failure(Failure(.invalid, "a key is needed"))) }
+        guard !locked.isTrying else {
+            return done(.failure(Failure(.unavailable, "another key is being tried", try: "again in a second")))
+        }
+        locked.isTrying = true
+        environment.work.job { [slots = locked.slots] in
+            Result { () throws(Failure) in try KeySlot.findKey(for: text, among: slots) }
+        } done: { [weak self] found in
+            guard let self else { return }
+            switch found {
+            case .failure(let failure):
+                logger.warning("a wrong key was tried on this locked manager")
+                // Guessing is slow, whoever may use the socket.
+                environment.time.after(.seconds(1)) {
+                    locked.isTrying = false
+                    done(.failure(failure))
+                }
+            case .success(let key):
+                locked.isTrying = false
+                do throws(Failure) { try openKeyring(of: locked, with: key, by: "an operator") } catch {
+                    done(.failure(error))
+                    // As at any start; the answer leaves first.
+                    environment.time.after(.milliseconds(100)) { [fatal] in fatal(error) }
+                    return
+                }
+                currentManager?.unlocking.isVouchedFor = true
+                done(.success(Reply()))
+            }
+        }
+    }
+
+    private func openKeyring(of locked: LockedNode, with key: AgreementKey, by whom: String) throws(Failure) {
+        // An operator and the other managers may both succeed.
+        guard case .locked = phase, let (identity, keyring) = try state.loadNode(slotKey: key) else { return }
+        locked.stopAsking()
+        logger.info("this manager was unlocked by \(whom)")
+        try resumeNode(identity, keyring)
+    }
+}
+
+// MARK: - The unlock file
+
+extension Daemon {
+    private func readUnlockContent() -> SecretBox? {
+        guard !settings.unlockFile.isEmpty else { return nil }
+        do throws(SystemError) { return try SecretBox(readingFile: settings.unlockFile, environment.files) } catch {
+            logger.warning("the unlock file can't be read: \(error)")
+            return nil
+        }
+    }
+
+    /// The key that the unlock file stands for; `nil`: there is no usable file.
+    func readUnlockFile() -> AgreementKey? {
+        guard let content = readUnlockContent() else { return nil }
+        let key = KeySlot.fileKey(of: content)
+        if key == nil {
+            logger.warning("the unlock file gets no slot: it needs at least \(KeySlot.leastFileBytes) bytes")
+        }
+        return key
+    }
+
+    /// Gives the keyring a slot for the unlock file, or takes it away. A file that can't be read now keeps its slot.
+    func followUnlockFile() {
+        guard let key = settings.unlockFile.isEmpty ? Bytes() : readUnlockFile()?.publicKey.bytes else { return }
+        node?.writer.changeKeyring({ $0.fileKey = key }, done: { _ in })
+    }
+}
+
+extension SecretBox {
+    /// The content of a small file.
+    package convenience init(readingFile path: String, _ files: any Files) throws(SystemError) {
+        let content = try files.read(path, limit: 4096)
+        defer { content.wipe() }
+        guard !content.isEmpty else { throw SystemError("read", path, detail: "it is empty") }
+        self.init(SecretBytes(copying: content))
+    }
+}

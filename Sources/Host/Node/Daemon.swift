@@ -1,0 +1,176 @@
+import Cryptography
+import KeyManagement
+import Logging
+import Managing
+import Membership
+import Model
+import Platform
+import Sealing
+import Store
+import Transport
+
+/// The whole process: the control socket, the port, and the node, once there is one.
+///
+///     outside ──init, join──▶ entering ──▶ inside ──leave──▶ leaving ──▶ outside
+///                          locked ──unlock──▶┘
+package final class Daemon {
+    enum Phase {
+        case outside
+        case entering
+        case locked(LockedNode)
+        case inside(LocalNode)
+        case leaving
+    }
+
+    let settings: DaemonSettings
+    let environment: any Environment
+    let logger: Logger
+    let makeParts: () -> NodeParts
+    let version: String
+    let state: StateDirectory
+    var phase = Phase.outside
+    /// The control socket, and the monitor socket if there is one.
+    private var sockets: [any Listener] = []
+    var port: (any Listener)?
+    var clients: [UInt64: Peer] = [:]
+    /// The clients that came through the monitor socket.
+    var monitors: Set<UInt64> = []
+    var joining: Joining?
+    /// The restore that a client has begun.
+    var restoring: Restoring?
+    let fatal: (Failure) -> Void
+
+    /// - Parameters:
+    ///   - parts: provides a node's parts; called each time a node starts.
+    ///   - fatal: called when the process can't continue.
+    package init(
+        settings: DaemonSettings, environment: any Environment, logger: Logger, version: String,
+        parts: @escaping () -> NodeParts, fatal: @escaping (Failure) -> Void
+    ) {
+        self.settings = settings
+        self.environment = environment
+        self.logger = logger
+        self.version = version
+        makeParts = parts
+        self.fatal = fatal
+        state = StateDirectory(environment, settings.stateDirectory)
+    }
+
+    /// Takes the state directory's lock; must be called before anything else is touched.
+    package func lockState() throws(Failure) { try state.openAndLock() }
+
+    /// Listens, and starts the node of the state directory, if there is one.
+    package func startDaemon() throws(Failure) {
+        var (loaded, isLocked): ((NodeIdentity, Keyring)?, Bool) = (nil, false)
+        do throws(Failure) { loaded = try state.loadNode() } catch {
+            guard error.code == .locked else { throw error }
+            isLocked = true
+        }
+        do throws(SystemError) {
+            port = try environment.sockets.listen(settings.listen, ListenOptions()) { [weak self] connection in
+                guard let self, case .inside(let node) = phase else { return connection.abort() }
+                node.links.acceptConnection(connection)
+            }
+        } catch {
+            throw Failure(
+                .unspecified, "can't listen on \(settings.listen)", why: "\(error)",
+                try: "--listen with another address")
+        }
+        try listen(on: settings.socket, group: settings.socketGroup, isMonitor: false)
+        if !settings.monitorSocket.isEmpty {
+            try listen(on: settings.monitorSocket, group: settings.monitorGroup, isMonitor: true)
+        }
+        if let (identity, keyring) = loaded {
+            try resumeNode(identity, keyring)
+        } else if isLocked {
+            try awaitUnlock()
+        } else if !settings.advertise.isEmpty {
+            // A wrong option is refused now, not at the first command.
+            _ = try advertised("")
+        }
+        logger.info(
+            "listening",
+            ["address": port.map { "\($0.address)" } ?? "", "socket": settings.socket, "name": settings.name])
+    }
+
+    private func listen(on path: String, group: UInt32?, isMonitor: Bool) throws(Failure) {
+        do throws(SystemError) {
+            let options = ListenOptions(mode: group == nil ? 0o600 : 0o660, group: group)
+            let socket = try environment.sockets.listen(.unix(path: path), options) { [weak self] connection in
+                self?.acceptClient(connection, isMonitor: isMonitor)
+            }
+            sockets.append(socket)
+        } catch {
+            throw Failure(
+                .unspecified, "can't listen on \(path)", why: "\(error)",
+                try: "--\(isMonitor ? "monitor-socket" : "socket") with another path")
+        }
+    }
+
+    /// Replaces the schedule of backups of a running node. A node that starts later gets its own from `parts`.
+    package func scheduleBackups(_ plan: BackupPlan?) {
+        node?.parts.backups = plan
+        currentManager?.scheduleBackups(plan)
+    }
+
+    /// Stops in good order: a leader hands over first.
+    ///
+    /// - Parameter endsTasks: whether the node's tasks are stopped and wiped; otherwise they keep running.
+    package func stopDaemon(endsTasks: Bool = false, _ done: @escaping () -> Void) {
+        guard let manager = currentManager else { return stopAtOnce(endsTasks, done) }
+        manager.handOver { [self] in stopAtOnce(endsTasks, done) }
+    }
+
+    private func stopAtOnce(_ endsTasks: Bool, _ done: @escaping () -> Void) {
+        for socket in sockets { socket.close() }
+        port?.close()
+        for number in clients.keys.sorted() { clients[number]?.closeChannel() }
+        if case .locked(let locked) = phase { locked.stopAsking() }
+        guard case .inside(let node) = phase else { return done() }
+        phase = .leaving
+        if endsTasks { node.stopWithTasks(done) } else { node.stopNode(done) }
+    }
+
+    /// This daemon's node; `nil` outside of a cluster.
+    var node: LocalNode? {
+        if case .inside(let node) = phase { return node }
+        return nil
+    }
+
+    var currentManager: Manager? { node?.manager }
+
+    /// Starts the node that the state directory holds.
+    func resumeNode(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
+        for notice in environment.quarantine.notices(of: identity.name, nil) {
+            logger.error("starting careful; please report this: \(notice)")
+        }
+        for peer in settings.peers
+        where !identity.managers.contains(where: { !AddressBook(overrides: [peer]).overrides(for: $0).isEmpty }) {
+            let known = identity.managers.map(\.shownName).joined(separator: ", ")
+            logger.warning("--peer \(peer.manager) is not used: this node knows no such manager", ["managers": known])
+        }
+        try enterCluster(try readdressed(identity), keyring)
+        followUnlockFile()
+    }
+
+    /// Stores a new node, and starts it.
+    func createNode(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
+        var (identity, keyring) = (identity, keyring)
+        identity.ownsAddress = isOwnAddress(identity.address)
+        keyring.fileKey = readUnlockFile()?.publicKey.bytes ?? keyring.fileKey
+        try state.createNode(identity, keyring)
+        try enterCluster(identity, keyring)
+    }
+
+    private func enterCluster(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
+        let node = try LocalNode(
+            makeParts(), identity: identity, keyring: keyring, state: state, peerAddresses: settings.peers, fatal: fatal
+        )
+        node.links.heldLevel = settings.heldLevel
+        phase = .inside(node)
+        node.startNode()
+        logger.info(
+            "node \(identity.name) runs as \(identity.member == .none ? "a worker" : "a manager")",
+            ["node": identity.nodeID.description, "cluster": identity.clusterID.description])
+    }
+}

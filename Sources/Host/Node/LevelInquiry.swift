@@ -1,0 +1,82 @@
+import Bytes
+import Cryptography
+import Link
+import Membership
+import Model
+import Platform
+import Sealing
+import Transport
+
+/// Asks the other managers which of them still run level 1.
+///
+/// A manager names its level in the middle of a handshake. The handshake ends there, so nothing changes at either end.
+final class LevelInquiry {
+    let localKey: AgreementKey
+    private let environment: any Environment
+    private let hello: LinkHello
+    private let ticketKey: SecretBox
+    private var peers: [Peer] = []
+    private var pending = 0
+    private var outdated: Set<String> = []
+
+    init(_ identity: NodeIdentity, ticket: Handle, ticketKey: SecretBox, environment: any Environment) {
+        var generator = environment.makeGenerator()
+        localKey = AgreementKey(random: &generator)
+        hello = LinkHello(purpose: .node, epoch: identity.ticketEpoch, handle: ticket)
+        self.ticketKey = ticketKey
+        self.environment = environment
+    }
+
+    /// - Parameter done: gets the names of those that answered with level 1, sorted.
+    func askManagers(_ managers: [(name: String, address: SocketAddress)], done: @escaping ([String]) -> Void) {
+        guard !managers.isEmpty else { return done([]) }
+        pending = managers.count
+        for (name, address) in managers {
+            let finish = { [self] (parameters: LinkParameters?) in
+                if parameters?.isOfFirstLevel == true { outdated.insert(name) }
+                pending -= 1
+                guard pending == 0 else { return }
+                peers = []
+                done(outdated.sorted())
+            }
+            environment.sockets.connect(address, timeout: Links.dialTimeout) { [self] result in
+                guard case .success(let connection) = result else { return finish(nil) }
+                let peer = Peer(
+                    dial: connection, hello: hello, key: ticketKey, environment: environment, authority: self)
+                peer.onClosed = { [weak peer] in finish(peer?.parameters) }
+                peers.append(peer)
+            }
+        }
+    }
+}
+
+extension LevelInquiry: GuestAuthority {
+    /// The ticket's key has proved that the payload is from a manager of this cluster.
+    func authorizeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError)
+        -> InitiatorPayload
+    {
+        throw .refused
+    }
+}
+
+extension Daemon {
+    /// Refuses a manager's state of level 1 while another manager still runs that level. Writes nothing, so the earlier
+    /// version can start again; for any other state, `done` is called at once.
+    package func checkOtherManagers(_ done: @escaping (Failure?) -> Void) {
+        guard let (identity, keyring) = state.peekAtFirstLevelManager(), let key = keyring.ticketKey else {
+            return done(nil)
+        }
+        let book = AddressBook(overrides: settings.peers)
+        let others = identity.managers.filter { $0.nodeID != identity.nodeID }.flatMap { manager in
+            (book.overrides(for: manager) + [manager.address]).compactMap { text in
+                SocketAddress(text).map { (name: text, address: $0) }
+            }
+        }
+        LevelInquiry(identity, ticket: keyring.ticket, ticketKey: key, environment: environment).askManagers(others) {
+            guard !$0.isEmpty else { return done(nil) }
+            var failure = Failure.firstLevel(at: $0)
+            failure.why += "; nothing was written here, so the earlier version can start again"
+            done(failure)
+        }
+    }
+}

@@ -1,0 +1,116 @@
+import Bytes
+import Cryptography
+import KeyManagement
+import Link
+import Membership
+import Model
+import Platform
+import Sealing
+import Transport
+import Wire
+
+/// A manager whose keyring is locked: it asks each of the other managers for its part, until one hands it over.
+final class LockedNode {
+    let identity: NodeIdentity
+    let slots: [KeySlot]
+    let localKey: AgreementKey
+    private let environment: any Environment
+    private let overrides: [(manager: String, address: String)]
+    private var opened: ((AgreementKey) -> Void)?
+    private var peers: [NodeID: Peer] = [:]
+    private var failedAddresses: [String: Moment] = [:]
+    /// Why each manager has not handed the part over.
+    private var refusals: [NodeID: String] = [:]
+    /// Whether an operator's key is being tried; a passphrase takes much memory, so there is one at a time.
+    var isTrying = false
+
+    private static let pause = Duration.milliseconds(500)
+
+    init(
+        _ identity: NodeIdentity, slots: [KeySlot], overrides: [(manager: String, address: String)],
+        environment: any Environment
+    ) {
+        self.identity = identity
+        self.slots = slots
+        self.overrides = overrides
+        self.environment = environment
+        var generator = environment.makeGenerator()
+        localKey = AgreementKey(random: &generator)
+    }
+
+    private var peerSlot: KeySlot? { slots.first { $0.kind == .peers && $0.proof.count == 32 } }
+    private var others: [ManagerAddress] { identity.managers.filter { $0.nodeID != identity.nodeID } }
+
+    /// The node's state, for `status`.
+    var state: String {
+        guard peerSlot != nil, !others.isEmpty else { return "locked" }
+        let reasons = others.map { "\($0.shownName): \(refusals[$0.nodeID] ?? "no answer yet")" }
+        return "locked; asking the other managers to unlock it (\(reasons.joined(separator: "; ")))"
+    }
+
+    /// - Parameter opened: called once, with the key of the slot for peers.
+    func startAsking(opened: @escaping (AgreementKey) -> Void) {
+        self.opened = opened
+        // One after the other: each that is asked writes to the log.
+        for (place, manager) in others.enumerated() {
+            environment.time.after(Self.pause / 2 * place) { [weak self] in self?.askManager(manager) }
+        }
+    }
+
+    func stopAsking() {
+        opened = nil
+        for node in peers.keys.sorted() { peers[node]?.closeChannel() }
+    }
+
+    private func askManager(_ manager: ManagerAddress) {
+        let book = AddressBook(overrides: overrides) { [failedAddresses] in failedAddresses[$0] }
+        guard opened != nil, let slot = peerSlot,
+            let text = book.bestAddress(of: book.overrides(for: manager) + [manager.address]),
+            let address = SocketAddress(text)
+        else { return }
+        environment.sockets.connect(address, timeout: Links.dialTimeout) { [weak self] result in
+            guard let self else { return }
+            switch result {
+            case .success(let connection) where opened != nil: greetManager(manager, at: text, over: connection, slot)
+            case .success(let connection): connection.abort()
+            case .failure: askAgain(manager, failed: text, "it is not running, or is locked too")
+            }
+        }
+    }
+
+    private func greetManager(
+        _ manager: ManagerAddress, at text: String, over connection: any Connection, _ slot: KeySlot
+    ) {
+        let hello = LinkHello(purpose: .unlock, epoch: slot.epoch, handle: Handle(standingFor: identity.nodeID))
+        let proof = SecretBox(SecretBytes(copying: slot.proof))
+        let peer = Peer(dial: connection, hello: hello, key: proof, environment: environment, authority: self)
+        peers[manager.nodeID] = peer
+        var refusal: String?
+        peer.onClosed = { [weak self] in
+            self?.askAgain(
+                manager, failed: refusal == nil ? text : nil,
+                refusal ?? "it is locked too, or this node is no longer one of its managers")
+        }
+        peer.onMessage = { [weak self] frame in
+            guard frame.type == .unlockAnswer, let answer = try? UnlockAnswer.decode(wiping: frame.body) else { return }
+            refusal = answer.failure?.message
+            guard let part = answer.part, part.count == 32 else { return }
+            let key = AgreementKey(secret: part)
+            if key.publicKey.bytes == slot.recipient?.key { self?.opened.take()?(key) }
+        }
+    }
+
+    private func askAgain(_ manager: ManagerAddress, failed address: String?, _ why: String) {
+        if let address { failedAddresses[address] = environment.time.now }
+        peers[manager.nodeID] = nil
+        refusals[manager.nodeID] = why
+        environment.time.after(Self.pause) { [weak self] in self?.askManager(manager) }
+    }
+}
+
+extension LockedNode: GuestAuthority {
+    /// The pre-shared key has proved the other end, and the part proves itself by opening the slot.
+    func authorizeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) -> InitiatorPayload {
+        InitiatorPayload()
+    }
+}

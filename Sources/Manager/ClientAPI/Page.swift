@@ -1,0 +1,61 @@
+import Model
+import Store
+import Wire
+
+/// One page of a list, cut by encoded size.
+///
+/// A page is identified by its start, and no state is kept between pages, so a new leader can continue a list.
+struct Page {
+    /// The most bytes in a page of several rows: a few milliseconds of work, and a small part of a link's queue.
+    static let bytes = 1 << 17
+    /// The most bytes in one row: a message, less the reply's overhead.
+    static let rowBytes = Limits.messageBytes - 1024
+
+    private let start: PageID
+    private var room: Int
+    /// Where the next page begins; none: this is the last.
+    private(set) var next = PageID.none
+
+    /// - Parameter start: `.none` for the whole list: an older manager would mistake one page for all of it.
+    init(_ start: PageID) {
+        self.start = start
+        room = start == .none ? .max : Self.bytes
+    }
+
+    /// The page's rows: the named objects in the order given or, if none is named, all accepted objects by ID.
+    ///
+    /// - Throws: any error of `find`.
+    mutating func rows<Kind, Object, Row: Message>(
+        of shelf: OrderedMap<ID<Kind>, Object>, named references: [String], find: (String) throws(Failure) -> Object,
+        accept: (Object) -> Bool, row: (Object) -> Row
+    ) throws(Failure) -> [Row] {
+        guard !references.isEmpty else { return rows(of: shelf, accept: accept, row: row) }
+        var rows: [Row] = []
+        for (number, reference) in zip(UInt64(1)..., references) where number >= start.low {
+            guard addRow(row(try find(reference)), at: PageID(high: 0, low: number), to: &rows) else { break }
+        }
+        return rows
+    }
+
+    /// The page's rows out of all accepted objects, by ID.
+    mutating func rows<Kind, Object, Row: Message>(
+        of shelf: OrderedMap<ID<Kind>, Object>, accept: (Object) -> Bool, row: (Object) -> Row
+    ) -> [Row] {
+        var rows: [Row] = []
+        shelf.scan(from: ID(high: start.high, low: start.low)) { id, object in
+            !accept(object) || addRow(row(object), at: PageID(high: id.high, low: id.low), to: &rows)
+        }
+        return rows
+    }
+
+    /// `false`: the row begins the next page.
+    private mutating func addRow<Row: Message>(_ row: Row, at place: PageID, to rows: inout [Row]) -> Bool {
+        room -= row.fieldBytes
+        guard room >= 0 || rows.isEmpty else {
+            next = place
+            return false
+        }
+        rows.append(row)
+        return true
+    }
+}

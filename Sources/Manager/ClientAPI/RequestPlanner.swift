@@ -1,0 +1,350 @@
+import Bytes
+import ManagerState
+import Model
+import Store
+import Wire
+
+/// Turns a client's request into a command for the log or into an answer from the store.
+///
+/// Authorisation is decided here: anyone who reaches the control socket is a cluster administrator, and a forwarding
+/// manager speaks for the actor that it names. Refusals here are only early checks; the preconditions are evaluated
+/// again when the command is applied.
+package struct RequestPlanner {
+    /// Where a request is to be answered.
+    package enum Route: Equatable, Sendable {
+        /// By the daemon that was asked: it concerns this process.
+        case here
+        /// By any manager, once it has applied everything that was committed when the request arrived.
+        case anyManager
+        /// By the leader: the request changes something, or needs the leader's observations.
+        case leader
+    }
+
+    /// A command that is ready for the log except for its value's envelope.
+    package struct Planned: Sendable {
+        package var command: Command
+        /// The value to be sealed into the entry, and the secret that it belongs to.
+        package var value: SecretBox?
+        package var secret: SecretID = .none
+        /// The envelope that the secret has now: the same value is not sealed again.
+        package var current: Bytes?
+        /// The secret's earlier versions: a value that matches one of them is out of date.
+        package var older: [StoredVersion] = []
+        /// The versions that the value may repeat.
+        package var repeatable: [StoredVersion] = []
+        /// Stands for `value`, which is generated when it is sealed.
+        package var recipe: Recipe?
+
+        package var needsSealing: Bool { value != nil || recipe != nil }
+    }
+
+    let store: ReplicatedStore
+
+    package init(_ store: ReplicatedStore) {
+        self.store = store
+    }
+
+    package static func place(of request: Request) -> Route {
+        switch request.operation {
+        case .getStatus(let status): status.local ? .here : .leader
+        case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .unlockNode, nil: .here
+        case .watchEvents, .createBackup, .readAudit: .anyManager
+        case .getJoinToken(let token): token.isChange ? .leader : .anyManager
+        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .listRollouts:
+            request.stale ? .anyManager : .leader
+        case .changeNode, .deleteNode, .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig,
+            .putService, .replaceService, .deleteService, .putPiece, .deployStack, .noteBackup, .changeCluster,
+            .getUnlockKey, .replaceConfig, .changeRollout, .previewChange:
+            .leader
+        }
+    }
+}
+
+// MARK: - Changes
+
+extension RequestPlanner {
+    /// The answer to a request that was executed before, whatever the current state; `nil`: it must be planned.
+    ///
+    /// Called before any lookup: planning again would miss the names that the request itself removed.
+    package func rememberedOutcome(_ request: Request) -> Outcome? {
+        store.rememberedOutcome(Proposal(nil, for: request, at: .zero))
+    }
+
+    /// The command that a request asks for; IDs are drawn from `generator`.
+    ///
+    /// - Throws: `Failure` for a request that can be refused at once.
+    package func plan(
+        _ request: Request, generator: inout some RandomNumberGenerator
+    ) throws(Failure) -> Planned {
+        try request.operation?.checkLevel(store.level)
+        switch request.operation {
+        case .putSecret(let put):
+            let command = CreateSecret {
+                $0.id = SecretID(random: &generator)
+                $0.spec = put.spec
+                $0.change = put.change
+            }
+            return try planValue(put.value, put.change, of: command.id, for: .createSecret(command))
+        case .replaceSecret(let replace): return try plan(replace)
+        case .replaceConfig(let replace): return try plan(replace)
+        case .changeRollout(let change):
+            let id = try store.findRollout(change.reference).id
+            return Planned(
+                command: .steerRollout(
+                    SteerRollout {
+                        $0.id = id
+                        $0.action = change.action
+                    }))
+        case .previewChange(let preview):
+            let operation: Operation? =
+                preview.secret.map { .replaceSecret($0) } ?? preview.config.map { .replaceConfig($0) }
+                ?? preview.service.map { .replaceService($0) } ?? preview.stack.map { .deployStack($0) }
+            return try plan(Request { $0.operation = operation }, generator: &generator)
+        case .deleteSecret(let delete):
+            var command = RemoveSecret()
+            command.id = try store.findSecret(delete.reference).id
+            return Planned(command: .removeSecret(command))
+        case .putConfig(let put):
+            guard (1..<StoreLimits.configBytes).contains(put.data.count) else {
+                throw Failure(
+                    .invalid, "config data must be larger than 0 and less than \(StoreLimits.configBytes) bytes")
+            }
+            let command = CreateConfig {
+                $0.id = ConfigID(random: &generator)
+                $0.spec = put.spec
+                $0.data = put.data
+                $0.change = put.change
+            }
+            return Planned(command: .createConfig(command))
+        case .deleteConfig(let delete):
+            var command = RemoveConfig()
+            command.id = try store.findConfig(delete.reference).id
+            return Planned(command: .removeConfig(command))
+        case .putService(let put):
+            var command = CreateService()
+            command.id = ServiceID(random: &generator)
+            try put.spec?.checkAdmissible()
+            command.spec = try store.resolvingReferences(put.spec)
+            return Planned(command: .createService(command))
+        case .replaceService(let replace): return try plan(replace)
+        case .deleteService(let delete):
+            var command = RemoveService()
+            command.id = try store.findService(delete.reference).id
+            return Planned(command: .removeService(command))
+        case .putPiece(let put): return try plan(put, generator: &generator)
+        case .deployStack(let deploy):
+            guard !deploy.stack.isEmpty || deploy.set else { throw Failure(.invalid, "a stack must have a name") }
+            let command = PublishStack {
+                $0.deployment = deploy.deployment
+                $0.stack = deploy.stack
+                $0.pieces = deploy.pieces
+                $0.prune = deploy.prune
+                $0.rollout = deploy.rollout ?? RolloutSpec()
+                $0.set = deploy.set
+            }
+            return Planned(command: .publishStack(command))
+        case .changeNode(let change): return try plan(change)
+        case .noteBackup(let note): return Planned(command: .noteBackup(note))
+        case .changeCluster(let change):
+            if change.auditDays != 0 { try store.checkHasAudit() }
+            return Planned(command: .changeCluster(change))
+        case .deleteNode(let delete):
+            var command = RemoveNode()
+            command.id = try store.findNode(delete.reference).id
+            command.force = delete.force
+            return Planned(command: .removeNode(command))
+        case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .listNodes, .listSecrets,
+            .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup, .restoreCluster, .getUnlockKey,
+            .unlockNode, .listRollouts, .readAudit, nil:
+            throw Failure(.unimplemented, "this manager does not support that request")
+        }
+    }
+
+    /// Plans a command with a value that the client sent, or that is to be generated.
+    private func planValue(_ value: SecretBox?, _ change: VersionChange?, of secret: SecretID, for command: Command)
+        throws(Failure) -> Planned
+    {
+        var planned = Planned(command: command, value: value, secret: secret)
+        if let recipe = change?.recipe, !recipe.isEmpty {
+            guard value == nil else { throw Failure(.invalid, "a value can be given or generated, not both") }
+            planned.recipe = try Recipe(recipe)
+        } else if value.map({ $0.count >= StoreLimits.secretBytes }) ?? true {
+            throw Failure(.invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes")
+        }
+        planned.repeatable = store.secret(secret).map { store.repeatableVersions(of: $0) } ?? []
+        return planned
+    }
+
+    private func plan(_ replace: ReplaceSecret) throws(Failure) -> Planned {
+        let secret = try store.findSecret(replace.reference)
+        let change = replace.change ?? VersionChange()
+        let hasValue = replace.value != nil || !change.recipe.isEmpty
+        var command = UpdateSecret {
+            $0.id = secret.id
+            $0.expected = replace.expected
+            $0.change = change
+        }
+        if !replace.labelsAdded.pairs.isEmpty || !replace.labelsRemoved.isEmpty || replace.keep != nil
+            || replace.hook != nil
+        {
+            var spec = secret.spec ?? SecretSpec()
+            try changeLabels(&spec.labels, replace.labelsAdded, replace.labelsRemoved)
+            spec.keep = replace.keep ?? spec.keep
+            spec.hook = replace.hook ?? spec.hook
+            command.spec = spec
+            // The labels were computed from the current spec: a concurrent change must not be undone.
+            if command.expected == .zero { command.expected = secret.meta?.specRevision ?? .zero }
+        }
+        try Self.checkChange(change, hasContent: hasValue, hasSpec: command.spec != nil)
+        guard hasValue else { return Planned(command: .updateSecret(command), secret: secret.id) }
+        return try planValue(replace.value, change, of: secret.id, for: .updateSecret(command))
+    }
+
+    private func plan(_ replace: ReplaceConfig) throws(Failure) -> Planned {
+        let config = try store.findConfig(replace.reference)
+        let change = replace.change ?? VersionChange()
+        var command = UpdateConfigData {
+            $0.id = config.id
+            $0.expected = replace.expected
+            $0.data = replace.data
+            $0.change = change
+        }
+        if !replace.labelsAdded.pairs.isEmpty || !replace.labelsRemoved.isEmpty || replace.keep != nil {
+            var spec = config.spec ?? ConfigSpec()
+            try changeLabels(&spec.labels, replace.labelsAdded, replace.labelsRemoved, of: "config")
+            spec.keep = replace.keep ?? spec.keep
+            command.spec = spec
+            if command.expected == .zero { command.expected = config.meta?.specRevision ?? .zero }
+        }
+        try Self.checkChange(change, hasContent: !replace.data.isEmpty, hasSpec: command.spec != nil)
+        return Planned(command: .updateConfig(command))
+    }
+
+    private static func checkChange(_ change: VersionChange, hasContent: Bool, hasSpec: Bool) throws(Failure) {
+        guard !hasContent || !change.rollback else { throw Failure(.invalid, "a rollback takes no new value") }
+        guard
+            hasContent || hasSpec || change.rollback || change.retire || !change.note.isEmpty || change.expires != .zero
+        else {
+            throw Failure(.invalid, "nothing to change", try: "give a new value, or labels to add or remove")
+        }
+    }
+
+    private func plan(_ replace: ReplaceService) throws(Failure) -> Planned {
+        let service = try store.findService(replace.reference)
+        var command = UpdateService()
+        command.id = service.id
+        command.expected = replace.expected
+        if replace.rollback {
+            command.rollback = true
+        } else if let replicas = replace.replicas {
+            var spec = service.spec ?? ServiceSpec()
+            guard spec.global == nil else {
+                throw Failure(.invalid, "scale can only be used with replicated mode")
+            }
+            var mode = spec.replicated ?? ReplicatedMode()
+            mode.replicas = replicas
+            spec.replicated = mode
+            command.spec = spec
+            if command.expected == .zero { command.expected = service.meta?.specRevision ?? .zero }
+        } else {
+            try replace.spec?.checkAdmissible()
+            command.spec = try store.resolvingReferences(replace.spec)
+        }
+        return Planned(command: .updateService(command))
+    }
+
+    private func plan(
+        _ put: PutPiece, generator: inout some RandomNumberGenerator
+    ) throws(Failure) -> Planned {
+        var command = StagePiece()
+        command.deployment = put.deployment
+        switch put.piece {
+        case .secret(let secret):
+            let name = secret.spec?.name ?? ""
+            let held = store.secret(named: name)
+            guard held != nil || !put.set else {
+                throw Failure(.notFound, "secret \(name) not found", try: "conclave secret create")
+            }
+            var staged = StagedSecret {
+                $0.spec = secret.spec
+                $0.change = secret.change
+            }
+            staged.id = held?.id ?? SecretID(random: &generator)
+            staged.current = held?.newest?.number ?? 0
+            command.piece = .secret(staged)
+            var planned = try planValue(secret.value, secret.change, of: staged.id, for: .stagePiece(command))
+            guard let held, !put.set else { return planned }
+            let current = store.currentVersion(of: held)
+            planned.current = held[version: current]?.sealed
+            // A registry login belongs to the user who deploys, so an older value may return.
+            if secret.spec?.labels["conclave.registry"] == nil, secret.change?.force != true {
+                // A value that was taken back was never replaced, and neither was the one that a paused rollout leaves.
+                let isPaused = store.activeRollout(of: held)?.state == .paused
+                planned.older = held.versions.filter {
+                    $0.number < current && !$0.rolledBack && !(isPaused && $0.number == held.completed)
+                }
+            }
+            return planned
+        case .config(let config):
+            if put.set, let name = config.spec?.name, store.config(named: name) == nil {
+                throw Failure(.notFound, "config \(name) not found", try: "conclave config create")
+            }
+            let staged = StagedConfig {
+                $0.change = config.change
+                $0.id = ConfigID(random: &generator)
+                $0.spec = config.spec
+                $0.data = config.data
+            }
+            command.piece = .config(staged)
+        case .service(let service):
+            try service.spec?.checkAdmissible()
+            let staged = StagedService {
+                $0.id = ServiceID(random: &generator)
+                $0.spec = service.spec
+            }
+            command.piece = .service(staged)
+        case nil: throw Failure(.invalid, "a piece of a stack must be a service, a secret or a config")
+        }
+        return Planned(command: .stagePiece(command))
+    }
+
+    private func plan(_ change: ChangeNode) throws(Failure) -> Planned {
+        let node = try store.findNode(change.reference)
+        var spec = node.spec ?? NodeSpec()
+        if change.availability != .unspecified { spec.availability = change.availability }
+        if change.role != .unspecified { spec.role = try checkedRole(change.role, for: node) }
+        guard node.pending || !change.approve else {
+            throw Failure(.conflict, "node \(store.shownName(node)) is not waiting for approval")
+        }
+        try self.changeLabels(&spec.labels, change.labelsAdded, change.labelsRemoved, of: "node")
+        var command = UpdateNode()
+        command.id = node.id
+        command.expected = change.expected == .zero ? node.meta?.specRevision ?? .zero : change.expected
+        command.spec = spec
+        if change.acceptClaims { command.accepted = node.description }
+        command.approve = change.approve
+        // A demotion takes effect with this entry, a promotion with the node's next certificate.
+        if change.role == .worker { command.role = .worker }
+        return Planned(command: .updateNode(command))
+    }
+
+    private func checkedRole(_ role: Role, for node: Node) throws(Failure) -> Role {
+        guard role == .worker || role == .manager else { throw Failure(.invalid, "unknown role") }
+        guard role == .manager, node.spec?.role != .manager,
+            store.allNodes.count(where: { $0.spec?.role == .manager }) >= StoreLimits.managers
+        else { return role }
+        throw Failure(.invalid, "a cluster can have at most \(StoreLimits.managers) managers")
+    }
+
+    private func changeLabels(
+        _ labels: inout StringMap, _ added: StringMap, _ removed: [String], of kind: String = "secret"
+    ) throws(Failure) {
+        for key in removed {
+            guard labels[key] != nil else {
+                throw Failure(.invalid, "key \(key) doesn't exist in \(kind)'s labels")
+            }
+            labels[key] = nil
+        }
+        for pair in added.pairs { labels[pair.key] = pair.value }
+    }
+}

@@ -1,0 +1,262 @@
+import Bytes
+import ManagerState
+import Model
+import Store
+import Wire
+
+// MARK: - At the leader
+
+extension RequestTracker {
+    mutating func leadRequest(_ asked: OpenRequest, _ view: some RequestView) {
+        switch asked.request.operation {
+        case .getStatus: confirmLeader(for: asked, then: .showStatus)
+        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .listRollouts, .getUnlockKey:
+            confirmLeader(for: asked, then: .read)
+        case .previewChange: planCommand(asked, view)
+        default: leadChange(asked, view)
+        }
+    }
+
+    private mutating func leadChange(_ asked: OpenRequest, _ view: some RequestView) {
+        // This comes first: a request that was executed before would now be refused because of its own change (S5).
+        if answerFromMemory(asked, view) { return }
+        guard !proposedIDs.contains(asked.request.id) else {
+            // The first attempt is in the log and not yet applied, so no answer would be true yet.
+            var asked = asked
+            asked.attempts += 1
+            return keepWaiting(asked)
+        }
+        switch asked.request.operation {
+        case .getJoinToken(let get):
+            guard get.role == .worker || get.role == .manager else {
+                return failRequest(asked, Failure(.invalid, "unknown role"))
+            }
+            keepRequest(asked, as: .makingToken)
+            effects.append(.makeToken(asked.number, get.role))
+        case .leaveCluster: demoteAsker(asked, view)
+        case .deleteNode(let delete) where delete.force: forceRemoval(of: delete.reference, asked, view)
+        default: planCommand(asked, view)
+        }
+    }
+
+    private mutating func planCommand(_ asked: OpenRequest, _ view: some RequestView) {
+        do throws(Failure) {
+            let plan = try RequestPlanner(view.store).plan(asked.request, generator: &generator)
+            if case .updateNode(let update) = plan.command, update.role == .worker,
+                let row = view.store.node(update.id), view.members.contains(row.member),
+                // The store refuses another revision, which must not cost the manager its vote.
+                update.expected == row.meta?.specRevision
+            {
+                guard view.members.voters != [row.member] else { throw Self.lastManagerRefusal }
+                return removeMember(of: row, for: asked, then: plan.command, view)
+            }
+            guard plan.needsSealing else { return proposeCommand(plan.command, for: asked, view) }
+            keepRequest(asked, as: .sealing(plan.command, plan.secret))
+            effects.append(.seal(asked.number, plan))
+        } catch {
+            // A leader that is cut off does not know what its successor has committed since.
+            confirmLeader(for: asked, then: .refuse(error))
+        }
+    }
+
+    mutating func valueSealed(_ number: Number, _ sealed: Sealed, _ view: some RequestView) {
+        guard let asked = takeRequest(number), case .sealing(let command, let secret) = asked.state else { return }
+        switch sealed {
+        // The payload key was turned while the value was being sealed, and the old one may soon be gone (K3).
+        case .envelope(let envelope)
+        where ![0, view.store.cluster?.payloadEpoch].contains(ValueEnvelope.epoch(of: envelope)):
+            keepWaiting(asked)
+        case .envelope(let envelope): proposeCommand(command, sealed: envelope, for: asked, view)
+        case .noKeys: keepWaiting(asked)
+        case .outdated(let version):
+            let name = view.store.secret(secret)?.name ?? ""
+            let failure = Failure(
+                .conflict, "secret \(name) is newer than its file",
+                why: "the file has the value of version \(version), which has since been replaced",
+                try: "the newest value in the file; or to go back: conclave secret rollback \(name)@\(version), "
+                    + "or deploy with --force")
+            confirmLeader(for: asked, then: .refuse(failure))
+        }
+    }
+
+    mutating func tokenMade(_ number: Number, _ made: Result<JoinToken, Failure>, _ view: some RequestView) {
+        guard let asked = takeRequest(number) else { return }
+        switch made {
+        case .failure(let failure): failRequest(asked, failure)
+        case .success(var token):
+            // The envelope travels beside the command, where no compressor sees it (L4).
+            let sealed = token.sealed
+            token.sealed = Bytes()
+            if case .getJoinToken(let get)? = asked.request.operation, get.isLimited {
+                token.limited = true
+                token.approve = get.approve
+                token.uses = get.uses == 0 ? nil : get.uses
+                if get.expiresMilliseconds > 0 {
+                    token.expires = view.wallClock.adding(milliseconds: get.expiresMilliseconds)
+                }
+            }
+            proposeCommand(.rotateToken(RotateToken { $0.token = token }), sealed: sealed, for: asked, view)
+        }
+    }
+
+    private mutating func proposeCommand(
+        _ command: Command, sealed: Bytes = Bytes(), for asked: OpenRequest, _ view: some RequestView
+    ) {
+        do throws(Failure) { try view.store.checkHarmless(command, sealed: sealed, at: view.wallClock) } catch {
+            return confirmLeader(for: asked, then: .refuse(error))
+        }
+        if case .previewChange? = asked.request.operation {
+            let proposal = Proposal(command, for: asked.request, at: view.wallClock)
+            return confirmLeader(for: asked, then: .preview(proposal, sealed: sealed))
+        }
+        var asked = asked
+        asked.attempts += 1
+        if asked.request.id != .none { proposedIDs.insert(asked.request.id) }
+        keepRequest(asked, as: .proposed)
+        effects.append(
+            .propose(asked.number, Proposal(command, for: asked.request, at: view.wallClock), sealed: sealed))
+    }
+
+    mutating func proposalEnded(_ number: Number, _ result: Result<Applied, Failure>, _ view: some RequestView) {
+        guard let asked = takeRequest(number) else { return }
+        proposedIDs.remove(asked.request.id)
+        guard asked.isProposed else { return }
+        switch result {
+        case .success(let applied):
+            let warning = view.store.caveats(of: applied.changes)
+            answerWithOutcome(asked, applied.outcome, warning: warning, at: applied.index, view)
+        case .failure(let failure) where failure.code == .notLeader && !asked.isForwarded: keepWaiting(asked)
+        case .failure(let failure): failRequest(asked, failure)
+        }
+    }
+
+    /// Repeats the first answer to a request that was executed before; `false`: it was not.
+    private mutating func answerFromMemory(_ asked: OpenRequest, _ view: some RequestView) -> Bool {
+        let store = view.store
+        guard let outcome = RequestPlanner(store).rememberedOutcome(asked.request) else { return false }
+        answerWithOutcome(asked, outcome, at: store.index, view)
+        return true
+    }
+
+    private mutating func answerWithOutcome(
+        _ asked: OpenRequest, _ outcome: Outcome, warning: String = "", at index: Index, _ view: some RequestView
+    ) {
+        // Outcomes are remembered, so none holds a token: the token is read from the store.
+        if case .getJoinToken(let get)? = asked.request.operation, outcome.failure == nil {
+            guard get.isLimited, outcome.id.count == Handle.byteCount else {
+                return showStandingToken(get.role, asked, view)
+            }
+            let handle = unsafe outcome.id.withUnsafeBytes { unsafe Handle(bytes: $0) }
+            return effects.append(.showToken(handle, to: asked.replyTo))
+        }
+        let reply = Reply {
+            $0.failure = outcome.failure
+            $0.index = outcome.revision == .zero ? index : outcome.revision
+            $0.id = outcome.id
+            $0.version = outcome.version
+            $0.rolloutID = outcome.rolloutID
+            $0.unchanged = outcome.unchanged
+            $0.warning = warning
+        }
+        answerRequest(asked, reply)
+    }
+}
+
+// MARK: - Reading what is committed
+
+extension RequestTracker {
+    mutating func confirmLeader(for asked: OpenRequest, then sequel: OpenRequest.Sequel) {
+        keepRequest(asked, as: .confirming(then: sequel))
+        effects.append(.confirm(asked.number))
+    }
+
+    mutating func readConfirmed(_ number: Number, _ isCurrent: Bool, _ view: some RequestView) {
+        guard let asked = takeRequest(number), case .confirming(let sequel) = asked.state else { return }
+        guard isCurrent else { return keepWaiting(asked) }
+        switch sequel {
+        case .read: answerFromStore(asked, view)
+        case .showStatus:
+            let reply = Reply {
+                $0.index = view.store.index
+                $0.result = .status(view.clusterStatus)
+            }
+            answerRequest(asked, reply)
+        case .preview(let proposal, let sealed): effects.append(.preview(proposal, sealed: sealed, to: asked.replyTo))
+        case .succeed: answerRequest(asked, Reply())
+        // The same request may have been asked twice, and executed meanwhile.
+        case .refuse(let failure): if !answerFromMemory(asked, view) { failRequest(asked, failure) }
+        }
+    }
+}
+
+// MARK: - Managers that leave or are removed
+
+extension RequestTracker {
+    private static let lastManagerRefusal = Failure(
+        .conflict, "attempting to demote the last manager of the swarm",
+        why: "no other manager has a vote", try: "conclave node promote for another node first")
+
+    /// Takes away the vote of the manager that asks, then its role.
+    private mutating func demoteAsker(_ asked: OpenRequest, _ view: some RequestView) {
+        guard let row = view.store.node(asked.asker(view)), row.role == .manager else {
+            return confirmLeader(for: asked, then: .succeed)
+        }
+        var update = UpdateNode()
+        update.id = row.id
+        update.role = .worker
+        update.spec = row.spec ?? NodeSpec()
+        update.spec?.role = .worker
+        guard view.members.contains(row.member) || row.id == view.identity.nodeID else {
+            return proposeCommand(.updateNode(update), for: asked, view)
+        }
+        removeMember(of: row, for: asked, then: .updateNode(update), view)
+    }
+
+    /// Removes a node by force. A manager's vote goes first; then the request is served again.
+    private mutating func forceRemoval(of reference: String, _ asked: OpenRequest, _ view: some RequestView) {
+        guard let row = try? view.store.findNode(reference), row.member != .none else {
+            return planCommand(asked, view)
+        }
+        if row.id == asked.asker(view) {
+            let failure = Failure(
+                .conflict, "node \(view.store.shownName(row)) is handling this request and can't remove itself",
+                try: view.isLastManager
+                    ? "join another manager first: removing the last one destroys the cluster"
+                    : "conclave swarm leave, or ask another manager")
+            return failRequest(asked, failure)
+        }
+        let isOnlyVoter = row.id == view.identity.nodeID && view.isLastManager
+        guard view.members.contains(row.member), !isOnlyVoter else { return planCommand(asked, view) }
+        removeMember(of: row, for: asked, then: nil, view)
+    }
+
+    private mutating func removeMember(
+        of row: Node, for asked: OpenRequest, then command: Command?, _ view: some RequestView
+    ) {
+        guard row.id != view.identity.nodeID else {
+            // The leader hands over, and its successor serves the request.
+            keepWaiting(asked)
+            return effects.append(.transferLeadership)
+        }
+        keepRequest(asked, as: .removingMember(then: command))
+        effects.append(.removeMember(asked.number, row.member))
+    }
+
+    mutating func memberRemoved(_ number: Number, _ failure: Failure?, _ view: some RequestView) {
+        guard var asked = takeRequest(number), case .removingMember(let command) = asked.state else { return }
+        switch (failure, command) {
+        case (let failure?, _) where failure.code == .unavailable: keepWaiting(asked, because: failure)
+        case (let failure?, _) where failure.code == .notLeader: keepWaiting(asked)
+        case (let failure?, _): failRequest(asked, failure.namingMissing(view))
+        // A demotion is finished however late it is: a manager without its vote hears no leader, and can't ask again.
+        case (nil, let command?) where view.now < asked.deadline || !asked.request.isLeaving:
+            proposeCommand(command, for: asked, view)
+        // A manager that was told that it can't leave keeps its role, and is made a member again.
+        case (nil, _?): keepWaiting(asked)
+        case (nil, nil):
+            // The removal is half done now, so a timeout must report an unknown outcome.
+            asked.attempts += 1
+            retryRequest(asked, view)
+        }
+    }
+}

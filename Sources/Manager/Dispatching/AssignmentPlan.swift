@@ -1,0 +1,240 @@
+import Bytes
+import Model
+import Store
+import Wire
+
+/// The assignment that one node should hold now, and the steps that lead there from the one it was last sent.
+struct AssignmentPlan {
+    /// One change of an assignment, before it is sealed or encoded.
+    enum Step: Sendable {
+        /// A value that is yet to be sealed.
+        case value(Dispatcher.SealRequest)
+        /// A task; its desired state is read again when it is sent.
+        case task(StoredTask)
+        case ready(AssignmentChange)
+    }
+
+    private let node: NodeID
+    private let session: WorkerSession
+    private let store: ReplicatedStore
+    /// The content that the node will hold.
+    private(set) var content = WorkerSession.Content()
+    /// Tasks that the node does not get, with the reason.
+    private(set) var refused: [(task: TaskID, reason: String)] = []
+    /// New versions that running tasks do not get, with the reason.
+    private(set) var withheld: [HeldVersion] = []
+    /// Whether new tasks were left for the next assignment.
+    private(set) var isPartial = false
+    /// The remainder of `Pacing.allowance`.
+    private(set) var allowance: Int
+    private var things: [Step] = []
+    private var tasks: [Step] = []
+    /// The versions of each task that needs values.
+    private var due: [TaskID: [SourceVersion]] = [:]
+    private var directions: [Step] = []
+
+    /// A file is in its node's memory up to four times: sealed, opened, and in two generations. An eighth of the memory
+    /// for files thus leaves half to programs.
+    private static let shareOfMemory: UInt64 = 8
+
+    /// - Parameter observed: the tasks that their nodes have reported.
+    init(
+        for node: NodeID, _ session: WorkerSession, _ store: ReplicatedStore, observed: [TaskID: TaskStatus],
+        allowance: Int, _ quarantine: CrashQuarantine
+    ) {
+        self.allowance = allowance
+        self.node = node
+        self.session = session
+        self.store = store
+        let live = store.tasks(on: node).filter { !$0.hasEnded }
+        func isThere(_ task: TaskID) -> Bool { observed[task] != nil || session.sent.tasks[task] != nil }
+        let memory = store.node(node)?.description?.memoryBytes ?? 0
+        let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
+        for task in live where task.needsValues { due[task.id] = store.versions(for: task) }
+        let surplus = store.tasksOverMemory(due, room: room, isThere)
+        for task in live.inTurns(after: isThere) {
+            let workItem = WorkItem(.assigning, task)
+            if quarantine.omits(workItem) {
+                holdBack(task, isThere(task.id), "the leader crashed on this service's spec: see conclave status")
+            } else if surplus.contains(task.id) {
+                holdBack(
+                    task, isThere(task.id),
+                    "the secrets and configs of the node's tasks would take more than \(room) bytes of its memory")
+            } else {
+                quarantine.during(workItem) {
+                    if isThere(task.id) || !task.needsValues { keepTask(task) } else { admitTask(task) }
+                }
+            }
+        }
+    }
+
+    /// Adds a task that is new to its node, with its placeholders filled in.
+    private mutating func admitTask(_ task: StoredTask) {
+        guard allowance > 0 else { return isPartial = true }
+        allowance -= task.encodedSize
+        do throws(Failure) {
+            let filled = try task.filled(store, charging: &allowance)
+            addFiles(of: task)
+            add(filled)
+        } catch {
+            refused.append((task.id, error.why.isEmpty ? error.message : "\(error.message): \(error.why)"))
+        }
+    }
+
+    /// Adds a task that its node already has, or will never start.
+    private mutating func keepTask(_ task: StoredTask) {
+        // A task that is being stopped keeps its values until it ends: they are never taken from a live task.
+        if task.needsValues { addFiles(of: task) }
+        add(task.withoutSpec)
+    }
+
+    private mutating func add(_ task: StoredTask) {
+        content.tasks[task.id] = task.desired
+        if session.sent.tasks[task.id] != task.desired { tasks.append(.task(task)) }
+    }
+
+    private mutating func addFiles(of task: StoredTask) {
+        guard let versions = due[task.id], !versions.isEmpty else { return }
+        addContents(versions, of: task.id)
+        guard versions.isNews(after: session.sent.versions[task.id]) else { return }
+        directions.append(
+            .ready(
+                AssignmentChange(
+                    .versions(
+                        AssignedVersions {
+                            $0.taskID = task.id
+                            $0.versions = versions
+                        }))))
+    }
+
+    private mutating func addContents(_ versions: [SourceVersion], of task: TaskID) {
+        content.versions[task] = versions
+        for given in versions {
+            for number in [given.version, given.previous] where number != 0 {
+                switch given.source {
+                case .secret(let id): addValue(WorkerSession.ValueKey(task: task, secret: id, version: number))
+                case .config(let id): addConfig(WorkerSession.ConfigKey(config: id, version: number))
+                }
+            }
+        }
+    }
+
+    /// Refuses a new task. A task that is already on its node keeps its current values, and can still be stopped.
+    private mutating func holdBack(_ task: StoredTask, _ isThere: Bool, _ reason: String) {
+        guard isThere else { return refused.append((task.id, reason)) }
+        add(task.withoutSpec)
+        let sent = session.sent.versions[task.id]
+        if let sent { addContents(sent, of: task.id) }
+        for given in due[task.id] ?? [] where given.version != sent?[given.source]?.version {
+            var held = HeldVersion {
+                $0.taskID = task.id
+                $0.source = given.source
+                $0.version = given.version
+            }
+            held.stage = .failed
+            held.error = reason
+            held.attempt = given.attempt
+            withheld.append(held)
+        }
+    }
+
+    private mutating func addValue(_ key: WorkerSession.ValueKey) {
+        guard content.values.insert(key).inserted, !session.sent.values.contains(key),
+            let version = store.secret(key.secret)?[version: key.version]
+        else { return }
+        let request = Dispatcher.SealRequest(
+            node: node, task: key.task, secret: key.secret, version: key.version, envelope: version.sealed,
+            sealKey: session.sealKey)
+        things.append(.value(request))
+    }
+
+    private mutating func addConfig(_ key: WorkerSession.ConfigKey) {
+        guard content.configs.insert(key).inserted, !session.sent.configs.contains(key),
+            let version = store.config(key.config)?[version: key.version]
+        else { return }
+        let assigned = AssignedConfig {
+            $0.configID = key.config
+            $0.revision = Index(key.version)
+            $0.data = version.data
+        }
+        things.append(.ready(AssignmentChange(.config(assigned))))
+    }
+
+    /// The steps in order: values and configs, the tasks that need them, their versions, then removals.
+    var steps: [Step] {
+        let removedTasks = session.sent.tasks.keys.filter { content.tasks[$0] == nil }.sorted().map { id in
+            Step.ready(AssignmentChange(.removedTask(RemovedTask { $0.taskID = id })))
+        }
+        let removedConfigs = session.sent.configs.subtracting(content.configs).sorted().map { key in
+            Step.ready(
+                AssignmentChange(
+                    .removedConfig(
+                        RemovedConfig {
+                            $0.configID = key.config
+                            $0.revision = Index(key.version)
+                        })))
+        }
+        return things + tasks + directions + removedTasks + removedConfigs
+    }
+}
+
+extension StoredTask {
+    /// The task without its spec, which an agent does not need for a task that it already has.
+    fileprivate var withoutSpec: StoredTask {
+        var task = self
+        task.spec = nil
+        return task
+    }
+}
+
+extension [StoredTask] {
+    /// The tasks already on the node, then the new ones, alternating between services, so that a large or costly
+    /// service delays no other.
+    fileprivate func inTurns(after isThere: (TaskID) -> Bool) -> [StoredTask] {
+        let new = filter { !isThere($0.id) }
+        guard !new.isEmpty else { return self }
+        let present = filter { isThere($0.id) }
+        var counts: [ServiceID: Int] = [:]
+        for task in present { counts[task.serviceID, default: 0] += 1 }
+        // On a tie the service with the fewest new tasks goes first: a service whose tasks end at once never has any on
+        // the node, and would always win.
+        let waiting = Dictionary(new.map { ($0.serviceID, 1) }, uniquingKeysWith: +)
+        let turns = new.enumerated().map { place, task in
+            counts[task.serviceID, default: 0] += 1
+            return (counts[task.serviceID, default: 0], waiting[task.serviceID, default: 0], place)
+        }
+        return present + turns.sorted(by: <).map { new[$2] }
+    }
+}
+
+extension ReplicatedStore {
+    /// The tasks whose files do not fit into `room` bytes: new tasks before those on the node, and the largest first.
+    ///
+    /// The scheduler can't decide this: a secret may grow after its tasks were placed.
+    fileprivate func tasksOverMemory(_ due: [TaskID: [SourceVersion]], room: Int, _ isThere: (TaskID) -> Bool) -> Set<
+        TaskID
+    > {
+        let needs = due.map { task, versions in
+            let bytes = versions.reduce(0) { sum, given in
+                let kept = versioned(given.source)?.versions.filter {
+                    $0.number == given.version || $0.number == given.previous
+                }
+                return (kept ?? []).reduce(sum) { $0 + $1.sealed.count + $1.data.count }
+            }
+            return (rank: isThere(task) ? 0 : 1, bytes: bytes, task: task)
+        }
+        var left = room
+        var surplus: Set<TaskID> = []
+        for need in needs.sorted(by: <) {
+            if need.bytes <= left { left -= need.bytes } else { surplus.insert(need.task) }
+        }
+        return surplus
+    }
+}
+
+extension AssignmentChange {
+    init(_ thing: AssignedThing) {
+        self.init()
+        self.thing = thing
+    }
+}

@@ -1,0 +1,212 @@
+import Model
+import Store
+import Wire
+
+// MARK: - Assignments
+
+extension Dispatcher {
+    /// The size of one part of an assignment, unless a single change is larger. A heartbeat's answer may wait behind
+    /// it.
+    static let partBytes = 512 * 1024
+
+    /// Sends the due assignments. Nodes that had to wait go first, so that no node starves the others.
+    mutating func flushAll(_ store: ReplicatedStore, _ now: Moment, _ time: Timestamp, _ effects: inout [Effect]) {
+        func flushDue(_ node: NodeID) {
+            while sessions[node]?.isDue == true, !isDown(node, store) {
+                if sessions[node]?.outgoing == nil {
+                    guard pacing.admitAssignment(of: node), takeNews(of: node, store) else { return }
+                }
+                flushAssignment(node, store, time, &effects)
+            }
+        }
+        pacing.advanceTurn(to: now)
+        while let node = pacing.resumeDeferred() { flushDue(node) }
+        while let node = pacing.resumePostponed() {
+            markDirty(node)
+            flushDue(node)
+        }
+        let ranked = unsettled.compactMap { node in sessions[node].map { (rank: $0.rank, node: node) } }
+        for (_, node) in ranked.sorted(by: { $0.rank < $1.rank }) { flushDue(node) }
+        returning.subtract(unsettled)
+        returning.formUnion(ranked.map(\.node).filter { isDown($0, store) })
+        unsettled = []
+    }
+
+    mutating func markDirty(_ node: NodeID) {
+        sessions[node]?.isDirty = true
+        unsettled.insert(node)
+    }
+
+    /// Notes the tasks that may be due other versions; `takeNews` looks at them when their nodes have their turn.
+    mutating func noticeVersions(of sources: [Source], _ store: ReplicatedStore) {
+        for (task, node) in sources.flatMap(store.placements(using:)) {
+            sessions[node]?.unchecked.insert(task)
+            unsettled.insert(node)
+        }
+    }
+
+    /// Whether a node's assignment must be planned again: a batch of one task must not cost a plan for every node.
+    private mutating func takeNews(of node: NodeID, _ store: ReplicatedStore) -> Bool {
+        guard let session = sessions[node] else { return false }
+        sessions[node]?.unchecked = []
+        return session.isDirty
+            || session.unchecked.lazy.compactMap(store.task).contains {
+                $0.needsValues && store.versions(for: $0).isNews(after: session.sent.versions[$0.id])
+            }
+    }
+
+    /// Begins a node's next assignment if one is due, or continues the one that is under way.
+    private mutating func flushAssignment(
+        _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp, _ effects: inout [Effect]
+    ) {
+        guard var session = sessions[node], session.channel != nil else { return }
+        if session.outgoing == nil { session.workItem = store.workItem(sendingTo: node) }
+        quarantine.performUnlessOmitted(session.workItem) {
+            if session.outgoing == nil { beginAssignment(&session, node, store, time, &effects) }
+            sendPart(&session, node, store, &effects)
+        }
+        if quarantine.omits(session.workItem) { session.isDirty = false }
+        sessions[node] = session
+    }
+
+    private mutating func beginAssignment(
+        _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp,
+        _ effects: inout [Effect]
+    ) {
+        let plan = AssignmentPlan(
+            for: node, session, store, observed: observed, allowance: pacing.allowance, quarantine)
+        pacing.allowance = plan.allowance
+        rejectTasks(plan.refused, of: node, session.id, time, &effects)
+        let withheld = plan.withheld.filter { !isShown($0) }
+        recordHeldVersions(withheld, of: node, store)
+        if !withheld.isEmpty { effects.append(.replan) }
+        let steps = plan.steps
+        // A plan with only refusals is not postponed, or it would repeat endlessly: their commit triggers the next
+        // plan.
+        if plan.isPartial, plan.refused.isEmpty || !steps.isEmpty { pacing.postpone(node) }
+        session.isDirty = false
+        guard session.number == 0 || !steps.isEmpty else { return }
+        session.sent = plan.content
+        session.number += 1
+        session.outgoing = steps[...]
+    }
+
+    private func isShown(_ version: HeldVersion) -> Bool {
+        held[version.taskID]?.contains {
+            $0.source == version.source && $0.version == version.version && $0.attempt >= version.attempt
+        } ?? false
+    }
+
+    /// Sends the next part, or first asks for its values to be sealed. The leader thus holds one part per node, however
+    /// large the assignment.
+    private mutating func sendPart(
+        _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore, _ effects: inout [Effect]
+    ) {
+        guard let channel = session.channel, session.outgoing != nil else { return }
+        precondition(!fenced.contains(node) && !isDown(node, store), "D2: node \(node) is down and is sent tasks")
+        precondition(!session.isWaiting, "D3: node \(node) has values being sealed, which would be opened twice")
+        let requests = session.unsealed(within: Self.partBytes)
+        guard requests.isEmpty else {
+            session.isWaiting = true
+            return effects.append(.seal(node, session.id, requests))
+        }
+        var assignment = Assignment()
+        assignment.session = session.id
+        assignment.kind = session.number == 1 ? .complete : .incremental
+        assignment.appliesTo = session.number - 1
+        assignment.number = session.number
+        assignment.changes = takeChanges(&session, node, store)
+        assignment.more = session.outgoing?.isEmpty == false
+        if !assignment.more { session.outgoing = nil }
+        effects.append(.send(channel, .assignment(assignment)))
+        guard assignment.more || session.undrainedBytes >= Self.partBytes else { return }
+        session.isWaiting = true
+        session.undrainedBytes = 0
+        effects.append(.drain(node, session.id))
+    }
+
+    /// Makes the changes of one part out of the next steps.
+    private mutating func takeChanges(
+        _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore
+    ) -> [AssignmentChange] {
+        var changes: [AssignmentChange] = []
+        var bytes = 0
+        while let step = session.outgoing?.first {
+            var change: AssignmentChange?
+            switch step {
+            case .ready(let ready): change = ready
+            case .value(let request):
+                guard let outcome = session.sealed[request.key] else { return changes }
+                // The store may have moved on since the plan: only what the task still needs is sent (D1).
+                if let task = store.task(request.task), task.needsValues {
+                    precondition(task.nodeID == node, "D1: node \(node) is sent a value of task \(task.id)")
+                    precondition(
+                        task.spec?.secrets.contains { $0.secretID == request.secret } == true,
+                        "D1: task \(task.id) does not name secret \(request.secret)")
+                    change = outcome.map { AssignmentChange(.value($0)) }
+                }
+            case .task(var task):
+                guard let current = store.task(task.id), !current.hasEnded else { break }
+                precondition(current.nodeID == node, "D1: node \(node) is sent task \(task.id) of another node")
+                task.desired = current.desired
+                change = AssignmentChange(.task(task))
+            }
+            let size = change?.fieldBytes ?? 0
+            bytes += size
+            guard bytes <= Self.partBytes || changes.isEmpty else { break }
+            session.outgoing?.removeFirst()
+            session.undrainedBytes += size
+            if let change { changes.append(change) }
+            guard case .value(let request) = step else { continue }
+            session.sealed.removeValue(forKey: request.key)
+            if change != nil {
+                trace.recordDelivery(node: node, task: request.task, secret: request.secret, version: request.version)
+            }
+        }
+        return changes
+    }
+
+    /// Accepts the sealed values that `seal` asked for. A task whose value is missing is rejected, with the reason.
+    mutating func valuesSealed(
+        _ node: NodeID, _ id: SessionID, _ values: [AssignedValue], _ store: ReplicatedStore,
+        _ time: Timestamp, _ effects: inout [Effect]
+    ) {
+        guard var session = sessions[node], session.id == id else { return }
+        session.isWaiting = false
+        for value in values {
+            session.sealed[WorkerSession.ValueKey(task: value.taskID, secret: value.secretID, version: value.version)] =
+                value
+        }
+        let failed = session.unsealed(within: Self.partBytes)
+        for request in failed { session.sealed[request.key] = .some(nil) }
+        sessions[node] = session
+        let refused = failed.map {
+            ($0.task, "the value of secret \(store.secret($0.secret)?.name ?? "") could not be opened")
+        }
+        rejectTasks(refused, of: node, id, time, &effects)
+    }
+
+    private func rejectTasks(
+        _ refused: [(task: TaskID, reason: String)], of node: NodeID, _ session: SessionID, _ time: Timestamp,
+        _ effects: inout [Effect]
+    ) {
+        guard !refused.isEmpty else { return }
+        commitTaskChanges(
+            refused.map { Self.rejection($0.task, $0.reason, time) }, of: node, session, report: 0, &effects)
+        effects.append(.replan)
+    }
+
+    /// The change that rejects a task without sending it to its node.
+    private static func rejection(_ task: TaskID, _ reason: String, _ time: Timestamp) -> TaskChange {
+        let status = TaskStatus {
+            $0.state = .rejected
+            $0.since = time
+            $0.message = "preparing"
+            $0.error = reason.abridged
+        }
+        return TaskChange {
+            $0.id = task
+            $0.status = status
+        }
+    }
+}

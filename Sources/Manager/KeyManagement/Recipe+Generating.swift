@@ -1,0 +1,45 @@
+import Bytes
+import Cryptography
+import Model
+import Text
+
+extension Recipe {
+    /// A new value, which exists in locked memory alone, and the public half of a key pair; empty for text.
+    package func generateValue(from generator: inout SecureGenerator) -> (value: SecretBox, publicKey: Bytes) {
+        if case .text(let length, let alphabet) = self {
+            let text = unsafe SecretBytes(count: length) { buffer in
+                for place in 0..<length {
+                    unsafe buffer[place] = alphabet[Int.random(in: alphabet.indices, using: &generator)]
+                }
+            }
+            return (SecretBox(text), Bytes())
+        }
+        let seed = SecretBox(Random.secret(32, from: &generator))
+        let publicKey =
+            self == .ed25519 ? SigningKey(seed: seed).publicKey.bytes : AgreementKey(secret: seed).publicKey.bytes
+        return (pem(of: seed), publicKey)
+    }
+
+    /// RFC 8410 §7: 16 fixed bytes and the 32 of the key are one line of base 64.
+    private func pem(of seed: SecretBox) -> SecretBox {
+        let head: [UInt8] = [
+            0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, self == .ed25519 ? 0x70 : 0x6e, 4, 0x22, 4, 0x20,
+        ]
+        let (opening, closing) = (
+            Array("-----BEGIN PRIVATE KEY-----\n".utf8), Array("\n-----END PRIVATE KEY-----\n".utf8)
+        )
+        let text = unsafe SecretBytes(count: opening.count + 64 + closing.count) { buffer in
+            unsafe buffer.copyBytes(from: opening + [UInt8](repeating: 0, count: 64) + closing)
+            unsafe seed.borrow { seed in
+                for place in 0..<64 {
+                    let first = place / 4 * 3
+                    let group = (first..<first + 3).reduce(0) {
+                        $0 << 8 | Int($1 < 16 ? head[$1] : unsafe seed[$1 - 16])
+                    }
+                    unsafe buffer[opening.count + place] = Base64.digits[group >> (18 - 6 * (place % 4)) & 63]
+                }
+            }
+        }
+        return SecretBox(text)
+    }
+}

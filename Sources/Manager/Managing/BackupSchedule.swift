@@ -1,0 +1,159 @@
+import Logging
+import Model
+import Platform
+import Storage
+import Store
+
+/// A manager's automatic backups, from the daemon's flags: where, how often, and for which recipient.
+package struct BackupPlan: Equatable, Sendable {
+    package var directory: String
+    package var every: Duration
+    package var recipient: BackupRecipient
+    /// How many backups are kept, at least 1.
+    package var keep: Int
+
+    package init(directory: String, every: Duration, recipient: BackupRecipient, keep: Int) {
+        self.directory = directory
+        self.every = every
+        self.recipient = recipient
+        self.keep = max(1, keep)
+    }
+}
+
+/// Carries out a `BackupTimetable`: stores a backup whenever this cluster's latest one in the folder is old enough, or
+/// lacks the keys that the workers come in with.
+///
+/// A new backup counts once it was read back; only then are older ones removed, so the last good one always stays. The
+/// outcome is recorded in the cluster, for `status` on every manager.
+final class BackupSchedule {
+    private unowned let manager: Manager
+    private let plan: BackupPlan
+    private let worker: any SerialWorker
+    private var timetable: BackupTimetable
+    private var coverage = BackupCoverage()
+    /// The keys in use when the timetable was last told.
+    private var keys: BackupCoverage.Keys
+    private let effects = EffectQueue<BackupTimetable.Effect>()
+    /// `nil` before the start and after the stop.
+    private var alarm: Alarm?
+
+    init(_ manager: Manager, _ plan: BackupPlan) {
+        self.manager = manager
+        self.plan = plan
+        keys = BackupCoverage.Keys(manager.store)
+        worker = manager.environment.work.makeSerial("backups", bound: 4)
+        timetable = BackupTimetable(every: plan.every, nodeName: manager.identity.name)
+    }
+
+    func startSchedule() {
+        alarm = Alarm(manager.environment.time, wake: { [unowned self] in stepTimetable(.wake) })
+        stepTimetable(.wake)
+    }
+
+    func stopSchedule() {
+        alarm = nil
+        worker.finishThread {}
+    }
+
+    func storeChanged() {
+        guard keys.areOutdated(in: manager.store) else { return }
+        keys = BackupCoverage.Keys(manager.store)
+        stepTimetable(.keysRotated)
+    }
+
+    private func stepTimetable(_ event: BackupTimetable.Event) {
+        guard alarm != nil else { return }
+        effects.runEffects(timetable.step(event, at: manager.environment.time.now), by: carryOut)
+    }
+
+    private func carryOut(_ effect: BackupTimetable.Effect) {
+        switch effect {
+        case .checkFolder: checkFolder()
+        case .readState: manager.member.readIndex { [weak self] in self?.stateConfirmed($0) }
+        case .record(let note, let number):
+            manager.submitRequest(.noteBackup(note), within: .seconds(30)) { [weak self] failure in
+                if let failure { self?.stepTimetable(.recordRefused(number: number, failure.message)) }
+            }
+        case .logFailure(let why): manager.logger.error("a backup could not be stored: \(why)")
+        case .logRefusal(let why): manager.logger.warning("a backup could not be recorded in the cluster: \(why)")
+        case .wakeAt(let moment): alarm?.wakeAt(moment)
+        }
+    }
+
+    private var folder: BackupFolder {
+        BackupFolder(
+            files: manager.environment.files, path: plan.directory, keep: plan.keep,
+            cluster: "conclave-\(manager.identity.clusterID.short)", member: manager.identity.member,
+            memory: "\(manager.stateDirectory)/backups")
+    }
+
+    private func checkFolder() {
+        let (folder, plan, now) = (folder, plan, manager.environment.time.wallClock)
+        let look = { @Sendable in
+            (
+                left: folder.timeUntilDue(of: plan.every, for: plan.recipient, at: now),
+                newest: folder.newestBackup(for: plan.recipient, at: now), known: folder.recallKnown()
+            )
+        }
+        worker.submit(look) { [weak self] found in
+            guard let self, alarm != nil else { return }
+            if coverage.known == nil { coverage.known = found.known }
+            stepTimetable(.dueIn(min(found.left, found.newest.flatMap(timeUntilKeysAreDue) ?? found.left)))
+        }
+    }
+
+    private func timeUntilKeysAreDue(newest: String) -> Duration? {
+        let place = manager.store.memberRows.count { $0.member < manager.identity.member }
+        let (folder, before) = (folder, coverage.known)
+        let left = coverage.timeUntilDue(
+            newest: newest, rank: folder.isOwn(newest) ? 0 : 1 + place, manager.store, at: manager.environment.time.now)
+        if let known = coverage.known, known != before { worker.submit({ folder.rememberKnown(known) }) {} }
+        return left
+    }
+
+    private func stateConfirmed(_ result: Result<Index, Failure>) {
+        guard alarm != nil else { return }
+        do throws(Failure) {
+            _ = try result.get()
+            // Incomplete backups would push out the complete ones.
+            guard manager.store.skippedSavingItems(manager.environment.quarantine).isEmpty else {
+                throw Failure(.unavailable, "this manager skips part of the state after repeated crashes")
+            }
+            let source = try BackupSource(manager)
+            stepTimetable(.stateRead)
+            storeBackup(source)
+        } catch {
+            stepTimetable(.stateUnreadable(error.message))
+        }
+    }
+
+    private func storeBackup(_ source: BackupSource) {
+        let (folder, recipient, generator) = (folder, plan.recipient, manager.environment.makeGenerator())
+        let keys = BackupCoverage.Keys(manager.store)
+        worker.submit(
+            { () -> Result<BackupFolder.Stored, Failure> in
+                do throws(Failure) {
+                    let writer: BackupWriter
+                    do throws(BackupError) { writer = try source.makeWriter(for: recipient, generator) } catch {
+                        throw Failure(error, "--backup-key")
+                    }
+                    let stored = try folder.storeBackup(writer, taken: source.head.taken, for: recipient)
+                    folder.rememberKnown(BackupCoverage.Known(name: stored.name, keys: keys))
+                    return .success(stored)
+                } catch {
+                    return .failure(error)
+                }
+            },
+            done: { [weak self] result in
+                guard let self, alarm != nil else { return }
+                switch result {
+                case .failure(let failure): stepTimetable(.failed(failure.why.isEmpty ? failure.message : failure.why))
+                case .success(let stored):
+                    manager.logger.info("backup stored", ["file": stored.path, "index": "\(source.head.index)"])
+                    if let why = stored.surplus { manager.logger.warning("an old backup can't be removed: \(why)") }
+                    coverage.known = BackupCoverage.Known(name: stored.name, keys: keys)
+                    stepTimetable(.stored(index: source.head.index))
+                }
+            })
+    }
+}

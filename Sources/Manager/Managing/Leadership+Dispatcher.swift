@@ -1,0 +1,126 @@
+import Dispatching
+import KeyManagement
+import Link
+import Logging
+import Membership
+import Model
+import Planning
+import Platform
+import Store
+import Transport
+import Wire
+
+// MARK: - Sessions and assignments
+
+extension Leadership {
+    /// The number of values that one job seals, a few milliseconds of work: one node's values spread over all
+    /// processors.
+    private static let sealedTogether = 16
+
+    func sessionEvent(_ event: Dispatcher.Event, on port: ChannelEnd) {
+        sessionChannelEnds[port.number] = port
+        stepDispatcher(event)
+    }
+
+    func channelEndClosed(_ port: ChannelEnd) {
+        guard sessionChannelEnds.removeValue(forKey: port.number) != nil else { return }
+        stepDispatcher(.channelLost(port.node, port.number))
+    }
+
+    func carryOut(_ effect: Dispatcher.Effect) {
+        switch effect {
+        case .send(let channel, let message):
+            if let port = sessionChannelEnds[channel] { sendToAgent(message, over: port) }
+        case .close(let channel, let failure):
+            guard let port = sessionChannelEnds.removeValue(forKey: channel) else { return }
+            // The link to another manager carries more than its agent's session.
+            if port.role == .worker {
+                port.closeChannel(failure)
+            } else {
+                port.sendFrame(.redirect, Redirect().encoded())
+            }
+        case .seal(let node, let session, let requests): sealDeliveries(requests, node, session)
+        case .drain(let node, let session): awaitDrain(node, session, pause: .milliseconds(1))
+        case .presenceChanged(let nodes): stepReconciler(.presenceChanged(nodes))
+        case .commit(let node, let session, let report, let changes):
+            proposeCommand(.changeTasks(ChangeTasks { $0.changes = changes })) { leadership, failure in
+                leadership.stepDispatcher(
+                    failure == nil ? .committed(node, session, report: report) : .notCommitted(node, session))
+            }
+        case .replan: stepPacer(.changed)
+        case .wakeAt(let moment): dispatcherAlarm.wakeAt(max(moment, manager.now + .milliseconds(1)))
+        }
+    }
+
+    private func sendToAgent(_ message: Dispatcher.Message, over port: ChannelEnd) {
+        switch message {
+        case .registered(let answer): port.sendFrame(.registered, answer.encoded())
+        case .heartbeatAnswer(let answer): port.sendFrame(.heartbeatAnswer, answer.encoded())
+        case .unregistered(let answer): port.sendFrame(.unregistered, answer.encoded())
+        case .reportAnswer(let answer): port.sendFrame(.reportTasksAnswer, answer.encoded())
+        case .assignment(let assignment):
+            logDeliveries(assignment, to: port.node)
+            environment.quarantine.during(dispatcher.workItem(sendingTo: port.node)) {
+                port.sendFrame(.assignment, assignment.encoded())
+            }
+        }
+    }
+
+    /// Logs which version of which secret goes to which node for which task, as `DeliveryTrace` records it.
+    private func logDeliveries(_ assignment: Assignment, to node: NodeID) {
+        guard manager.logger.level <= .debug else { return }
+        for case .value(let value)? in assignment.changes.map(\.thing) {
+            manager.logger.debug(
+                "sending a value",
+                [
+                    "node": "\(node)", "task": "\(value.taskID)", "secret": "\(value.secretID)",
+                    "version": "\(value.version)",
+                ])
+        }
+    }
+
+    /// Polls a session's connection until it has taken its data; less and less often if the node reads slowly.
+    private func awaitDrain(_ node: NodeID, _ session: SessionID, pause: Duration) {
+        guard let port = dispatcher.channel(of: node).flatMap({ sessionChannelEnds[$0] }) else { return }
+        environment.time.after(pause) { [weak self] in
+            guard let self, port.isOpen else { return }
+            if port.queuedBytes <= Multiplexer.aheadBytes { return stepDispatcher(.drained(node, session)) }
+            awaitDrain(node, session, pause: min(pause * 2, .milliseconds(50)))
+        }
+    }
+
+    /// Opens each value and seals it to its worker, off the loop: plaintext exists for one delivery at a time (D3).
+    private func sealDeliveries(_ requests: [Dispatcher.SealRequest], _ node: NodeID, _ session: SessionID) {
+        // A term can end between two effects; then nothing is opened.
+        guard !isStopped else { return }
+        precondition(manager.leadership === self, "D3: values are opened outside of the leader's term")
+        let store = manager.store
+        guard let sealer = manager.keys.sealer(for: store.cluster),
+            let nodeKey = dispatcher.channel(of: node).flatMap({ sessionChannelEnds[$0]?.localKey })
+        else { return stepDispatcher(.sealed(node, session, [])) }
+        // An assignment may be older than the last turn of the payload key.
+        let requests = requests.map { request in
+            var request = request
+            let current = store.secret(request.secret)?.versions.last { $0.number == request.version }
+            request.envelope = current?.sealed ?? request.envelope
+            return request
+        }
+        var (values, left) = ([AssignedValue](), requests.count)
+        for start in stride(from: 0, to: requests.count, by: Self.sealedTogether) {
+            let part = requests[start..<min(start + Self.sealedTogether, requests.count)]
+            let generator = environment.makeGenerator()
+            environment.work.job { () -> [AssignedValue] in
+                var generator = generator
+                return part.compactMap { request in
+                    sealer.sealDelivery(
+                        request.envelope, of: request.secret, version: request.version, to: request.task,
+                        on: request.node, sealKey: request.sealKey, nodeKey: nodeKey, from: &generator)
+                }
+            } done: { [weak self] sealed in
+                values += sealed
+                left -= part.count
+                if left == 0 { self?.stepDispatcher(.sealed(node, session, values)) }
+            }
+        }
+    }
+}

@@ -1,0 +1,149 @@
+import Bytes
+import Dispatching
+import KeyManagement
+import Membership
+import Model
+import Planning
+import Platform
+import Store
+import Transport
+import Wire
+
+/// The cores that only a leader runs, for one term: dispatcher, planner, reconciler, renewals and the turner of keys.
+package final class Leadership {
+    package private(set) var dispatcher: Dispatcher
+    unowned let manager: Manager
+    let environment: any Environment
+    var reconciler = Reconciler()
+    let reconcilerEffects = EffectQueue<Reconciler.Effect>()
+    var renewals: Renewals
+    let renewalEffects = EffectQueue<Renewals.Effect>()
+    var keyRotator: KeyRotator
+    /// How far each other manager has purged its disk, by its last report.
+    var purged: [NodeID: Index] = [:]
+    private var planner: Planner
+    private var pacer = PlanPacer()
+    var hookPacer = HookPacer()
+    /// The functions that kill the running hooks.
+    var runningHooks: [SecretID: () -> Void] = [:]
+    /// The channels on which agents have sent messages in this term.
+    var sessionChannelEnds: [ChannelID: ChannelEnd] = [:]
+    private(set) var isStopped = false
+    /// Whether a failure to found the cluster was logged; it is tried again twice a second.
+    var hasLoggedBootstrap = false
+
+    private(set) lazy var dispatcherAlarm = Alarm(environment.time, wake: { [unowned self] in stepDispatcher(.wake) })
+    private lazy var keysAlarm = Alarm(environment.time, wake: {}, endTurn: { [unowned self] in clusterChanged() })
+    private lazy var plannerAlarm = Alarm(
+        environment.time, wake: { [unowned self] in stepPacer(.wake) },
+        endTurn: { [unowned self] in stepPacer(.turnEnded) })
+
+    init(_ manager: Manager) {
+        self.manager = manager
+        environment = manager.environment
+        dispatcher = Dispatcher(
+            lease: (manager.store.cluster?.spec ?? ClusterSpec()).effectiveLease, store: manager.store, at: manager.now,
+            generator: SplitMix(seed: environment.time.random()), quarantine: environment.quarantine)
+        planner = Self.makePlanner(environment)
+        renewals = Renewals(generator: environment.makeGenerator())
+        keyRotator = KeyRotator(generator: environment.makeGenerator())
+    }
+
+    func startLeading() {
+        stepDispatcher(.flush)
+        stepPacer(.changed)
+        tickDuties()
+    }
+
+    func stopLeading() {
+        isStopped = true
+        for secret in runningHooks.keys.sorted() { runningHooks[secret]?() }
+        manager.redirectAgents(sessionChannelEnds.keys.sorted()[...])
+        sessionChannelEnds = [:]
+    }
+
+    func tickDuties() {
+        dispatcher.excusePause(at: manager.now)
+        stepReconciler(.tick)
+        stepKeyRotator(.tick)
+        stepRenewals(.tick)
+        stepHooks(.tick)
+    }
+
+    /// Tells dispatcher and planner of one entry's changes.
+    func storeChanged(_ changes: [Change]) {
+        var nodes: [NodeID] = []
+        var sources: [Source] = []
+        var concernsPlanner = false
+        for change in changes {
+            switch change.object {
+            case .secret(let id): sources.append(.secret(id))
+            case .config(let id): sources.append(.config(id))
+            case .rollout(let id):
+                sources += manager.store.rollouts[id]?.steps.map(\.source) ?? []
+                concernsPlanner = true
+            case .task:
+                if change.node != .none { nodes.append(change.node) }
+                concernsPlanner = true
+            case .node(let node):
+                // A node that is back is sent its tasks now.
+                nodes.append(node)
+                stepRenewals(.changed)
+                concernsPlanner = true
+            case .service: concernsPlanner = true
+            case .cluster: keysAlarm.awaitEndOfTurn()
+            }
+        }
+        if !sources.isEmpty { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
+        if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
+        if concernsPlanner || sources.contains(where: manager.store.isReleasable) { stepPacer(.changed) }
+    }
+
+    func stepDispatcher(_ event: Dispatcher.Event) {
+        guard !isStopped else { return }
+        if case .wake = event { dispatcher.excusePause(at: manager.now) }
+        let effects = dispatcher.step(event, store: manager.store, at: manager.now, time: manager.wallClock)
+        for effect in effects { carryOut(effect) }
+    }
+
+    /// Proposes a command of the cluster itself.
+    ///
+    /// - Parameter done: gets the refusal of the log or of the store, or `nil`; not called after this term.
+    func proposeCommand(_ command: Command, sealed: Bytes = Bytes(), done: @escaping (Leadership, Failure?) -> Void) {
+        manager.member.proposeEntry(Proposal(command, at: manager.wallClock), sealed: sealed) { [weak self] result in
+            guard let self, !isStopped else { return }
+            done(self, result.failure ?? (try? result.get())?.outcome.failure)
+        }
+    }
+}
+
+// MARK: - Planning
+
+extension Leadership {
+    private static func makePlanner(_ environment: any Environment) -> Planner {
+        Planner(generator: SplitMix(seed: environment.time.random()), quarantine: environment.quarantine)
+    }
+
+    func stepPacer(_ event: PlanPacer.Event) {
+        guard !isStopped else { return }
+        for effect in pacer.step(event, at: manager.now, time: manager.wallClock) {
+            switch effect {
+            case .awaitEndOfTurn: plannerAlarm.awaitEndOfTurn()
+            case .wakeAt(let moment): plannerAlarm.wakeAt(moment)
+            case .plan(let isAfterClockJump):
+                if isAfterClockJump { planner = Self.makePlanner(environment) }
+                environment.quarantine.performUnlessOmitted(WorkItem(.planning), makePlan)
+            }
+        }
+    }
+
+    private func makePlan() {
+        guard manager.store.cluster != nil, !dispatcher.awaitsNode(manager.store) else { return stepPacer(.postponed) }
+        let plan = planner.plan(
+            manager.store, observed: dispatcher.observed, ledger: dispatcher.held, news: dispatcher.takeChangedTasks(),
+            at: manager.wallClock)
+        stepPacer(.planned(plan))
+        guard !plan.isEmpty else { return }
+        proposeCommand(.changeTasks(plan.command)) { $0.stepPacer(.proposalEnded(isApplied: $1 == nil)) }
+    }
+}

@@ -1,0 +1,126 @@
+import ClientAPI
+import Cryptography
+import Dispatching
+import KeyManagement
+import Link
+import Logging
+import Model
+import Platform
+import Raft
+import RaftLog
+import Sealing
+import Store
+import Transport
+import Wire
+
+// The handlers that `FrameRouter` calls. It has checked that the port's role may send each type.
+
+// MARK: - Consensus
+
+extension Manager {
+    package func receiveRaft(_ frame: FramedMessage, from port: ChannelEnd) {
+        // A message of consensus counts only on its sender's own channel. The index is asked first: it copies no row.
+        guard let message = try? RaftMessage.decode(frame.body), message.to == member.identity.member,
+            store.nodeID(of: message.from) == port.node || message.from == memberID(of: port)
+        else { return }
+        member.receiveRaftMessage(message)
+    }
+
+    /// A peer whose certificate is ahead of this table may have been promoted since, so its row does not count yet.
+    private func memberID(of port: ChannelEnd) -> MemberID? {
+        guard (port as? Peer)?.isProvisional != true else { return port.claimedMember }
+        return store.node(port.node)?.member ?? port.claimedMember
+    }
+
+    package func receiveSnapshotOffer(_ frame: FramedMessage, from port: ChannelEnd) {
+        guard let offer = try? SnapshotOffer.decode(frame.body), let sender = port.claimedMember else { return }
+        member.transfers.receiveOffer(offer, from: sender, port, frame.stream)
+    }
+
+    package func receiveSnapshotChunk(_ frame: FramedMessage, from port: ChannelEnd) {
+        guard let chunk = try? SnapshotChunk.decode(frame.body) else { return }
+        let (count, stream) = (frame.body.count, frame.stream)
+        member.transfers.receiveChunk(chunk, port, stream) { port.returnCredit(count, of: stream) }
+    }
+
+    package func receiveSnapshotAnswer(_ frame: FramedMessage, from port: ChannelEnd) {
+        guard let answer = try? SnapshotAnswer.decode(frame.body) else { return }
+        member.transfers.receiveAnswer(answer, port, frame.stream)
+    }
+
+    /// A snapshot's sender could not read it to its end, or its receiver is too busy.
+    package func receiveStreamFailure(_ frame: FramedMessage, from port: ChannelEnd) {
+        if port.isBulk { member.transfers.streamsClosed(port, stream: frame.stream) }
+    }
+}
+
+// MARK: - Replies and sessions
+
+extension Manager {
+    package func receiveReply(_ frame: FramedMessage, from port: ChannelEnd) {
+        let stream = port.streamAddress(frame.stream)
+        // Only the answer to this manager's own request is decoded without a bound on its elements.
+        guard requests.awaitsReply(on: stream) else { return frame.wipeSecret() }
+        guard let reply = try? Reply.decode(wiping: frame.body, elements: .max) else { return }
+        stepRequests(.replied(reply, on: stream))
+    }
+
+    /// Passes a message of an agent's session to the dispatcher, or tells the agent where the leader is.
+    package func receiveSession<Body: Message>(
+        _ frame: FramedMessage, from port: ChannelEnd, as event: (NodeID, ChannelID, Body) -> Dispatcher.Event
+    ) {
+        guard let leadership else { return port.sendFrame(.redirect, redirect.encoded()) }
+        registerChannelEnd(port)
+        // This also covers a manager's agent, whose link stays open for consensus.
+        environment.quarantine.performUnlessOmitted(WorkItem(.listening, port.node)) {
+            guard let body = try? Body.decode(frame.body) else { return port.closeChannel() }
+            leadership.sessionEvent(event(port.node, port.number, body), on: port)
+        }
+    }
+
+    /// Tells the agents that had sessions here to look for the next leader; thousands take many turns.
+    func redirectAgents(_ channels: ArraySlice<ChannelID>) {
+        let redirect = Redirect { $0.managers = store.managerAddresses }.encoded()
+        for channel in channels.prefix(Self.redirectsPerTurn) { ports[channel]?.sendFrame(.redirect, redirect) }
+        guard channels.count > Self.redirectsPerTurn else { return }
+        environment.time.after(.milliseconds(1)) { [weak self] in
+            if self?.leadership == nil { self?.redirectAgents(channels.dropFirst(Self.redirectsPerTurn)) }
+        }
+    }
+
+    /// A few milliseconds of writes.
+    private static let redirectsPerTurn = 128
+
+    private var redirect: Redirect {
+        // A manager that knows no leader may be behind, so it names no managers.
+        guard let leader else { return Redirect() }
+        let managers = store.managerAddresses
+        let address = managers.first { $0.nodeID == leader && leader != identity.nodeID }
+        return Redirect {
+            $0.managers = managers
+            $0.leader = address
+        }
+    }
+}
+
+// MARK: - Renewal
+
+extension Manager {
+    /// Opens an agent's session, unless its node must renew its certificate first.
+    package func receiveRegister(_ frame: FramedMessage, from port: ChannelEnd) {
+        if port is LocalChannelEnd { ownAgentChannel = port }
+        if let leadership, port.access != .full || store.node(port.node).map({ Renewals.isBarred($0, self) }) == true {
+            leadership.stepDispatcher(.renewing(port.node))
+            return leadership.stepRenewals(.turnedAway(port.node))
+        }
+        receiveSession(frame, from: port) { .registered($0, $1, from: port.host, $2) }
+    }
+
+    package func receiveRenew(_ frame: FramedMessage, from port: ChannelEnd) {
+        guard let leadership else { return port.sendFrame(.redirect, redirect.encoded()) }
+        guard let renew = try? Renew.decode(frame.body) else { return port.closeChannel() }
+        if port is Peer { links.noteClock(of: port.node, renew.time) }
+        leadership.stepDispatcher(.renewing(port.node))
+        leadership.stepRenewals(.asked(renew, by: port.node, proven: (port as? Peer)?.provenCredential))
+    }
+}

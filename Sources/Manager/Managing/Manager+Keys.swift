@@ -1,0 +1,163 @@
+import Bytes
+import KeyManagement
+import Logging
+import ManagerState
+import Model
+import Platform
+import Raft
+import RaftLog
+import Sealing
+import Store
+import Transport
+import Wire
+
+// MARK: - The cluster's keys
+
+extension Manager {
+    private static let reportPause = Duration.seconds(1)
+
+    func tickKeys() {
+        stepPurge(.tick)
+        let delay = purge.delay(at: now)
+        if let delay, !isPurgeDelayLogged { logger.warning(delay) }
+        isPurgeDelayLogged = delay != nil
+        if leaderLink?.channel != lastKeyReport?.channel || now >= (lastKeyReport?.at ?? .zero) + Self.reportPause {
+            reportKeys()
+        }
+        guard isLed else { return }
+        for node in unlocking.takeUnrecorded() {
+            recordUnlock(of: node) { [weak self] in
+                if $0 != nil, $0?.code != .denied { self?.unlocking.recordFailed(node) }
+            }
+        }
+        adoptOwnLock()
+    }
+
+    /// Followers get the lock policy with the keys; the leader takes it from its store.
+    func adoptOwnLock() {
+        guard isLeading, !isStoringLock, let lock = store.cluster?.lock, lock != keys.holder.keyring.lock else {
+            return
+        }
+        isStoringLock = true
+        changeKeyring({ $0.adoptLock(lock) }) { manager, isDone in
+            manager.environment.time.after(isDone ? .zero : .seconds(1)) { [weak manager] in
+                manager?.isStoringLock = false
+            }
+        }
+    }
+
+    /// Changes the keyring and logs a failure; `done` is not called once this manager has stopped.
+    func changeKeyring(_ change: @escaping (inout Keyring) -> Void, done: @escaping (Manager, _ isDone: Bool) -> Void) {
+        host?.changeKeyring(change) { [weak self] error in
+            if let self, !isStopped { done(self, error == nil) }
+        }
+    }
+
+    /// Tells the leader what is on this disk, and the time.
+    private func reportKeys() {
+        guard let (_, channel) = leaderLink else { return }
+        lastKeyReport = (channel, now)
+        if let port = ports[channel] { reportKeys(to: port) }
+    }
+
+    private func reportKeys(to port: ChannelEnd) {
+        let report = ClusterKeysStored {
+            $0.nodeID = identity.nodeID
+            $0.commitment = storedCommitment
+            $0.purged = keys.holder.keyring.purged
+            $0.time = wallClock
+        }
+        port.sendFrame(.clusterKeysStored, report.encoded())
+    }
+
+    /// The keys are on disk before they are confirmed. The leader sends them again until then.
+    package func receiveClusterKeys(_ frame: FramedMessage, from port: ChannelEnd) {
+        guard let sent = try? ClusterKeys.decode(frame.body), let link = port.linkKeys,
+            var received = keys.openClusterKeys(sent, over: link)
+        else { return logger.warning("the received cluster keys can't be opened") }
+        // The answer to `ClusterKeysWanted` has all keys of its sender, whose store may be behind.
+        if sent.commitment.isEmpty { received = received.keeping(store.cluster?.neededKeys ?? []) }
+        // A late message must not bring back a key that a purge has destroyed.
+        received = received.dropping(retiredBy: store.keyState, lockEpoch: nil)
+        let (commitment, lock) = (sent.commitment.copied(), sent.lock)
+        changeKeyring({ $0.addClusterKeys(received, lock: lock) }) { manager, isDone in
+            guard isDone else { return }
+            guard !commitment.isEmpty else { return manager.leadIfReady() }
+            if manager.storedCommitment.isEmpty { manager.logger.debug("the cluster's keys were received") }
+            manager.storedCommitment = commitment
+            manager.reportKeys(to: port)
+        }
+    }
+
+    package func receiveKeysStored(_ frame: FramedMessage, from port: ChannelEnd) {
+        guard let report = try? ClusterKeysStored.decode(frame.body), report.nodeID == port.node else { return }
+        links.noteClock(of: port.node, report.time)
+        leadership?.keysReported(report)
+    }
+
+    func askForKeys() {
+        for peer in links.managerPeers { peer.sendFrame(.clusterKeysWanted, ClusterKeysWanted().encoded()) }
+    }
+
+    package func receiveKeysWanted(from port: ChannelEnd) {
+        var generator = environment.makeGenerator()
+        guard port.node == leader, let link = port.linkKeys,
+            let sealed = keys.sealClusterKeys(of: nil, to: port.node, over: link, from: &generator)
+        else { return }
+        port.sendFrame(.clusterKeys, sealed.encoded())
+    }
+}
+
+extension ChannelEnd {
+    var linkKeys: ManagerKeys.LinkKeys? { localKey.flatMap { own in remoteKey.map { (own, $0) } } }
+}
+
+// MARK: - Purging
+
+extension Manager {
+    func stepPurge(_ event: Purge.Event) {
+        guard !isStopped else { return }
+        let keyring = keys.holder.keyring
+        switch purge.step(event, keyring, keys: member.store.keyState, index: member.store.index, at: now) {
+        case .store(let change)?: changeKeyring(change) { $0.stepPurge(.stored(isDone: $1)) }
+        case .rotateLog?: member.rotateLogKey(to: LogKeys(keyring)) { [weak self] in self?.stepPurge(.logRotated) }
+        case .report?:
+            logger.debug("the log key was turned", ["index": "\(keyring.purged)"])
+            reportKeys()
+        case nil: break
+        }
+    }
+}
+
+// MARK: - Unlocking other managers
+
+extension Manager {
+    /// The key with which a locked manager proves itself; `nil`: this manager lacks the unlock key of that epoch.
+    package func unlockProof(of node: NodeID, epoch: UInt32) -> SecretBox? {
+        unlocking.noteHello(of: node, epoch: epoch, lock: keys.holder.keyring.lock, self)
+        return keys.unlockKey(epoch)?.proof(of: node)
+    }
+
+    package func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {
+        func answer(_ failure: Failure?) {
+            let part = failure == nil ? keys.unlockKey(epoch)?.part(of: node) : nil
+            let body = UnlockAnswer {
+                $0.failure = failure
+                $0.part = part
+            }.encodedForWiping()
+            peer.sendFrame(.unlockAnswer, flags: [.end, .response], body)
+            peer.closeChannel()
+            guard part != nil else { return }
+            logger.warning("a locked manager was handed its part", ["node": node.description, "address": peer.address])
+        }
+        switch unlocking.judgeAsker(node, lock: keys.holder.keyring.lock, self) {
+        case .refuse(let failure): answer(failure)
+        case .handOver: answer(nil)
+        case .askMajority: recordUnlock(of: node, done: answer)
+        }
+    }
+
+    private func recordUnlock(of node: NodeID, done: @escaping (Failure?) -> Void) {
+        submitRequest(.changeCluster(ChangeCluster { $0.unlocked = node }), within: .seconds(5), done: done)
+    }
+}

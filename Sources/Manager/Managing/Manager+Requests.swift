@@ -1,0 +1,198 @@
+import Bytes
+import ClientAPI
+import Cryptography
+import Identity
+import KeyManagement
+import Membership
+import Model
+import Planning
+import Platform
+import Raft
+import Sealing
+import Store
+import Transport
+import Wire
+
+// MARK: - Requests
+
+extension Manager {
+    /// Takes a request from a client or another node; the answer goes to `stream` of `port`.
+    package func receiveRequest(_ request: Request, on stream: UInt32, from port: ChannelEnd) {
+        registerChannelEnd(port)
+        let origin: RequestTracker.Origin =
+            switch port.sender {
+            case .managers: .manager(port.node)
+            case .workers: .worker(port.node)
+            default: .client(uid: port.credentials?.uid ?? 0, gid: port.credentials?.gid ?? 0)
+            }
+        stepRequests(.asked(request, on: port.streamAddress(stream), by: origin))
+    }
+
+    /// Makes a request as a client of this manager's socket would.
+    ///
+    /// - Parameter done: called once, on the loop, with the refusal or `nil`.
+    package func submitRequest(_ operation: Operation, within limit: Duration, done: @escaping (Failure?) -> Void) {
+        let (near, far) = LocalChannelEnd.pair(environment, node: .none, address: identity.address)
+        near.onMessage = { [unowned near] message in
+            near.closeChannel(nil)
+            done((try? Reply.decode(message.body))?.failure)
+        }
+        // This handler also keeps `near` alive for as long as `far` is registered.
+        far.onClosed = { [weak self, unowned far] in withExtendedLifetime(near) { self?.channelEndClosed(far) } }
+        let request = Request {
+            $0.operation = operation
+            $0.timeoutMilliseconds = limit.milliseconds
+        }
+        receiveRequest(request, on: near.openStream(), from: far)
+    }
+
+    func stepRequests(_ event: RequestTracker.Event) {
+        requestEffects.runEffects(requests.step(event, self), by: carryOut)
+    }
+
+    private func carryOut(_ effect: RequestTracker.Effect) {
+        switch effect {
+        case .reply(let reply, let stream, let isLast): sendReply(reply, to: stream, isLast: isLast)
+        case .forward(let number, let request, let channel):
+            let port = ports[channel]
+            let stream = StreamAddress(channel: channel, stream: port?.openStream() ?? 0)
+            stepRequests(.forwarded(number, on: stream))
+            port?.sendFrame(.request, stream: stream.stream, flags: .end, request.encodedForWiping())
+        case .confirm(let number):
+            member.readIndex { [weak self] in self?.stepRequests(.confirmed(number, isCurrent: $0.failure == nil)) }
+        case .seal(let number, let plan):
+            unsealed.append((number, plan))
+            requestAlarm.awaitEndOfTurn()
+        case .makeToken(let number, let role):
+            var generator = environment.makeGenerator()
+            let made = Result { () throws(Failure) in try keys.makeToken(role, in: store.cluster, from: &generator) }
+            stepRequests(.tokenMade(number, made))
+        case .propose(let number, let proposal, let sealed):
+            member.proposeEntry(proposal, sealed: sealed) { [weak self] in self?.stepRequests(.applied(number, $0)) }
+        case .removeMember(let number, let leaver):
+            leadership?.stepReconciler(.releasing(leaver))
+            member.changeMembers([.remove(leaver)]) { [weak self] in
+                self?.stepRequests(.memberRemoved(number, $0.failure))
+            }
+        case .transferLeadership: member.transferLeadership(to: nil)
+        case .preview(let proposal, let sealed, let stream):
+            do throws(Failure) {
+                let reply = try Preview.previewCommand(
+                    proposal, sealed: sealed, in: store, observed: observations.tasks)
+                sendReply(reply, to: stream)
+            } catch {
+                sendReply(Reply(failure: error), to: stream)
+            }
+        case .showToken(let handle, let stream):
+            sendShown(Result { () throws(Failure) in try shownToken(handle) }, to: stream)
+        case .showUnlockKey(let stream):
+            let epoch = store.cluster?.epochInUse(.unlock) ?? 0
+            sendShown(
+                shownUnlockKey.map(Result.success) ?? .failure(.keysAreMissing), version: UInt64(epoch), to: stream)
+        case .watchEvents(let watch, let stream): stepWatchers(.watching(watch, on: stream))
+        case .sendBackup(let create, let stream):
+            if let port = ports[stream.channel] { sendBackup(create, on: stream.stream, to: port) }
+        case .wakeAt(let moment): requestAlarm.wakeAt(moment)
+        }
+    }
+
+    private func sendReply(_ reply: Reply, to stream: StreamAddress, isLast: Bool = true) {
+        var reply = reply
+        if case .status(let status)? = reply.result { reply.result = .status(addingOwnStatus(to: status)) }
+        ports[stream.channel]?.sendReply(reply, stream: stream.stream, isLast: isLast)
+    }
+
+    private func sendShown(_ shown: Result<ShownToken, Failure>, version: UInt64 = 0, to stream: StreamAddress) {
+        switch shown {
+        case .success(let token):
+            sendReply(
+                Reply {
+                    $0.index = store.index
+                    $0.version = version
+                    $0.result = .token(token)
+                }, to: stream)
+        case .failure(let failure): sendReply(Reply(failure: failure), to: stream)
+        }
+    }
+
+    /// A join token, with this manager's address.
+    package func shownToken(_ handle: Handle) throws(Failure) -> ShownToken {
+        guard let token = keys.joinToken(handle, in: store.cluster) else { throw .keysAreMissing }
+        return ShownToken {
+            $0.token = SecretBox(token.text())
+            $0.address = identity.address
+            $0.role = token.role
+        }
+    }
+
+    /// The unlock key in force; `nil`: there is none.
+    package var shownUnlockKey: ShownToken? {
+        keys.unlockKey(store.cluster?.epochInUse(.unlock) ?? 0).map { key in ShownToken { $0.token = key.text } }
+    }
+}
+
+// MARK: - Sealing
+
+extension Manager {
+    /// The size of the values in one job: about 50 µs of work, so that larger values share the pool.
+    private static let sealedTogetherBytes = 32 * 1024
+
+    /// Seals this turn's values off the loop, several in one job: a job for each would cost more than the sealing, and
+    /// the commands of one job reach the log together.
+    func sealValues() {
+        var rest = unsealed[...]
+        unsealed = []
+        let sealer = keys.sealer(for: store.cluster)
+        while !rest.isEmpty {
+            var bytes = 0
+            let part = rest.prefix { order in
+                defer { bytes += order.plan.value?.count ?? 0 }
+                return bytes < Self.sealedTogetherBytes
+            }
+            rest = rest.dropFirst(part.count)
+            let generator = environment.makeGenerator()
+            environment.work.job {
+                var generator = generator
+                return part.map { sealer?.sealPlanned($0.plan, from: &generator) ?? .noKeys }
+            } done: { [weak self] results in
+                for (order, sealed) in zip(part, results) { self?.stepRequests(.sealed(order.number, sealed)) }
+            }
+        }
+    }
+}
+
+extension Sealer {
+    fileprivate func sealPlanned(_ plan: RequestPlanner.Planned, from generator: inout SecureGenerator)
+        -> RequestTracker.Sealed
+    {
+        let generated = plan.recipe?.generateValue(from: &generator)
+        guard let value = plan.value ?? generated?.value else {
+            preconditionFailure("a plan without a value is to be sealed")
+        }
+        if let version = outdatedVersion(of: value, plan.secret, among: plan.older, but: plan.current) {
+            return .outdated(version: version)
+        }
+        return .envelope(
+            sealValue(
+                value, plan.secret, unless: plan.current, among: plan.repeatable,
+                publicKey: generated?.publicKey ?? Bytes(), from: &generator))
+    }
+}
+
+// MARK: - Watchers of events
+
+extension Manager {
+    func stepWatchers(_ event: EventWatchers.Event) {
+        for effect in watchers.step(event, self) {
+            switch effect {
+            case .reply(let reply, let stream, let isLast): sendReply(reply, to: stream, isLast: isLast)
+            case .wakeAt(let moment): watcherAlarm.wakeAt(moment)
+            }
+        }
+    }
+}
+
+extension Result {
+    /// The error; `nil` on success.
+    var failure: Failure? { if case .failure(let failure) = self { failure } else { nil } }
+}

@@ -1,0 +1,156 @@
+import Audit
+import Bytes
+import ClientAPI
+import Dispatching
+import Identity
+import KeyManagement
+import ManagerState
+import Model
+import Platform
+import Raft
+import RaftLog
+import Sealing
+import Storage
+import Store
+import Transport
+import Wire
+
+extension Manager {
+    /// The cluster's status, as its leader sees it.
+    package var clusterStatus: ClusterStatus {
+        var status = ClusterStatus()
+        let consensus = member.consensus
+        for one in consensus.members {
+            var shown = MemberStatus()
+            let row = store.node(of: one.id)
+            shown.member = one.id
+            shown.nodeID = row?.id ?? .none
+            shown.name = row.map(store.shownName) ?? ""
+            shown.address = row?.address ?? ""
+            shown.voter = one.isVoter
+            shown.leader = one.id == consensus.leader
+            shown.reachable = one.id == consensus.id || one.silence < consensus.settings.electionTicks
+            shown.match = one.match
+            shown.full = one.isFull
+            shown.recovering = one.isRecovering
+            if one.id == consensus.id {
+                shown.purged = keys.holder.keyring.purged
+                shown.hasKeys = keys.holder.keyring.lock == store.cluster?.lock
+            } else if let leadership {
+                shown.purged = leadership.purged[shown.nodeID] ?? .zero
+                shown.hasKeys = leadership.hasKeys(shown.nodeID)
+            }
+            status.members.append(shown)
+        }
+        status.nodes = UInt64(store.nodes.count)
+        status.nodesReady = store.countNodes(where: \.isReady)
+        status.services = UInt64(store.services.count)
+        status.secrets = UInt64(store.secrets.count)
+        status.tasksRunning = UInt64(leadership?.dispatcher.observed.values.count { $0.state == .running } ?? 0)
+        status.keys = KeyStatus(store)
+        status.expiring = UInt64(store.expiringSources(at: wallClock).count)
+        status.warnings =
+            clusterWarnings + store.nodeWarnings
+            + store.versionWarnings(
+                at: wallClock, observed: leadership?.dispatcher.observed ?? [:],
+                ledger: leadership?.dispatcher.held ?? [:])
+        return status
+    }
+
+    private static let maxWarnings = 10
+
+    private var clusterWarnings: [String] {
+        let problems = (leadership?.renewals.problems ?? [:]).sorted { $0.key < $1.key }
+        var warnings = problems.prefix(Self.maxWarnings).map { node, problem in
+            "node \(store.node(node).map(store.shownName) ?? node.short): \(problem)"
+        }
+        if problems.count > Self.maxWarnings {
+            warnings.append("\(problems.count - Self.maxWarnings) more nodes have problems: conclave node ls")
+        }
+        if let audit = store.auditHead, audit.bytes > StoreLimits.auditBytes / 100 * 99 {
+            warnings.append(
+                "the audit trail is full, so its oldest records are dropped before \(audit.days) days are over: export them with conclave audit"
+            )
+        }
+        if store.isLastBackupOutdated { warnings.append(BackupRecord.outdatedWarning) }
+        if store.cluster?.lock?.unseen == true {
+            warnings.append("the managers are not locked until somebody has seen the key: conclave swarm unlock-key")
+        } else if store.cluster?.lock?.previousKey.isEmpty == false {
+            warnings.append(
+                "there is a new unlock key that nobody has seen, so the old one still works: conclave swarm unlock-key")
+        }
+        return warnings
+    }
+
+    /// The managers as this one knows them while there is no leader, and what each one needs.
+    private var leaderlessMembers: [MemberStatus] {
+        (identity.managers.isEmpty ? store.managerAddresses : identity.managers).map { known in
+            var shown = MemberStatus {
+                $0.nodeID = known.nodeID
+                $0.name = known.shownName
+                $0.address = known.address
+            }
+            shown.reachable = isReachable(known.nodeID)
+            shown.member = store.node(known.nodeID)?.member ?? .none
+            shown.voter = shown.member == .none || members.isVoter(shown.member)
+            if known.nodeID == identity.nodeID {
+                shown.address = identity.address
+                shown.member = identity.member
+            }
+            shown.address = claimedAddress(of: known.nodeID) ?? shown.address
+            guard !shown.reachable else { return shown }
+            shown.need =
+                unlocking.isLocked(known.nodeID, at: now)
+                ? "it is locked: conclave swarm unlock on it"
+                : (links.dialFailures[known.nodeID].map { "\($0); " } ?? "")
+                    + "start it, or if it has moved: conclaved --peer \(known.shownName)=ADDRESS here"
+            return shown
+        }
+    }
+
+    /// Adds this manager's own fields to a cluster's status.
+    package func addingOwnStatus(to status: ClusterStatus) -> ClusterStatus {
+        var status = status
+        let consensus = member.consensus
+        status.nodeID = identity.nodeID
+        status.clusterID = identity.clusterID
+        status.name = identity.name
+        status.role = .manager
+        status.term = consensus.term
+        status.commit = consensus.commit
+        status.applied = consensus.applied
+        status.last = consensus.last
+        status.snapshot = member.persistence.named?.index ?? .zero
+        status.leader = consensus.leader
+        status.certificateEnd = Timestamp(seconds: identity.certificateBody.notAfter)
+        if status.members.isEmpty, consensus.leader == .none { status.members = leaderlessMembers }
+        // Filled in here and not by the leader, which may run the version before.
+        for (place, member) in status.members.enumerated() {
+            status.members[place].level = offeredLevel(of: member.nodeID) ?? 0
+            status.members[place].version = store.node(member.nodeID)?.description?.version ?? ""
+        }
+        status.address = identity.address
+        status.version = version
+        status.logBytes = member.logBytes
+        status.recoveringThrough = consensus.doubt?.index ?? .zero
+        status.full = member.persistence.isFull
+        status.memoryLocked = SecretArena.shared.isLocked
+        status.warnings += purge.delay(at: now).map { [$0] } ?? []
+        status.backups = store.cluster?.backups
+        status.careful += environment.quarantine.notices(of: identity.name, store)
+        status.level = store.cluster == nil ? 0 : store.level
+        status.audit = store.auditHead
+        return status
+    }
+
+    /// What this manager's cores have counted.
+    package var counts: NodeCounts {
+        var counts = eventLogger.counts
+        counts.hearsLeader = isLed
+        counts.joinsRefused += links.strangeTokens
+        (counts.requests, counts.requestsUnserved) = requests.counts
+        counts.logWrites = member.writes.count
+        counts.logWriteMilliseconds = member.writes.time.milliseconds
+        return counts
+    }
+}

@@ -1,0 +1,65 @@
+import Bytes
+import ClientAPI
+import Dispatching
+import KeyManagement
+import ManagerState
+import Model
+import Platform
+import Raft
+import Sealing
+import Store
+import Transport
+
+extension Manager: RequestView {
+    package var identity: NodeIdentity { keys.holder.identity }
+    package var store: ReplicatedStore { member.store }
+    package var now: Moment { environment.time.now }
+    package var wallClock: Timestamp { environment.time.wallClock }
+
+    package var isLeading: Bool { leadership != nil }
+    package var leader: NodeID? { member.store.nodeID(of: member.leader) }
+    /// A manager that may not stand for election can remember a leader that is long gone.
+    package var isLed: Bool { leader != nil && member.consensus.hearsLeader }
+    package var members: Configuration { member.consensus.configuration }
+    package var hasRoom: Bool { member.consensus.hasRoom }
+    package func isCaughtUp(_ other: MemberID) -> Bool { member.consensus.isCaughtUp(other) }
+
+    package var linkedManagers: [NodeID] { links.managerPeers.filter(\.isOpen).map(\.node) }
+
+    package func link(to node: NodeID) -> ChannelID? { links.peers[node].flatMap { $0.isOpen ? $0.number : nil } }
+
+    package func claimedAddress(of node: NodeID) -> String? {
+        guard let peer = links.peers[node], peer.isOpen else { return nil }
+        return peer.claimedAddress
+    }
+
+    package func offeredLevel(of node: NodeID) -> UInt32? {
+        if node == identity.nodeID { return links.offeredLevel }
+        return links.peers[node].flatMap { $0.isOpen ? $0.parameters.level : nil }
+    }
+
+    package func clockSkew(of node: NodeID) -> Int64? { links.clockSkew(of: node) }
+
+    package func backlog(of channel: ChannelID) -> Backlog? {
+        guard let port = ports[channel], port.isOpen else { return nil }
+        return Backlog(isFull: port.isFull, isCongested: port.isCongested)
+    }
+
+    package func heldBytes(of stream: StreamAddress) -> Int { ports[stream.channel]?.heldBytes(of: stream.stream) ?? 0 }
+
+    package func presence(of node: NodeID) -> Presence { leadership?.dispatcher.presence(of: node) ?? .awaited }
+    package func sessionChannel(of node: NodeID) -> ChannelID? { leadership?.dispatcher.channel(of: node) }
+    package func observedStatus(of task: TaskID) -> TaskStatus? { leadership?.dispatcher.observed[task] }
+
+    package func digest(of request: Request) -> Bytes { keys.digest(of: request) }
+
+    package var observations: Observations {
+        var observed = Observations()
+        observed.leader = leader ?? .none
+        observed.tasks = leadership?.dispatcher.observed ?? [:]
+        observed.held = leadership?.dispatcher.held ?? [:]
+        observed.reachable = Set(links.peers.filter(\.value.isOpen).keys).union([identity.nodeID])
+        observed.problems = leadership?.renewals.problems ?? [:]
+        return observed
+    }
+}

@@ -1,0 +1,97 @@
+import Bytes
+import Cryptography
+import Identity
+import Model
+import Sealing
+import Wire
+
+/// A node that asks to join: its new keys, its signed request, and the identity that it makes of the answer.
+package struct Joiner {
+    package let token: JoinSecret
+    package let nodeKey: AgreementKey
+    package var enrol: Enrol
+    private let logKey: SecretBox
+
+    /// - Parameter wish: the node's name, address, availability and description.
+    package init(_ wish: Enrol, token: JoinSecret, from generator: inout SecureGenerator) {
+        self.token = token
+        nodeKey = AgreementKey(random: &generator)
+        logKey = SecretBox(Random.secret(32, from: &generator))
+        var enrol = wish
+        enrol.key = nodeKey.publicKey.bytes
+        enrol.incarnation = Incarnation(random: &generator)
+        enrol.level = FeatureLevel.own
+        enrol.sign(by: token)
+        self.enrol = enrol
+    }
+
+    /// Checks a manager's chain against the root in the token, before the node says anything about itself.
+    ///
+    /// - Returns: the node's own part of the handshake, with its request.
+    /// - Throws: `IdentityError` if the other end is not a current manager of the token's cluster.
+    package func judgeManager(
+        _ payload: ResponderPayload, key: PublicKey, at time: Timestamp
+    ) throws(IdentityError) -> InitiatorPayload {
+        let clusterID = payload.parameters?.clusterID ?? .none
+        let offered = Anchor(clusterID: clusterID, rootKey: payload.rootKey, roots: payload.roots).roots
+        // A token of an earlier root still proves the cluster, whose leader can then say that it was rotated.
+        let trusted = offered.first { root in
+            VerifyingKey(root.key).map { Root.digest(clusterID: clusterID, rootKey: $0).matches(token.rootDigest) }
+                ?? false
+        }
+        guard let trusted else { throw .certificate("the token is for another cluster") }
+        let certified = try Anchor(clusterID: clusterID, rootKey: trusted.key, roots: [trusted]).extended(by: offered)
+            .checkChain(certificate: payload.certificate, issuer: payload.issuer, at: time)
+        guard certified.key == key, certified.role == .manager else { throw .certificate("it is not a manager") }
+        guard certified.isTimely else {
+            guard let skew = ClockSkew.seconds(of: payload.parameters?.time ?? .zero, against: time) else {
+                throw .certificate("its certificate is not valid now, and has not been renewed yet")
+            }
+            throw .clock(ClockSkew.sentence(-skew, of: "this host", against: "the manager"))
+        }
+        var own = greeting(at: time)
+        own.enrol = enrol
+        return own
+    }
+
+    /// The node's part of the handshake without its request: enough for a manager to see that the clocks differ.
+    package func greeting(at time: Timestamp) -> InitiatorPayload {
+        InitiatorPayload {
+            $0.parameters = LinkParameters {
+                $0.version = 1
+                $0.incarnation = enrol.incarnation
+                $0.time = time
+            }
+        }
+    }
+
+    /// The first contents of the node's state directory.
+    package func makeNode(from answer: EnrolAnswer, at time: Timestamp) -> (NodeIdentity, Keyring) {
+        let identity = NodeIdentity {
+            $0.version = NodeIdentity.currentVersion
+            $0.clusterID = answer.clusterID
+            $0.nodeID = answer.nodeID
+            $0.member = answer.member
+            $0.incarnation = enrol.incarnation
+            $0.name = enrol.name
+            $0.address = enrol.address
+            $0.rootKey = answer.rootKey
+            $0.roots = answer.roots
+            $0.certificate = answer.certificate
+            $0.issuer = answer.issuer
+            $0.managers = answer.managers
+            $0.managersKnownAt = time
+            $0.ticketEpoch = answer.ticketEpoch
+        }
+        let keyring = Keyring {
+            $0.generation = 1
+            $0.clusterID = answer.clusterID
+            $0.nodeID = answer.nodeID
+            $0.nodeKey = nodeKey.secret
+            $0.ticket = answer.ticket
+            $0.ticketKey = answer.ticketKey
+            $0.addLogKey(logKey)
+        }
+        return (identity, keyring)
+    }
+}

@@ -1,0 +1,41 @@
+/// The planner's bounds.
+package enum PlanLimits {
+    /// Changes per batch: an entry of about 100 KiB.
+    package static let changes = 512
+    /// Positions in one batch of a rollout, about 180 KiB; and the rollouts' progress after which a plan takes no more.
+    package static let batchPositions = 4096
+    static let rolloutBytes = 1 << 17
+    /// Tasks after which a plan examines no further service: about 100 ms, during which the leader sends no heartbeat.
+    package static let lookedTasks = 4096
+    /// Tasks per service that may wait for a node. Further slots are created as these tasks are placed.
+    package static let waitingTasks = 4096
+    /// Tasks per node, and their secrets and configs in total: an agent must be able to receive all again within a
+    /// lease.
+    package static let nodeTasks = 1024
+    package static let nodeFiles = 8192
+
+    // MARK: Restarts
+
+    /// The delay before a restart doubles with each failure in a row, up to this.
+    package static let maxRestartDelayMilliseconds: UInt64 = 300_000
+
+    // MARK: How long a task may stay in a state, in milliseconds
+
+    /// How long an update waits for a task that has no node.
+    package static let pendingMilliseconds: UInt64 = 60_000
+    /// Until the agent starts preparing the task; includes the time to open its values.
+    package static let assignedMilliseconds: UInt64 = 60_000
+    /// Images may have to be fetched.
+    package static let preparingMilliseconds: UInt64 = 600_000
+    /// In addition to the time that the task's health check takes.
+    package static let startingMilliseconds: UInt64 = 60_000
+    /// How long an update waits for a task to end, in addition to its grace period.
+    package static let stoppingMilliseconds: UInt64 = 60_000
+
+    // MARK: Faulty nodes
+
+    /// This many failures of a service on a node …
+    package static let faults = 5
+    /// … within this time make the node the last choice.
+    package static let faultMilliseconds: UInt64 = 300_000
+}

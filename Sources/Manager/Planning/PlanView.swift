@@ -1,0 +1,44 @@
+import Model
+import Store
+
+/// The planner's view: the store, overlaid with the leader's observations.
+struct PlanView {
+    let store: ReplicatedStore
+    let observed: [TaskID: TaskStatus]
+    let time: Timestamp
+    /// When this leader first planned: earlier events may not have been reported to it yet.
+    let begun: Timestamp
+    /// How far each task has come with its versions.
+    var ledger: [TaskID: [HeldVersion]] = [:]
+
+    /// The status of a task: the later of its stored and its observed status.
+    func status(_ task: StoredTask) -> TaskStatus {
+        var status = task.status(observed: observed[task.id])
+        if isAhead(status.since) { status.since = begun }
+        return status
+    }
+
+    /// Whether a time was recorded by a clock that ran ahead. Small clock corrections, up to a second, don't count.
+    func isAhead(_ noted: Timestamp) -> Bool { noted > time.adding(milliseconds: 1000) }
+
+    func state(_ task: StoredTask) -> TaskState { status(task).state }
+    func runs(_ task: StoredTask) -> Bool { state(task) == .running }
+
+    func deliveryStatus(of sources: Set<Source>, by task: StoredTask) -> DeliveryStatus {
+        store.deliveryStatus(of: sources, by: task, status(task), ledger: ledger[task.id] ?? [])
+    }
+
+    /// Why a task can't stay on its node.
+    enum Loss {
+        /// The node can still stop it.
+        case drained
+        /// The node is down or removed, so the task's fate is unknown.
+        case gone
+    }
+
+    func loss(_ task: StoredTask) -> Loss? {
+        guard task.nodeID != .none else { return nil }
+        guard let node = store.condition(of: task.nodeID), !node.isDown else { return .gone }
+        return node.isDrained ? .drained : nil
+    }
+}

@@ -1,0 +1,69 @@
+import Model
+import Store
+import Wire
+
+// MARK: - Rollouts and old versions
+
+extension Planner {
+    /// Adds the next step of each rollout, and the old versions that no task needs any more.
+    ///
+    /// - Parameters:
+    ///   - created: the tasks that the plan creates.
+    ///   - news: as for `plan`.
+    mutating func planRollouts(_ view: PlanView, created: [StoredTask], news: Set<TaskID>?, _ plan: inout Plan) {
+        // A rollout that this plan has no time for misses the news, and so loses its wait.
+        var waits = rolloutWaits
+        rolloutWaits = [:]
+        var looked = 0
+        defer { plan.lookedTasks += looked }
+        for id in view.store.activeRollouts where id >= nextRollout {
+            guard let rollout = view.store.rollouts[id], [.running, .monitoring, .rollingBack].contains(rollout.state)
+            else { continue }
+            guard plan.rolloutBytes < PlanLimits.rolloutBytes, looked < PlanLimits.lookedTasks else {
+                return (plan.isPartial, nextRollout) = (true, id)
+            }
+            if let news, var wait = waits.removeValue(forKey: id) {
+                looked += news.count
+                if wait.lasts(after: news, view) {
+                    assert(RolloutSupervisor.isIdle(rollout, view), "O7: the rollout of \(rollout.name) waits in vain")
+                    rolloutWaits[id] = wait
+                    if let wake = wait.wakeAt { plan.wake(at: wake) }
+                    continue
+                }
+            }
+            var supervisor = RolloutSupervisor(rollout, view, created: created)
+            if let progress = supervisor.decideRollout() {
+                plan.addProgress(progress)
+            } else if created.isEmpty {
+                rolloutWaits[id] = supervisor.wait
+            }
+            if let wake = supervisor.wakeAt { plan.wake(at: wake) }
+            looked += supervisor.places.count + 1
+        }
+        // News may have come for the rollouts that earlier plans of this round examined.
+        if nextRollout != .none { plan.wake(at: view.time.adding(milliseconds: 1000)) }
+        nextRollout = .none
+    }
+
+    func planReleases(_ view: PlanView, _ plan: inout Plan) {
+        for source in view.store.releasableSources {
+            guard plan.releases.count < PlanLimits.changes else { return plan.isPartial = true }
+            guard let object = view.store.versioned(source), let time = view.store.nextRelease(of: object) else {
+                continue
+            }
+            guard time <= view.time else {
+                plan.wake(at: time)
+                continue
+            }
+            guard view.store.taskBehind(on: source, observed: view.observed, ledger: view.ledger) == nil else {
+                continue
+            }
+            plan.releases.append(
+                Release {
+                    $0.source = source
+                    $0.revision = object.meta?.revision ?? .zero
+                    $0.rolloutID = object.standing?.rolloutID ?? .none
+                })
+        }
+    }
+}

@@ -1,0 +1,208 @@
+import Model
+import Store
+
+/// The leader's planner: which tasks exist (`Orchestrator`) and where they run (`Scheduler`).
+///
+/// The planner holds no essential state: all of it is derived from the store, and a new leader starts with an empty
+/// planner. Call `plan` after changes of services, nodes, tasks or observations, and at `wakeAt`; commit the result,
+/// and call again only once that is applied, or the same changes would be planned twice (apply skips stale changes, so
+/// nothing would break).
+///
+/// Only services affected by a change are examined: a call's cost is proportional to the changes since the last call.
+package struct Planner: Sendable {
+    private var generator: any RandomNumberGenerator & Sendable
+    /// The index up to which the store's changes were processed; `nil`: none yet.
+    private var seen: Index?
+    /// When this planner first planned.
+    var begun: Timestamp?
+    /// The services to be examined.
+    private var due: Set<ServiceID> = []
+    /// The next deadline of each service that has one.
+    private var wakes: [ServiceID: Timestamp] = [:]
+    /// Services that depend on their tasks' progress, apart from time limits.
+    private var watched: Set<ServiceID> = []
+    private var loads = NodeLoads()
+    /// Tasks for which their node no longer has room.
+    private var crowdedOut: Set<TaskID> = []
+    /// Tasks that have no node yet.
+    private var waiting = WaitingTasks()
+    /// The service that the last plan had no time for: the next plan starts there, so that each service gets its turn.
+    private var resumeAt = ServiceID.none
+
+    /// The rollout that the last plan had no time for.
+    var nextRollout = RolloutID.none
+    var rolloutWaits: [RolloutID: RolloutWait] = [:]
+    private let quarantine: CrashQuarantine
+
+    package init(generator: any RandomNumberGenerator & Sendable, quarantine: CrashQuarantine = CrashQuarantine()) {
+        self.quarantine = quarantine
+        self.generator = generator
+    }
+
+    /// Returns the changes that are due now.
+    ///
+    /// - Parameters:
+    ///   - observed: the statuses that agents reported for tasks that have not ended; newer than the store.
+    ///   - news: the tasks whose status or lines of the ledger changed since the last call; `nil`: any may have.
+    ///   - time: the wall clock, the one that entries are stamped with.
+    package mutating func plan(
+        _ store: ReplicatedStore, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]] = [:],
+        news: Set<TaskID>? = nil, at time: Timestamp
+    ) -> Plan {
+        noticeStoreChanges(store)
+        noticeObservations(news, observed, store)
+        for (service, wake) in wakes where wake <= time { due.insert(service) }
+        let begun = self.begun ?? time
+        self.begun = begun
+        let view = PlanView(store: store, observed: observed, time: time, begun: begun, ledger: ledger)
+        var orchestrator = Orchestrator(view, crowdedOut: crowdedOut, generator: generator)
+        planDueServices(&orchestrator)
+        generator = orchestrator.generator
+        var plan = orchestrator.plan
+        scheduleWaitingTasks(orchestrator, view, &plan)
+        planRollouts(view, created: orchestrator.created, news: news, &plan)
+        planReleases(view, &plan)
+        for wake in wakes.values { plan.wake(at: wake) }
+        precondition(
+            !plan.isEmpty || plan.isPartial || due.isEmpty, "P3: the planner rests while \(due.count) services are due")
+        return plan
+    }
+
+    private mutating func planDueServices(_ orchestrator: inout Orchestrator) {
+        let services = due.sorted()
+        for service in services.filter({ $0 >= resumeAt }) + services.filter({ $0 < resumeAt }) {
+            guard !orchestrator.plan.isFull, orchestrator.plan.lookedTasks < PlanLimits.lookedTasks else {
+                orchestrator.plan.isPartial = true
+                return resumeAt = service
+            }
+            planDueService(at: service, &orchestrator)
+        }
+        resumeAt = .none
+    }
+
+    /// Plans one service. If that yields changes, the service stays due: its next step depends on their outcome.
+    private mutating func planDueService(at service: ServiceID, _ orchestrator: inout Orchestrator) {
+        let before = (orchestrator.plan.changes.count, orchestrator.plan.updates.count)
+        let others = orchestrator.plan.wakeAt
+        orchestrator.plan.wakeAt = nil
+        let workItem = orchestrator.view.store.workItem(.planning, for: service)
+        let isWhole = quarantine.performUnlessOmitted(workItem) { orchestrator.planService(service) } ?? true
+        wakes[service] = orchestrator.plan.wakeAt
+        if orchestrator.awaitsTasks { watched.insert(service) } else { watched.remove(service) }
+        orchestrator.plan.wakeAt = others
+        if !isWhole { orchestrator.plan.isPartial = true }
+        if isWhole, before == (orchestrator.plan.changes.count, orchestrator.plan.updates.count) {
+            due.remove(service)
+        }
+    }
+}
+
+// MARK: - Changes since the last plan
+
+extension Planner {
+    private mutating func noticeStoreChanges(_ store: ReplicatedStore) {
+        defer { seen = store.index }
+        guard let seen, let changes = store.changes(after: seen) else { return noticeAll(store) }
+        rolloutWaits.dropConcerned(by: changes)
+        var isGlobalDue = false
+        for change in changes {
+            switch change.object {
+            case .task(let id):
+                due.insert(change.service)
+                noticeTask(id, store.task(id))
+            case .service(let id): due.insert(id)
+            case .node(let id):
+                let (node, tasks) = (store.node(id), store.tasks(on: id))
+                if let node { crowdedOut.formUnion(ConstraintEnforcer.crowdedOutTasks(on: node, tasks)) }
+                for task in tasks where isConcerned(task, by: node, store) { due.insert(task.serviceID) }
+                isGlobalDue = true
+            case .rollout(let id):
+                // Tasks that are restarted for a version are replaced by their service's update.
+                guard let rollout = store.rollouts[id] else { break }
+                for step in rollout.steps { due.formUnion(store.restartingServices(for: step.source)) }
+                // An update that was deployed with the rollout fails with it.
+                if !rollout.state.isForward { due.formUnion(store.followingServices(of: rollout)) }
+            case .cluster, .secret, .config: break
+            }
+        }
+        guard isGlobalDue else { return }
+        for service in store.allServices where service.spec?.global != nil { due.insert(service.id) }
+    }
+
+    /// Whether a task may have to leave a node that has changed, or be replaced because of it.
+    private func isConcerned(_ task: StoredTask, by node: Node?, _ store: ReplicatedStore) -> Bool {
+        guard !task.hasEnded else { return false }
+        guard let node, node.status?.state != .down, node.spec?.availability != .drain, !crowdedOut.contains(task.id),
+            let service = store.service(task.serviceID), let spec = service.spec?.task
+        else { return true }
+        // Whether a task of an earlier spec counts as up to date depends on its node.
+        guard task.serviceRevision == service.meta?.specRevision || task.spec == spec else { return true }
+        return ConstraintEnforcer.violates(task, spec.constraints, of: spec, on: node)
+    }
+
+    private mutating func noticeAll(_ store: ReplicatedStore) {
+        loads = NodeLoads()
+        waiting = WaitingTasks()
+        wakes = [:]
+        rolloutWaits = [:]
+        watched = []
+        due = Set(store.allServices.map(\.id))
+        var busyNodes: Set<NodeID> = []
+        for (id, task) in store.tasks {
+            due.insert(task.serviceID)
+            busyNodes.insert(task.nodeID)
+            noticeTask(id, task)
+        }
+        crowdedOut = []
+        for node in busyNodes.lazy.compactMap(store.node) {
+            crowdedOut.formUnion(ConstraintEnforcer.crowdedOutTasks(on: node, store.tasks(on: node.id)))
+        }
+    }
+
+    private mutating func noticeTask(_ id: TaskID, _ task: StoredTask?) {
+        loads.recordTask(id, task)
+        if task.map({ $0.hasEnded || $0.desired > .running }) ?? true { crowdedOut.remove(id) }
+        waiting.recordTask(id, task)
+    }
+
+    private mutating func noticeObservations(
+        _ news: Set<TaskID>?, _ observed: [TaskID: TaskStatus], _ store: ReplicatedStore
+    ) {
+        guard let news else {
+            due.formUnion(store.allServices.map(\.id))
+            return
+        }
+        // Ended tasks show up as changes of the store.
+        for id in news {
+            guard let service = store.task(id)?.serviceID else { continue }
+            let isNewImage = observed[id]?.fetchedDigest.map { $0 != store.service(service)?.imageDigest } ?? false
+            if isNewImage || watched.contains(service) { due.insert(service) }
+        }
+    }
+}
+
+// MARK: - Scheduling
+
+extension Planner {
+    private func scheduleWaitingTasks(_ orchestrator: Orchestrator, _ view: PlanView, _ plan: inout Plan) {
+        guard !waiting.isEmpty || !orchestrator.created.isEmpty else { return }
+        var stopped: Set<TaskID> = []
+        for change in plan.changes where change.desired > .running { stopped.insert(change.id) }
+        var scheduler = Scheduler(view, loads)
+        func workItem(_ task: StoredTask) -> WorkItem { view.store.workItem(.planning, for: task.serviceID) }
+        let stored = waiting.candidates { id in
+            view.store.task(id).flatMap { task in
+                quarantine.performUnlessOmitted(workItem(task)) { scheduler.isStuck(task) }
+            }
+                ?? true
+        }
+        var rest = (stored: stored.filter { !stopped.contains($0) }[...], created: orchestrator.created[...])
+        while let task = rest.stored.popFirst().flatMap(view.store.task) ?? rest.created.popFirst() {
+            guard plan.changes.count < 2 * PlanLimits.changes else {
+                plan.isPartial = true
+                return
+            }
+            quarantine.performUnlessOmitted(workItem(task)) { scheduler.placeTask(task, &plan) }
+        }
+    }
+}

@@ -1,0 +1,143 @@
+import Bytes
+import Model
+import Store
+import Wire
+
+/// What a command would do to objects and tasks, found by carrying it out on a copy of the store.
+package struct Preview {
+    private let before: ReplicatedStore
+    private let view: PlanView
+    private var preview = ChangePreview()
+    private var after: ReplicatedStore { view.store }
+
+    private static let maxRows = 2048
+
+    /// - Returns: the reply to a request for the preview.
+    /// - Throws: the refusal that the command would get.
+    package static func previewCommand(
+        _ proposal: Proposal, sealed: Bytes, in store: ReplicatedStore, observed: [TaskID: TaskStatus]
+    ) throws(Failure) -> Reply {
+        let (after, changes) = try store.previewing(proposal, sealed: sealed)
+        var preview = Preview(
+            before: store, view: PlanView(store: after, observed: observed, time: proposal.time, begun: proposal.time))
+        var seen: Set<Change.Object> = []
+        for change in changes where seen.insert(change.object).inserted { preview.addChange(change) }
+        return Reply {
+            $0.index = store.index
+            $0.result = .preview(preview.preview)
+            $0.warning = after.caveats(of: changes)
+        }
+    }
+
+    private mutating func addChange(_ change: Change) {
+        switch change.object {
+        case .secret(let id): addSource(.secret(id))
+        case .config(let id): addSource(.config(id))
+        case .service(let id): addService(id, named: change.name)
+        case .rollout(let id): if let rollout = after.rollouts[id], !rollout.state.hasEnded { addRollout(rollout) }
+        case .cluster, .node, .task: break
+        }
+    }
+
+    private mutating func addSource(_ source: Source) {
+        guard let new = after.versioned(source) else { return }
+        guard let old = before.versioned(source) else { return addObject(source.kind, new.name, "create") }
+        // A rollout names its own steps.
+        guard after.activeRollout(of: new).map({ $0.attempt <= before.index }) != false else { return }
+        let isSame = old.completed == new.completed
+        addObject(source.kind, new.name, isSame ? "change settings" : "v\(old.completed) → v\(new.completed)")
+    }
+
+    private mutating func addRollout(_ rollout: Rollout) {
+        guard rollout.attempt > before.index else { return }
+        let isBack = rollout.state == .rollingBack
+        for step in rollout.steps {
+            let hook = after.versioned(step.source)?.hook ?? ""
+            let (from, to) = isBack ? (step.to, step.from) : (step.from, step.to)
+            addObject(
+                step.source.kind, step.name, "v\(from) → v\(to)" + (hook.isEmpty ? "" : ", with the hooks \(hook)"))
+        }
+        var unbegun = rollout
+        unbegun.reachesAll = false
+        unbegun.reached = []
+        let replaced = Set(after.followingServices(of: rollout).filter(hasNewTaskSpec))
+        let places = RolloutSupervisor(unbegun, view).dirtySlots.filter {
+            isBack ? rollout.batch(of: $0.position) != nil : !replaced.contains($0.position.serviceID)
+        }
+        let sources = Set(rollout.steps.map(\.source))
+        for (number, place) in places.enumerated() {
+            guard let task = place.tasks.last(where: \.isPlaced) else { continue }
+            let batch = Batches.number(
+                of: number, parallelism: after.parallelism(of: rollout), canary: rollout.spec?.canary ?? 0)
+            addTask(task, Self.actions(for: task.spec.references(following: sources)), batch: isBack ? 0 : batch)
+        }
+    }
+
+    /// Whether the service's own update replaces its tasks, and so brings them their versions.
+    private func hasNewTaskSpec(_ id: ServiceID) -> Bool {
+        after.service(id)?.replacesTasks(of: before.service(id)) ?? false
+    }
+
+    private static func actions(for references: [SourceReference]) -> String {
+        let reactions = references.compactMap(\.reaction)
+        guard !reactions.contains(where: \.restart) else { return "restart" }
+        let words =
+            (reactions.contains { !$0.verify.isEmpty } ? ["verify"] : []) + ["swap"]
+            + Set(reactions.filter(\.notifies).map(\.onChangeText)).sorted()
+        return words.joined(separator: ", ").prefix(bytes: 200)
+    }
+
+    private mutating func addService(_ id: ServiceID, named name: String) {
+        let active = before.tasks(of: id).filter(\.isActive).sorted { Position($0) < Position($1) }
+        guard let service = after.service(id), let supervisor = UpdateSupervisor(service, view) else {
+            addObject("service", name, "remove")
+            return active.forEach { addTask($0, "stop") }
+        }
+        addObject("service", name, before.service(id) == nil ? "create" : "update")
+        let (wanted, surplus) = Orchestrator(view, crowdedOut: [], generator: SplitMix(seed: 0)).previewPositions(
+            service)
+        for task in active where surplus.contains(Position(task)) { addTask(task, "stop") }
+        let isReplaced = hasNewTaskSpec(id)
+        let outdated = active.filter {
+            !surplus.contains(Position($0)) && !supervisor.isCurrent($0) && (isReplaced || !after.isOutdated($0))
+        }
+        let ordered = outdated.filter { !view.runs($0) } + outdated.filter(view.runs)
+        for (number, task) in ordered.enumerated() {
+            let batch = Batches.number(of: number, parallelism: supervisor.config.effectiveParallelism)
+            addTask(task, supervisor.startsFirst ? "replace, start first" : "replace", batch: batch)
+        }
+        for position in wanted {
+            addTask(
+                StoredTask {
+                    $0.serviceName = name
+                    $0.slot = position.slot
+                    $0.boundNode = position.node
+                    $0.nodeID = position.node
+                }, "start")
+        }
+    }
+
+    private mutating func addObject(_ kind: String, _ name: String, _ action: String) {
+        guard preview.objects.count < Self.maxRows else { return }
+        preview.objects.append(
+            PlannedObject {
+                $0.kind = kind
+                $0.name = name
+                $0.action = action
+            })
+    }
+
+    private mutating func addTask(_ task: StoredTask, _ action: String, batch: UInt64 = 0) {
+        preview.taskCount += 1
+        guard preview.tasks.count < Self.maxRows else { return }
+        let node = after.node(task.nodeID).map(after.shownName) ?? ""
+        preview.tasks.append(
+            PlannedTask {
+                $0.service = task.serviceName
+                $0.task = task.name
+                $0.node = node
+                $0.action = action
+                $0.batch = batch
+            })
+    }
+}

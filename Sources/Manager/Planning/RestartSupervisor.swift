@@ -1,0 +1,59 @@
+import Model
+
+/// Whether and when an ended task is followed by another one: the restart policy, with delays that grow.
+///
+/// A restart after a task's own failure is delayed; a task ended by an update, a drain or a lost node is replaced at
+/// once. The failure count is stored in the tasks, so that a new leader continues counting.
+enum RestartSupervisor {
+    enum Next: Equatable {
+        /// The policy allows no more restarts: the position stays vacant.
+        case never
+        case create(after: Timestamp, failures: UInt32)
+    }
+
+    /// The successor of `last`, the decisive task of a position, which has ended or was stopped before it had a node.
+    static func successor(after last: StoredTask, _ policy: RestartPolicy, at time: Timestamp) -> Next {
+        guard endedByItself(last) else {
+            return .create(after: .zero, failures: wasHealthy(last, policy) ? 0 : last.failures)
+        }
+        switch policy.condition {
+        case .none: return .never
+        case .onFailure where last.state == .complete: return .never
+        default: break
+        }
+        let ended = last.status?.since ?? time
+        let failures = wasHealthy(last, policy) ? 1 : last.failures == .max ? .max : last.failures + 1
+        guard policy.maxAttempts == 0 || failures <= policy.maxAttempts else { return .never }
+        let base = policy.effectiveDelayMilliseconds
+        // An agent's clock may be ahead: the delay starts no later than now.
+        let start = min(ended, time).adding(milliseconds: delay(after: failures, base: base))
+        return .create(after: start, failures: failures)
+    }
+
+    /// Whether a task ended without being asked to. A task that was stopped with an error in its status counts as
+    /// failed too: it was too slow, or its node no longer suits it.
+    static func endedByItself(_ task: StoredTask) -> Bool {
+        switch task.state {
+        case .complete, .failed, .rejected: true
+        case .shutdown: task.status?.error.isEmpty == false
+        default: false
+        }
+    }
+
+    /// Whether the task ran long enough to reset the failure count. A policy that limits attempts and sets no window
+    /// never resets it: otherwise a task that always fails late would restart for ever.
+    static func wasHealthy(_ task: StoredTask, _ policy: RestartPolicy) -> Bool {
+        guard policy.maxAttempts == 0 || policy.windowMilliseconds > 0 else { return false }
+        guard let status = task.status, status.started != .zero else { return false }
+        return status.started.adding(milliseconds: policy.effectiveWindowMilliseconds) <= status.since
+    }
+
+    /// The delay before the attempt that follows `failures` failures in a row.
+    static func delay(after failures: UInt32, base: UInt64) -> UInt64 {
+        guard failures > 0 else { return 0 }
+        let most = max(base, PlanLimits.maxRestartDelayMilliseconds)
+        let doublings = min(failures - 1, 32)
+        let (product, overflow) = base.multipliedReportingOverflow(by: 1 << UInt64(doublings))
+        return overflow ? most : min(product, most)
+    }
+}

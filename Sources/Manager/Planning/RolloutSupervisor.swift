@@ -1,0 +1,324 @@
+import Model
+import Store
+import Wire
+
+/// Drives one rollout: which positions it reaches next, when too many have failed, when it is over.
+///
+/// All state is read from the rollout, the tasks and the ledger, so that a new leader carries on where the old one
+/// stopped. `Manual.docc/Rollouts.md` has the states and the rules.
+struct RolloutSupervisor {
+    /// The tasks of one position that follow the rollout's secrets and configs, including ended ones.
+    struct RolloutSlot {
+        let position: RolloutPosition
+        var tasks: [StoredTask] = []
+        /// The position's tasks of other specs, which follow none of them.
+        var others: [StoredTask] = []
+
+        /// All tasks, oldest first.
+        var history: [StoredTask] { (others + tasks).byAge }
+    }
+
+    /// Where a position that the rollout has reached stands.
+    private struct Verdict {
+        var isBehind = false
+        var failure: TaskTrouble?
+        var ends = TaskEnds.Verdict.none
+        /// Whether a live task has the versions, or is waited for.
+        var hasWitness = false
+
+        /// Whether the position vouches for the versions: its task lives, or has started and ended well with them.
+        var hasTried: Bool {
+            if case .passed(hasTried: true) = ends { failure == nil } else { failure == nil && hasWitness }
+        }
+
+        var hasFinished: Bool { if case .passed = ends { true } else { false } }
+    }
+
+    private let rollout: Rollout
+    private let view: PlanView
+    private let sources: Set<Source>
+    /// Ordered by position.
+    let places: [RolloutSlot]
+    private var batches: Batches
+    private var progress: RolloutProgress
+    private let services: [ServiceID]
+    private var behind: Set<TaskID> = []
+
+    /// The next deadline that will change the decision.
+    var wakeAt: Timestamp? { batches.wakeAt }
+
+    /// What the rollout waits for, after a decision without progress.
+    var wait: RolloutWait { RolloutWait(sources: sources, services: Set(services), behind: behind, wakeAt: wakeAt) }
+
+    /// - Parameter created: the tasks that the same plan creates.
+    init(_ rollout: Rollout, _ view: PlanView, created: [StoredTask] = []) {
+        self.rollout = rollout
+        self.view = view
+        let sources = Set(rollout.steps.map(\.source))
+        self.sources = sources
+        batches = Batches(rollout.pace, at: view.time)
+        progress = RolloutProgress {
+            $0.id = rollout.id
+            $0.revision = rollout.meta?.revision ?? .zero
+            $0.state = rollout.state
+        }
+        services = view.store.followingServices(of: rollout)
+        var places: [RolloutSlot] = []
+        for service in services {
+            var byPosition: [Position: RolloutSlot] = [:]
+            var follows: [Revision: Bool] = [:]
+            for task in view.store.tasks(of: service) + created.filter({ $0.serviceID == service }) {
+                if follows[task.serviceRevision] == nil {
+                    follows[task.serviceRevision] = !task.spec.references(following: sources).isEmpty
+                }
+                let path = follows[task.serviceRevision] == true ? \RolloutSlot.tasks : \RolloutSlot.others
+                byPosition[Position(task), default: RolloutSlot(position: RolloutPosition(task))][keyPath: path].append(
+                    task)
+            }
+            places += byPosition.keys.sorted().compactMap { byPosition[$0] }.filter { !$0.tasks.isEmpty }
+        }
+        self.places = places
+    }
+
+    /// The progress to commit; `nil`: there is none now.
+    mutating func decideRollout() -> RolloutProgress? {
+        if rollout.state == .rollingBack { superviseRollback() } else { superviseBatches() }
+        let isNews =
+            progress.state != rollout.state || progress.settles || progress.reachesAll || !progress.batch.isEmpty
+            || !progress.troubles.isEmpty
+        guard isNews else { return nil }
+        progress.unreachable = unreachableTasks
+        return progress
+    }
+
+    static func isIdle(_ rollout: Rollout, _ view: PlanView) -> Bool {
+        var supervisor = RolloutSupervisor(rollout, view)
+        return supervisor.decideRollout() == nil
+    }
+
+    /// The positions that the rollout has yet to reach, in the order in which it will: those where a bad version shows
+    /// soonest and costs least come first.
+    var dirtySlots: [RolloutSlot] {
+        var (verifying, swapping, restarting, starting) = (
+            [RolloutSlot](), [RolloutSlot](), [RolloutSlot](), [RolloutSlot]()
+        )
+        for place in places where rollout.batch(of: place.position) == nil {
+            guard let task = place.tasks.first(where: { $0.isPlaced && isSound($0) }) else {
+                if place.tasks.contains(where: \.isPlaced) { starting.append(place) }
+                continue
+            }
+            let reactions = task.spec.references(following: sources).compactMap(\.reaction)
+            if reactions.contains(where: \.restart) {
+                restarting.append(place)
+            } else if reactions.contains(where: { !$0.verify.isEmpty }) {
+                verifying.append(place)
+            } else {
+                swapping.append(place)
+            }
+        }
+        return verifying + swapping + restarting + starting
+    }
+
+    /// Whether a task runs and its end would count against a version; see `TaskEnds`.
+    private func isSound(_ task: StoredTask) -> Bool {
+        let proven = view.status(task).since.adding(milliseconds: RestartPolicy().effectiveWindowMilliseconds)
+        return view.runs(task) && (task.failures == 0 || proven <= view.time)
+    }
+
+    // MARK: - Forward
+
+    private mutating func superviseBatches() {
+        let reached = places.compactMap { place in rollout.batch(of: place.position).map { (place: place, batch: $0) } }
+        let verdicts = reached.map { judgeSlot($0.place, in: $0.batch) }
+        let isSettled = !verdicts.contains { $0.isBehind }
+        progress.settles = isSettled && rollout.batches.last?.settled == .zero
+        let dirty = dirtySlots
+        let stages =
+            zip(reached, verdicts).map { one, verdict -> Batches.Stage in
+                if verdict.isBehind || one.batch.settled == .zero && !isSettled { return .underWay }
+                let starts = one.place.tasks.filter(\.isPlaced).map {
+                    monitorStart(of: $0, in: one.batch, isWatched: verdict.ends.isOpen)
+                }
+                return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
+            } + dirty.map { _ in .dirty }
+        let failures = verdicts.compactMap(\.failure)
+        recordFailures(failures)
+        let tried = zip(reached, verdicts).filter { $1.hasTried }.map(\.0.batch.index)
+        let isUntried = tried.isEmpty && !verdicts.contains(where: \.hasFinished)
+        let (canary, last) = (Int(rollout.spec?.canary ?? 0), rollout.batches.last?.index ?? .zero)
+        // Whatever share may fail, a version that no task has taken must not become the one that tasks start with.
+        let isUntaken = tried.isEmpty && dirty.isEmpty && isSettled
+        if batches.isTooMany(failures: failures.count, stages) || isUntaken,
+            let first = failures.first ?? rollout.troubles.first
+        {
+            progress.state = rollout.pace.failureAction == .pause ? .paused : .rollingBack
+            progress.message = "task \(first.task) on \(first.node): \(first.reason)"
+        } else if dirty.isEmpty, isSettled {
+            // A resume is a later attempt than the last batch, and lets the rollout complete untried.
+            let needsTrial = isUntried && last >= rollout.attempt && services.contains(where: isFollower)
+            if needsTrial, canary > 0 {
+                progress.state = .paused
+                progress.message = "no task is left to be the canary"
+            } else if needsTrial, hasLostVerifier {
+                progress.state = .paused
+                progress.message = "no task has verified it, since their nodes are down"
+            } else {
+                progress.state = batches.isMonitored(stages) ? .completed : .monitoring
+            }
+        } else if !dirty.isEmpty, batches.countBusy(stages) == 0 {
+            if canary == 0 || tried.contains(where: { $0 != last }) || batches.isMonitored(stages) {
+                reachNextBatch(of: dirty, stages, canary: tried.isEmpty ? canary : 0)
+            }
+        }
+    }
+
+    /// Commits new failures at once, since a refusal leaves the ledger with its task. One place in the list stays free
+    /// for a failure on the way back.
+    private mutating func recordFailures(_ failures: [TaskTrouble]) {
+        let new = failures.lazy.filter { [rollout] failure in !rollout.troubles.contains { $0.task == failure.task } }
+        progress.troubles = Array(new.prefix(max(0, StoreLimits.troubles - 1 - rollout.troubles.count)))
+        // A newer rollout would complete one that is only monitored.
+        if !progress.troubles.isEmpty { progress.state = .running }
+    }
+
+    /// Whether a service would start tasks that follow the rollout; a removed one may still have stopping tasks.
+    private func isFollower(_ id: ServiceID) -> Bool {
+        !(view.store.service(id)?.spec?.task).references(following: sources).isEmpty
+    }
+
+    private mutating func reachNextBatch(of dirty: [RolloutSlot], _ stages: [Batches.Stage], canary: Int) {
+        progress.state = .running
+        progress.reachesAll = canary == 0 && rollout.pace.effectiveParallelism == 0
+        guard !progress.reachesAll else { return }
+        let size = canary > 0 ? canary : batches.countRoom(stages)
+        progress.batch = dirty.prefix(min(size, PlanLimits.batchPositions)).map(\.position)
+    }
+
+    private func settleTime(of batch: RolloutBatch) -> Timestamp {
+        if batch.settled == .zero { return view.time }
+        return view.isAhead(batch.settled) ? view.begun : batch.settled
+    }
+
+    /// A task that replaces a sound one is monitored for the whole time again. A restart after a failure is not, or a
+    /// position that keeps failing within the allowed ratio would hold the rollout for ever.
+    ///
+    /// - Parameter isWatched: whether the task replaces one whose end proved nothing.
+    private func monitorStart(of task: StoredTask, in batch: RolloutBatch, isWatched: Bool = false) -> Timestamp {
+        let status = view.status(task)
+        let started = status.state == .running ? status.since : status.started
+        return (task.failures == 0 || isWatched) && !view.isAhead(started)
+            ? max(settleTime(of: batch), started) : settleTime(of: batch)
+    }
+
+    private mutating func judgeSlot(_ place: RolloutSlot, in batch: RolloutBatch) -> Verdict {
+        let ends = TaskEnds(rollout: rollout, batch: batch, view: view).judge(place) { task in
+            let end = monitorStart(of: task, in: batch).adding(milliseconds: rollout.pace.effectiveMonitorMilliseconds)
+            return batch.settled == .zero || view.status(task).since <= end
+        } first: {
+            places.first { $0.position.serviceID == place.position.serviceID }
+        }
+        var verdict = judgeLiveTasks(of: place, since: ends.isOpen ? nil : max(batch.index, rollout.attempt))
+        verdict.ends = ends
+        switch ends {
+        case .none, .passed: break
+        case .open(let task, let timeout):
+            if awaitsReplacement(of: task, in: place, within: timeout) { verdict.isBehind = true }
+        case .failed(let task, let reason): verdict.failure = verdict.failure ?? view.store.trouble(of: task, reason)
+        }
+        verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == place.tasks[0].name }
+        return verdict
+    }
+
+    /// A replacement is waited for through a restart delay of up to `milliseconds`, and then as long as any task
+    /// without a node.
+    private mutating func awaitsReplacement(of ended: StoredTask, in place: RolloutSlot, within milliseconds: UInt64)
+        -> Bool
+    {
+        guard ended.desired != .remove, !place.tasks.contains(where: \.isPlaced) else { return false }
+        let end = view.status(ended).since
+        let due = place.tasks.filter(\.isActive).map(\.startAfter).reduce(end, max)
+        // The delay counts from the plan that saw the end.
+        return due <= end.adding(milliseconds: milliseconds + 1000)
+            && batches.isBefore(due.adding(milliseconds: PlanLimits.pendingMilliseconds))
+    }
+
+    /// - Parameter index: once a task that was created after this entry has ended by itself, its successors are not
+    ///   waited for. Tasks that keep restarting would otherwise hold the rollout for ever.
+    private mutating func judgeLiveTasks(of place: RolloutSlot, since index: Index?) -> Verdict {
+        var verdict = Verdict()
+        let firstTry = index.flatMap { index in
+            place.tasks.lazy.filter { RestartSupervisor.endedByItself($0) && $0.creation > index }.map(\.creation).min()
+        }
+        for task in place.tasks where task.isAlive && view.loss(task) != .gone {
+            guard task.isPlaced else {
+                if isAwaited(task, in: place) { verdict.isBehind = true }
+                continue
+            }
+            switch view.deliveryStatus(of: sources, by: task) {
+            case .behind where firstTry.map { $0 < task.creation } == true: break
+            case .behind:
+                verdict.isBehind = true
+                verdict.hasWitness = true
+                behind.insert(task.id)
+            case .confirmed: verdict.hasWitness = true
+            case .failed(let reason): verdict.failure = view.store.trouble(of: task, reason)
+            }
+        }
+        return verdict
+    }
+
+    /// Whether a task that is stopping, or has no node, is part of a replacement that the rollout waits for. Otherwise a
+    /// position could pass its batch while no program is there to judge the version.
+    private mutating func isAwaited(_ task: StoredTask, in place: RolloutSlot) -> Bool {
+        let isVacant = rollout.state != .rollingBack && !place.tasks.contains(where: \.isPlaced)
+        guard isVacant || task.spec.restartsOnChange || !task.frozen.isEmpty else { return false }
+        guard task.isActive else { return task.desired != .remove }
+        // A task that every node has refused, and that replaces nothing, may wait for days.
+        guard task.status?.error.isEmpty != false || place.history.contains(where: { $0.nodeID != .none }) else {
+            return false
+        }
+        // A replacement gets its node only once the old task has ended.
+        let ends = place.tasks.filter(\.hasEnded).compactMap { $0.status?.since }
+        let since = ends.reduce(task.meta?.created ?? view.time, max)
+        return task.failures == 0
+            && batches.isBefore(
+                (view.isAhead(since) ? view.begun : since).adding(milliseconds: PlanLimits.pendingMilliseconds))
+    }
+
+    // MARK: - Back
+
+    private mutating func superviseRollback() {
+        let verdicts = places.map { judgeLiveTasks(of: $0, since: rollout.attempt) }
+        // A task that is stopping is sent nothing, and may have the new version, or a superseded one, until it ends.
+        let isStopping = places.lazy.flatMap(\.tasks).contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
+        guard !verdicts.contains(where: \.isBehind), !isStopping else { return }
+        progress.state = .rolledBack
+        progress.troubles = verdicts.compactMap(\.failure).prefix(StoreLimits.troubles).map { trouble in
+            var trouble = trouble
+            trouble.reason = "\(Rollout.failedBack): \(trouble.reason)".abridged
+            return trouble
+        }
+    }
+
+    // MARK: - Lost nodes
+
+    private var unreachableTasks: [TaskTrouble] {
+        lostTasks.prefix(StoreLimits.troubles).map { view.store.trouble(of: $0, "its node is down") }
+    }
+
+    private var hasLostVerifier: Bool {
+        lostTasks.contains { $0.spec.references(following: sources).contains { $0.reaction?.verify.isEmpty == false } }
+    }
+
+    private var lostTasks: some Sequence<StoredTask> {
+        let begun = rollout.meta?.specRevision ?? .zero
+        return places.lazy.flatMap(\.tasks).filter { [view] task in
+            task.hasEnded ? task.state == .orphaned && task.meta?.revision ?? .zero > begun : view.loss(task) == .gone
+        }
+    }
+}
+
+extension StoredTask {
+    /// Whether the task is meant to run, and has a node.
+    var isPlaced: Bool { isActive && nodeID != .none }
+}

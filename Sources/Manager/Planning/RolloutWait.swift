@@ -1,0 +1,50 @@
+import Model
+import Store
+
+/// What a rollout waited for when its supervisor last had nothing to decide.
+///
+/// Thousands of tasks confirm a version one by one, and only the last confirmation or a failure changes the decision.
+/// So a wait judges just the tasks that have news, and the supervisor examines all of them again only when it is over.
+struct RolloutWait: Sendable {
+    let sources: Set<Source>
+    let services: Set<ServiceID>
+    /// The tasks that keep the rollout from its next step.
+    var behind: Set<TaskID>
+    let wakeAt: Timestamp?
+
+    /// Whether the supervisor would still have nothing to decide, given that the rollout's part of the store is
+    /// unchanged.
+    mutating func lasts(after news: Set<TaskID>, _ view: PlanView) -> Bool {
+        if let wakeAt, wakeAt <= view.time { return false }
+        var hasNews = false
+        for id in news {
+            guard let task = view.store.task(id), services.contains(task.serviceID) else { continue }
+            hasNews = true
+            switch view.deliveryStatus(of: sources, by: task) {
+            case .failed: return false
+            case .confirmed: behind.remove(id)
+            case .behind: break
+            }
+        }
+        return !hasNews || !behind.isEmpty
+    }
+}
+
+extension [RolloutID: RolloutWait] {
+    /// Drops the waits that changes of the store may have ended.
+    mutating func dropConcerned(by changes: some Sequence<Change>) {
+        guard !isEmpty else { return }
+        var (services, sources) = (Set<ServiceID>(), Set<Source>())
+        for change in changes {
+            switch change.object {
+            case .task: services.insert(change.service)
+            case .secret(let id): sources.insert(.secret(id))
+            case .config(let id): sources.insert(.config(id))
+            case .rollout(let id): self[id] = nil
+            case .service, .node: return removeAll()
+            case .cluster: break
+            }
+        }
+        self = filter { $1.services.isDisjoint(with: services) && $1.sources.isDisjoint(with: sources) }
+    }
+}

@@ -1,0 +1,172 @@
+import Model
+import Store
+import Wire
+
+/// Judges what the tasks that have ended by themselves at one position say about a rollout's versions.
+///
+/// A job that finishes has passed. Any other clean end proves nothing, since some programs end regularly, and neither
+/// does the failure of a task that was lost or still starting. Then the replacement is watched, and
+/// compared with how the position's tasks ended before. Only the store is read, so no report changes a verdict (O7).
+struct TaskEnds {
+    enum Verdict {
+        /// No end has a bearing.
+        case none
+        /// `hasTried`: the task started with the versions.
+        case passed(hasTried: Bool)
+        /// The replacement of this task will tell, unless its restart delay is longer than the patience.
+        case open(StoredTask, timeoutMilliseconds: UInt64)
+        case failed(StoredTask, String)
+
+        var isOpen: Bool { if case .open = self { true } else { false } }
+    }
+
+    /// How a position's tasks lived before the versions came, in milliseconds.
+    private enum Habit {
+        /// They ended cleanly, the quickest after this time.
+        case ends(after: UInt64)
+        /// None ended cleanly, and the last one ran for this time.
+        case runs(atLeast: UInt64)
+        case fails
+
+        /// A difference between two short lives that is only the time that reports take.
+        static let slack: UInt64 = 250
+        /// A shorter life is that of a program which quits at its start.
+        static let briefest: UInt64 = 500
+
+        func explains(life: UInt64) -> Bool {
+            switch self {
+            case .ends(let usual): life + Self.slack >= usual / 2
+            case .runs(let least): life >= Self.briefest && life + Self.slack >= least / 4 * 3
+            case .fails: true
+            }
+        }
+    }
+
+    let rollout: Rollout
+    let batch: RolloutBatch
+    let view: PlanView
+
+    /// - Parameters:
+    ///   - isMonitored: whether a task ended before its batch's monitoring did.
+    ///   - first: the service's first position, which stands in for one that had no task before the batch.
+    func judge(
+        _ place: RolloutSupervisor.RolloutSlot, isMonitored: (StoredTask) -> Bool,
+        first: () -> RolloutSupervisor.RolloutSlot?
+    ) -> Verdict {
+        guard place.tasks.contains(where: hasBearing) else { return .none }
+        let tasks = place.history
+        lazy var habit = findHabit(tasks) ?? first().flatMap { findHabit($0.history) } ?? .runs(atLeast: 0)
+        var (verdict, hasQuit) = (Verdict.none, false)
+        for task in place.tasks.filter(hasBearing).byAge {
+            let isWatched = verdict.isOpen
+            guard isWatched ? life(of: task) <= rollout.pace.effectiveMonitorMilliseconds : isMonitored(task) else {
+                if isWatched {
+                    verdict = .passed(hasTried: true)
+                    hasQuit = false
+                }
+                continue
+            }
+            if task.state != .complete {
+                guard isWatched || !wasFailing(task, among: tasks) else { continue }
+                // Without an exit code, the task was lost, as in a reboot.
+                let provesNothing =
+                    isOlderThanBatch(task) && !hasRun(task) || task.status?.exitCode == nil && !isWatched
+                guard provesNothing, task.state != .rejected, isReplaced(task) else {
+                    return .failed(task, "it ended: \(task.status?.error ?? "")")
+                }
+                verdict = .open(task, timeoutMilliseconds: PlanLimits.maxRestartDelayMilliseconds)
+            } else if task.isMeantToEnd {
+                verdict = .passed(hasTried: !startedBefore(task))
+            } else if !startedBefore(task), habit.explains(life: life(of: task)) {
+                verdict = .passed(hasTried: true)
+                hasQuit = false
+            } else if case .ends = habit, habit.explains(life: life(of: task)) {
+                // The restart delay of a program that ends often has grown, and must not hold every rollout.
+                verdict = .open(task, timeoutMilliseconds: PlanLimits.pendingMilliseconds)
+            } else if hasQuit {
+                return .failed(task, "it ended again with exit code 0, after \(life(of: task)) ms")
+            } else if isReplaced(task) {
+                verdict = .open(task, timeoutMilliseconds: PlanLimits.maxRestartDelayMilliseconds)
+                hasQuit = true
+            } else {
+                return .failed(task, "it ended with exit code 0, and is not restarted")
+            }
+        }
+        return verdict
+    }
+
+    // MARK: - One task
+
+    private func hasBearing(_ task: StoredTask) -> Bool {
+        RestartSupervisor.endedByItself(task) && task.meta?.revision ?? .zero > max(batch.index, rollout.attempt)
+            && !view.store.isOutdated(task)
+    }
+
+    private func isOlderThanBatch(_ task: StoredTask) -> Bool { task.creation < batch.index }
+    private func hasRun(_ task: StoredTask) -> Bool { task.status?.started ?? .zero != .zero }
+
+    /// A task that waited out its restart delay may be older than the batch, and yet have started with its versions.
+    private func startedBefore(_ task: StoredTask) -> Bool {
+        isOlderThanBatch(task) && task.nodeID != .none && start(of: task) <= batch.begun
+    }
+
+    /// The store has the start of a task only once it has ended; until then, its assignment stands in.
+    private func start(of task: StoredTask) -> Timestamp {
+        (hasRun(task) ? task.status?.started : task.status?.since) ?? .zero
+    }
+
+    /// The milliseconds for which a task ran; for one that still does, until the batch began.
+    private func life(of task: StoredTask) -> UInt64 {
+        let end = task.hasEnded ? task.status?.since ?? .zero : batch.begun
+        return (end.rawValue - min(start(of: task), end).rawValue) / 1_000_000
+    }
+
+    private func isReplaced(_ task: StoredTask) -> Bool {
+        RestartSupervisor.successor(after: task, task.spec?.restart ?? RestartPolicy(), at: view.time) != .never
+    }
+
+    /// Whether a task followed a failure and did not last. Its count of failures includes clean ends.
+    private func wasFailing(_ task: StoredTask, among tasks: [StoredTask]) -> Bool {
+        task.failures > 0 && !RestartSupervisor.wasHealthy(task, RestartPolicy())
+            && tasks.last { $0.creation < task.creation && RestartSupervisor.endedByItself($0) }?.state != .complete
+    }
+
+    // MARK: - Before the batch
+
+    /// - Returns: `nil` if none of `tasks`, which are ordered by age, started before the batch.
+    private func findHabit(_ tasks: [StoredTask]) -> Habit? {
+        let earlier = tasks.filter(startedBefore)
+        guard let last = earlier.last else { return nil }
+        let lives = earlier.filter { $0.state == .complete && endedUndisturbed($0) }.map(life)
+        if let least = lives.min(), let most = lives.max(), life(of: last) / 2 <= most + Habit.slack {
+            return .ends(after: least)
+        }
+        let hasFailed = RestartSupervisor.endedByItself(last) && last.state != .complete && endedUndisturbed(last)
+        return hasFailed ? .fails : .runs(atLeast: life(of: last))
+    }
+
+    /// Whether a task ended before the batch, and not during an abandoned rollout: a server that quit for one bad value
+    /// must not excuse the next.
+    private func endedUndisturbed(_ task: StoredTask) -> Bool {
+        guard let end = task.meta?.revision, end < batch.index else { return false }
+        return !view.store.rollouts.contains { _, other in
+            other.state.hasEnded && other.state != .completed && other.meta?.specRevision ?? .zero < end
+                && end <= other.meta?.revision ?? .zero && other.steps.contains { rollout.steps[$0.source] != nil }
+        }
+    }
+}
+
+extension StoredTask {
+    /// Whether the task's restart condition makes a clean end its last.
+    fileprivate var isMeantToEnd: Bool {
+        let condition = (spec?.restart ?? RestartPolicy()).condition
+        return condition == .none || condition == .onFailure
+    }
+
+    /// The entry that created the task; after all others for one that the plan in hand creates.
+    var creation: Index { meta?.specRevision ?? Index(.max) }
+}
+
+extension [StoredTask] {
+    var byAge: Self { sorted { ($0.creation, $0.id) < ($1.creation, $1.id) } }
+}

@@ -1,0 +1,88 @@
+import Model
+import Store
+import Wire
+
+/// One asker that reads logs at the leader, and the tasks whose streams are merged into its own.
+///
+///     a task:  waiting ──▶ dialled ──▶ on a leg ──▶ ended
+///                 ▲           └───────────┴──▶ suspended, when following
+///                 └───────it has begun, or its node is back──────┘
+struct LogReader {
+    let start: LogsStart
+    /// The service whose tasks are read, including later ones; `nil`: a single task.
+    let service: ServiceID?
+    /// The tasks that had begun when the reader asked. Only their output is cut to `tail`; all of a later task's is new.
+    var earlierTasks: Set<TaskID>
+    /// The tasks that were ever queued.
+    var knownTasks: Set<TaskID> = []
+    /// How far each followed task was read.
+    var positions: [TaskID: LogsPosition] = [:]
+    var waiting: ArraySlice<StoredTask> = []
+    var dials: [Relays.Dial: TaskID] = [:]
+    var legs: [StreamAddress: TaskID] = [:]
+    /// Followed tasks that can't be read now.
+    var suspended: Set<TaskID> = []
+    /// The channels that were asked, or sent output, since the last poll.
+    var activeChannels: Set<ChannelID> = []
+    var pollAt = Moment.zero
+
+    init(_ start: LogsStart, service: ServiceID?, tasks: [StoredTask]) {
+        self.start = start
+        self.service = service
+        // A reader that resumes has seen the earlier output already.
+        earlierTasks = start.known.isEmpty ? Set(tasks.map(\.id)) : []
+        for position in start.known { positions[position.taskID] = position }
+        // Ended tasks go first, since they soon free their places.
+        queueTasks(tasks.filter(\.hasEnded) + tasks.filter { !$0.hasEnded })
+    }
+
+    /// Tasks that are being read or dialled.
+    var activeCount: Int { legs.count + dials.count }
+
+    mutating func queueTasks(_ tasks: some Sequence<StoredTask>) {
+        for task in tasks where knownTasks.insert(task.id).inserted || suspended.remove(task.id) != nil {
+            waiting.append(task)
+        }
+    }
+
+    /// The opening for a task's node.
+    func opening(for task: TaskID) -> StreamOpening {
+        var inner = start
+        inner.reference = ""
+        inner.taskID = task
+        if !earlierTasks.contains(task) { inner.tail = nil }
+        inner.known = positions[task].map { [$0] } ?? []
+        return .logs(inner)
+    }
+
+    /// Records how far a task was read. `false`: the chunk is not the output of the leg's task.
+    mutating func recordChunk(_ chunk: FramedMessage, on leg: StreamAddress) -> Bool {
+        guard let task = legs[leg], var position = try? LogsPosition.decode(chunk.body), position.taskID == task else {
+            return false
+        }
+        activeChannels.insert(leg.channel)
+        guard start.follow else { return true }
+        // A chunk decodes as a position whose unknown fields are the lines.
+        position.unknown = UnknownFields()
+        position.time = max(position.time, positions[task]?.time ?? .zero)
+        positions[task] = position
+        return true
+    }
+}
+
+extension ReplicatedStore {
+    /// The service that a person means by `reference`, with its assigned tasks; or one task.
+    func logSources(_ reference: String) throws(Failure) -> (service: ServiceID?, tasks: [StoredTask]) {
+        do throws(Failure) {
+            let service = try findService(reference)
+            return (service.id, tasks(of: service.id).filter { $0.nodeID != .none })
+        } catch  where error.code == .notFound {
+            do throws(Failure) {
+                let task = try findTask(reference)
+                return (nil, task.nodeID == .none ? [] : [task])
+            } catch  where error.code == .notFound {
+                throw Failure(.notFound, "no such task or service: \(reference)")
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+import Bytes
+import Model
+import Wire
+
+/// The purpose of a stream between an asker and a task, which decides what may travel on it and how it ends.
+package enum StreamKind: Sendable {
+    case exec, logs, usage
+
+    /// Whether the asker may send this type after the stream's first frame.
+    func isInput(_ type: FrameType) -> Bool {
+        switch self {
+        case .exec: type == .execInput || type == .execResize || type == .execSignal
+        case .logs: type == .logsEnd
+        case .usage: false
+        }
+    }
+
+    /// Whether the task's side may send this type. A worker is not trusted to keep to that.
+    ///
+    /// - Parameter isMerged: the leader has merged the logs of several tasks into this stream.
+    func isOutput(_ type: FrameType, isMerged: Bool) -> Bool {
+        switch self {
+        case .exec: type == .execOutput || isFinal(type)
+        case .logs: type == .logsChunk || isFinal(type) || isMerged && type == .logsSource
+        case .usage: isFinal(type)
+        }
+    }
+
+    /// Whether this type ends a task's output, whatever its flags say.
+    func isFinal(_ type: FrameType) -> Bool {
+        switch self {
+        case .exec: type == .execExit || type == .failure
+        case .logs: type == .logsEnd || type == .failure
+        case .usage: type == .taskUsage || type == .failure
+        }
+    }
+
+    /// The last message to an asker whose stream fails.
+    package func refusal(_ failure: Failure, stream: UInt32) -> FramedMessage {
+        let failure = failure.bounded
+        let (type, body): (FrameType, Bytes) =
+            switch self {
+            case .exec:
+                (
+                    .execExit,
+                    ExecExit {
+                        $0.code = 125
+                        $0.failure = failure
+                    }.encoded()
+                )
+            case .logs: (.logsEnd, LogsEnd { $0.failure = failure }.encoded())
+            case .usage: (.taskUsage, TaskUsage { $0.failure = failure }.encoded())
+            }
+        return FramedMessage(type: type, stream: stream, flags: [.end, .response], body: body)
+    }
+
+    /// The last message to a task whose asker is gone; `nil`: the stream ends by itself.
+    func cancellation(stream: UInt32) -> FramedMessage? {
+        switch self {
+        case .exec:
+            FramedMessage(type: .execSignal, stream: stream, flags: .end, body: ExecSignal { $0.number = 9 }.encoded())
+        case .logs: FramedMessage(type: .logsEnd, stream: stream, flags: .end, body: LogsEnd().encoded())
+        case .usage: nil
+        }
+    }
+}
+
+extension FramedMessage {
+    /// Whether an asker gives its stream up with this message.
+    package var isCancellation: Bool { isLast && (type == .execSignal || type == .logsEnd) }
+}

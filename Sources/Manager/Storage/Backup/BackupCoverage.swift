@@ -1,0 +1,95 @@
+import Model
+import Store
+
+/// Decides whether a manager's folder needs a backup at once, because its newest one can't take the workers back.
+///
+/// A manager can't open its backups, so it remembers the keys of the last one that it knows. A backup of another manager
+/// counts if it appeared in the folder after the turn, and the cluster has recorded one that is new enough.
+package struct BackupCoverage {
+    /// The keys that workers come in with, as of an entry.
+    package struct Keys: Equatable, Sendable {
+        let link: UInt32
+        let root: UInt32
+        let index: Index
+
+        package init(_ store: ReplicatedStore) {
+            self.init(link: store.cluster?.linkEpoch ?? 0, root: store.cluster?.rootEpoch ?? 0, index: store.index)
+        }
+
+        init(link: UInt32, root: UInt32, index: Index) {
+            self.link = link
+            self.root = root
+            self.index = index
+        }
+
+        /// Whether the store has turned a key since. A store that is still replaying its log has older keys, not newer.
+        package func areOutdated(in store: ReplicatedStore) -> Bool {
+            guard let cluster = store.cluster else { return false }
+            return cluster.linkEpoch > link || cluster.rootEpoch > root || cluster.keyState?.turned ?? .zero > index
+        }
+    }
+
+    /// A backup's file name and keys; as text, it outlasts a restart.
+    package struct Known: Equatable, Sendable {
+        package let name: String
+        let keys: Keys
+
+        package init(name: String, keys: Keys) {
+            self.name = name
+            self.keys = keys
+        }
+
+        package init?(text: String) {
+            let words = text.split(separator: " ")
+            guard words.count == 4, let link = UInt32(words[1]), let root = UInt32(words[2]),
+                let index = UInt64(words[3])
+            else { return nil }
+            self.init(name: String(words[0]), keys: Keys(link: link, root: root, index: Index(index)))
+        }
+
+        package var text: String { "\(name) \(keys.link) \(keys.root) \(keys.index.rawValue)" }
+    }
+
+    /// A turn that no backup covers yet, and the newest backup when it was noticed.
+    private struct Gap {
+        var keys: Keys
+        var newest: String
+        var since: Moment
+    }
+
+    /// File names have whole seconds, and the new backup must sort after the outdated one.
+    private static let pause = Duration.seconds(1)
+    /// How long each manager of a shared folder gives the one before it.
+    private static let turn = Duration.seconds(3)
+
+    package var known: Known?
+    private var gap: Gap?
+
+    package init() {}
+
+    /// The time until this manager should store a backup for the keys' sake; `nil`: none is needed.
+    ///
+    /// - Parameters:
+    ///   - newest: the name of the folder's newest backup; names sort by time.
+    ///   - rank: how many managers go first; 0 for the one that stored `newest`.
+    package mutating func timeUntilDue(newest: String, rank: Int, _ store: ReplicatedStore, at now: Moment) -> Duration?
+    {
+        // Every backup has the founding keys.
+        let covered = known.flatMap { $0.name <= newest ? $0.keys : nil } ?? Keys(link: 1, root: 1, index: .zero)
+        guard covered.areOutdated(in: store) else {
+            gap = nil
+            return nil
+        }
+        let open =
+            gap.flatMap { $0.keys.areOutdated(in: store) ? nil : $0 }
+            ?? Gap(keys: Keys(store), newest: newest, since: now)
+        if newest > open.newest, store.cluster?.backups?.storedIndex ?? .zero >= open.keys.index {
+            known = Known(name: newest, keys: open.keys)
+            gap = nil
+            return nil
+        }
+        gap = open
+        let due = open.since + Self.pause + Self.turn * rank
+        return due > now ? due - now : .zero
+    }
+}

@@ -1,0 +1,119 @@
+import Bytes
+import Cryptography
+import Model
+import Wire
+
+/// Who did what, as a chain of records in which each holds the hash of the one before (S13).
+///
+/// Records are kept encoded, in chunks that are shared with snapshots, and are dropped a chunk at a time.
+struct AuditTrail: Sendable {
+    /// A chunk is closed at this size, which makes it one page of a reply.
+    static let chunkBytes = 32 * 1024
+    private static let day = Timestamp(seconds: 86_400).rawValue
+
+    /// The chunks before the last one.
+    private var closed: [AuditChunk] = []
+    /// The last chunk, whose records are in `openRecords`, where they can grow in place.
+    private var open = AuditChunk()
+    private var openRecords: [UInt8] = []
+    /// The size of all records.
+    private(set) var bytes = 0
+
+    /// The hash of the last record; empty: there is none.
+    var hash: Bytes { open.hash }
+    /// The sequence number of the last record; 0: there is none.
+    var last: UInt64 { open.count == 0 ? 0 : open.first + open.count - 1 }
+
+    /// Oldest first.
+    var chunks: [AuditChunk] { open.count == 0 ? [] : closed + [filledOpen] }
+
+    private var filledOpen: AuditChunk {
+        var chunk = open
+        chunk.records = Bytes(openRecords)
+        return chunk
+    }
+
+    func head(days: UInt32) -> AuditHead {
+        var head = AuditHead()
+        head.first = (closed.first ?? open).first
+        head.oldest = (closed.first ?? open).begun
+        head.last = last
+        head.hash = hash
+        head.bytes = UInt64(bytes)
+        head.days = days
+        return head
+    }
+
+    /// Numbers a record and chains it to the last one. Drops what is older than `days`, or beyond `maxBytes`.
+    mutating func append(_ record: AuditRecord, days: UInt32, maxBytes: Int = StoreLimits.auditBytes) {
+        var record = record
+        record.sequence = last + 1
+        if open.count == 0 || openRecords.count >= Self.chunkBytes || Self.day(record.time) != Self.day(open.begun) {
+            var chunk = AuditChunk()
+            chunk.first = record.sequence
+            chunk.previous = hash
+            chunk.hash = hash
+            chunk.begun = record.time
+            openChunk(chunk)
+        }
+        let stored = AuditPage { $0.records = [record] }.encoded()
+        openRecords.append(contentsOf: stored)
+        bytes += stored.count
+        record.previous = hash
+        open.hash = record.hash
+        open.count = open.count + 1
+        open.latest = max(open.latest, record.time)
+        dropChunks(days: days, maxBytes: maxBytes)
+    }
+
+    /// Takes a saved chunk; `false`: it does not continue the trail.
+    mutating func appendLoaded(_ chunk: AuditChunk) -> Bool {
+        guard (1..<1 << 62).contains(chunk.first), (1..<1 << 32).contains(chunk.count),
+            open.count == 0 || chunk.first == last + 1 && chunk.previous == hash
+        else { return false }
+        openChunk(chunk)
+        bytes += chunk.records.count
+        return true
+    }
+
+    /// The records that `read` asks for, up to the end of a chunk; `nil`: that chunk can't be decoded.
+    func records(_ read: ReadAudit) -> [AuditRecord]? {
+        func isWanted(_ chunk: AuditChunk) -> Bool {
+            chunk.count > 0 && chunk.first + chunk.count - 1 > read.after && chunk.latest >= read.since
+        }
+        guard let chunk = closed.first(where: isWanted) ?? (isWanted(open) ? filledOpen : nil) else { return [] }
+        guard var records = try? AuditPage.decode(chunk.records, elements: .max).records else { return nil }
+        var previous = chunk.previous
+        for place in records.indices {
+            records[place].previous = previous
+            previous = records[place].hash
+        }
+        return Array(records.drop { $0.sequence <= read.after || $0.time < read.since })
+    }
+
+    private mutating func openChunk(_ chunk: AuditChunk) {
+        if open.count > 0 { closed.append(filledOpen) }
+        open = chunk
+        openRecords = chunk.records.array
+        open.records = Bytes()
+    }
+
+    /// Age is measured against the earlier of the last two days that have records: a clock that is set to a wrong year
+    /// for some hours must not erase the trail.
+    private mutating func dropChunks(days: UInt32, maxBytes: Int) {
+        while let oldest = closed.first {
+            let (today, end) = (Self.day(open.begun), Self.day(oldest.latest) + UInt64(days))
+            let isOld =
+                end < today && closed.last { Self.day($0.begun) != today }.map { end < Self.day($0.begun) } == true
+            guard isOld || bytes > maxBytes else { return }
+            bytes -= closed.removeFirst().records.count
+        }
+    }
+
+    private static func day(_ time: Timestamp) -> UInt64 { time.rawValue / day }
+}
+
+extension AuditRecord {
+    /// The 32 bytes that the next record holds as `previous`.
+    package var hash: Bytes { BLAKE2b.digest(encoded(), personal: "cncl-audit").bytes }
+}

@@ -1,0 +1,63 @@
+import Bytes
+import Model
+import Wire
+
+// MARK: - Join tokens
+
+extension ReplicatedStore {
+    /// Adds a limited token, or replaces a role's standing token and ends its limited ones.
+    mutating func rotateToken(_ command: RotateToken, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard var cluster, var token = command.token, token.role == .worker || token.role == .manager,
+            token.handle != .none, token.publicKey.count == 32
+        else {
+            throw Failure(
+                .invalid, "the new join token is malformed: it lacks its role, its identifier or its 32-byte key")
+        }
+        guard !at.sealed.isEmpty || !token.sealed.isEmpty else {
+            throw Failure(.invalid, "the new join token is malformed: it lacks its encrypted secret")
+        }
+        if !at.sealed.isEmpty { token.sealed = at.sealed.copied() }
+        if token.limited {
+            guard
+                cluster.tokens.count(where: { $0.limited && $0.refusal(at: at.time) == nil })
+                    < StoreLimits.limitedTokens
+            else {
+                throw Failure(
+                    .conflict, "a cluster can have at most \(StoreLimits.limitedTokens) limited tokens",
+                    try: "conclave swarm join-token --rotate ends all tokens of a role")
+            }
+        } else if cluster.keyState == nil {
+            cluster.tokens.removeAll { $0.role == token.role }
+        } else if cluster.standingToken(token.role) != nil {
+            cluster.rotateTokens { $0.role == token.role }
+        }
+        cluster.tokens.append(token)
+        let ended = cluster.tokens.filter { $0.refusal(at: at.time) != nil }
+        let forgotten = ended.dropLast(StoreLimits.endedTokens).map(\.handle)
+        cluster.tokens.removeAll { forgotten.contains($0.handle) }
+        put(cluster, at, spec: false)
+        return token.limited ? Self.successOutcome(token.handle, at) : Self.successOutcome(cluster.id, at)
+    }
+
+    /// Throws the reason why a token admits no further node.
+    func checkToken(_ handle: Handle, at time: Timestamp) throws(Failure) {
+        guard let token = cluster?.tokens.first(where: { $0.handle == handle }) else {
+            throw Failure(.denied, "A valid join token is necessary to join this cluster")
+        }
+        if let refusal = token.refusal(at: time) { throw refusal }
+    }
+
+    mutating func spendToken(_ handle: Handle) {
+        guard let place = cluster?.tokens.firstIndex(where: { $0.handle == handle }),
+            let uses = cluster?.tokens[place].uses, uses > 0
+        else { return }
+        cluster?.tokens[place].uses = uses - 1
+    }
+}
+
+extension Cluster {
+    /// Ends tokens; the leader makes new standing ones.
+    mutating func rotateTokens(where isEnding: (JoinToken) -> Bool) {
+        for place in tokens.indices where isEnding(tokens[place]) { tokens[place].rotated = true }
+    }
+}

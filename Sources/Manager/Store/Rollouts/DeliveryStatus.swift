@@ -1,0 +1,63 @@
+import Model
+import Wire
+
+/// How far a task has come with the versions that are due at its position, by its lines of the ledger.
+package enum DeliveryStatus: Equatable, Sendable {
+    /// With what the task has yet to do.
+    case behind(String)
+    case confirmed
+    case failed(String)
+}
+
+extension ReplicatedStore {
+    /// Judges a live task by the files that it has from `sources`. A task that has not reported is behind.
+    package func deliveryStatus(
+        of sources: Set<Source>, by task: StoredTask, _ status: TaskStatus, ledger: [HeldVersion]
+    )
+        -> DeliveryStatus
+    {
+        guard task.nodeID != .none else { return .behind("it has no node yet") }
+        var deliveryStatus = status.state == .running ? DeliveryStatus.confirmed : .behind("it is not running yet")
+        for reference in task.spec.references(following: sources) {
+            guard let due = dueVersion(of: reference.source, for: task) else { continue }
+            let line = ledger[reference.source]
+            if let frozen = task.frozen[reference.source], frozen.version != due.version {
+                let state = services[task.serviceID]?.updateStatus?.state
+                let isStuck = task.isActive && (state == .paused || state == .rollbackPaused)
+                if isStuck { return .failed("it can't be restarted while the update of its service is paused") }
+                deliveryStatus = .behind("it has to be restarted")
+            } else if let line, line.version == due.version, line.attempt >= due.attempt {
+                if line.stage == .failed {
+                    return .failed(line.output.isEmpty ? line.error : "\(line.error): \(line.output)")
+                }
+                if !line.confirmed {
+                    deliveryStatus = .behind("\(reference.name)@\(due.version) is \(line.stage.word)")
+                }
+            } else {
+                deliveryStatus = .behind("its node has not reported \(reference.name)@\(due.version)")
+            }
+        }
+        return status.state == .starting ? .behind("it is still starting") : deliveryStatus
+    }
+
+    /// A live task that may still need an old version of `source`; `nil`: there is none, and old versions may go.
+    package func taskBehind(on source: Source, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]])
+        -> StoredTask?
+    {
+        tasks(using: source).first { task in
+            !task.spec.references(following: [source]).isEmpty
+                && deliveryStatus(
+                    of: [source], by: task, task.status(observed: observed[task.id]), ledger: ledger[task.id] ?? [])
+                    != .confirmed
+        }
+    }
+
+    /// A task's trouble as a rollout keeps it.
+    package func trouble(of task: StoredTask, _ reason: String) -> TaskTrouble {
+        TaskTrouble {
+            $0.task = task.name
+            $0.node = nodes[task.nodeID]?.name ?? ""
+            $0.reason = reason.abridged
+        }
+    }
+}

@@ -1,0 +1,89 @@
+import Model
+import Wire
+
+// A deploy that changes a service together with its files means them to go together: the old program may be unable to
+// read the new file, and the new program the old one. So in that service the update carries the versions, at its own
+// pace, and no task changes in place.
+
+extension ReplicatedStore {
+    /// Joins a rollout that this entry has set running to the services that the same entry has created or given a new
+    /// task spec: their positions are its first batch, and their old tasks keep their versions until they are replaced.
+    ///
+    /// - Parameter before: the store before the entry. A superseded rollout may have given tasks other versions than
+    ///   the completed ones.
+    mutating func joinRollout(_ id: RolloutID, to named: [ServiceID], after before: Self, _ at: ApplyContext) {
+        guard var rollout = rollouts[id], rollout.state == .running, rollout.attempt == at.index else { return }
+        let sources = Set(rollout.steps.map(\.source))
+        let joined = named.filter { id in
+            guard let service = services[id], service.replacesTasks(of: before.services[id]) else { return false }
+            return !(service.spec?.task).references(following: sources).isEmpty
+        }
+        guard !joined.isEmpty else { return }
+        // An old task that has no node yet may still get one, and start before the update replaces it.
+        for old in joined.flatMap(before.tasks(of:)) where old.isAlive {
+            guard var task = tasks[old.id] else { continue }
+            for reference in task.spec.references(following: sources) {
+                guard let object = versioned(reference.source) else { continue }
+                let had = before.version(of: reference, for: old).flatMap { object[version: $0.version] }
+                task.frozen[object.source] = SourceVersion(object.source, had?.number ?? object.completed)
+            }
+            put(task, at)
+        }
+        for (place, step) in rollout.steps.enumerated() {
+            let following = Set(serviceIDs(using: step.source)).intersection(joined)
+            let added = following.sorted().map { id in
+                DeployedVersion {
+                    $0.serviceID = id
+                    $0.version = step.to
+                }
+            }
+            let kept = step.deployed.filter { !following.contains($0.serviceID) }
+            rollout.steps[place].setDeployed(added + kept, steps: rollout.steps.count)
+        }
+        addBatch(joined.map(RolloutPosition.init(allOf:)), to: &rollout, at)
+        putRollout(rollout, at)
+    }
+
+    /// The rollout that began in the same entry as a service's current spec, if it has been reversed.
+    package func reversedRollout(deployedWith service: Service) -> Rollout? {
+        (service.spec?.task).references.lazy
+            .compactMap { versioned($0.source)?.standing.flatMap { rollouts[$0.rolloutID] } }
+            .first {
+                [.rollingBack, .rolledBack].contains($0.state) && $0.meta?.specRevision == service.meta?.specRevision
+            }
+    }
+
+    /// The deploys that go on although their rollout is superseded. One whose update has failed is given up, so that
+    /// the newer versions can reach its old tasks.
+    func lastingDeploys(of rollout: Rollout) -> [Source: [DeployedVersion]] {
+        guard rollout.state.isForward else { return [:] }
+        return rollout.steps.reduce(into: [:]) { lasting, step in
+            lasting[step.source] = step.deployed.filter { deployed in
+                guard let service = services[deployed.serviceID] else { return false }
+                return [nil, .updating, .completed].contains(service.updateStatus?.state)
+            }
+        }
+    }
+
+    /// Lets the old tasks that outlive a joint rollout take later versions in place again.
+    mutating func thawTasks(of rollout: Rollout, except lasting: Set<ServiceID> = [], _ at: ApplyContext) {
+        for var task in followers(of: rollout)
+        where !task.frozen.isEmpty && !task.spec.restartsOnChange && !lasting.contains(task.serviceID) {
+            for step in rollout.steps { task.frozen[step.source] = nil }
+            put(task, at)
+        }
+    }
+}
+
+extension RolloutStep {
+    mutating func setDeployed(_ versions: [DeployedVersion], steps: Int) {
+        deployed = Array(versions.prefix(StoreLimits.deployedVersions / steps))
+    }
+}
+
+extension Service {
+    /// Whether no task of an earlier state of this service stays; `old` is `nil` for a new service.
+    package func replacesTasks(of old: Service?) -> Bool {
+        old?.spec?.task.flatMap { spec?.task?.isEqualButPlacement($0) } != true
+    }
+}

@@ -1,0 +1,171 @@
+import Model
+import Wire
+
+// The credential behind a version:
+//
+//     none ──▶ preparing ──▶ prepared ──released──▶ retiring ──▶ retired ──needed again──▶ preparing
+//                  └──failed──▶ doubtful ──released─────▲
+//
+// A hook is due for as long as the state says so, under any leader.
+
+/// One hook that must run.
+package struct HookCall: Hashable, Sendable {
+    package let secret: SecretID
+    package let version: UInt64
+    /// `prepare` or `retire`.
+    package let program: String
+    package let since: Index
+
+    /// The same for each repetition of this call, and for no other call.
+    package var idempotencyKey: String { "\(secret)-\(version)-\(program)-\(since)" }
+}
+
+extension ReplicatedStore {
+    /// The hooks that are due, by secret and version.
+    package var dueHooks: [HookCall] {
+        indexes.secretsWithDueHooks.compactMap { secrets[$0.key] }.flatMap { secret in
+            secret.versions.filter(\.hasDueHook).map { version in
+                HookCall(
+                    secret: secret.id, version: version.number,
+                    program: version.credential == .preparing ? "prepare" : "retire",
+                    since: version.hook?.since ?? .zero)
+            }
+        }
+    }
+
+    /// The secrets and configs that have an overlap to end or a credential to retire.
+    package var releasableSources: [Source] { indexes.releasable.map(\.key) }
+
+    package func isReleasable(_ source: Source) -> Bool { indexes.releasable[source] != nil }
+
+    /// When old versions of an object can next be released, provided that no task is behind; `nil`: none can.
+    package func nextRelease(of object: some Versioned) -> Timestamp? {
+        guard activeRollout(of: object).map({ $0.state == .staged }) != false else { return nil }
+        let times = unneededCredentials(of: object).map { $0.hook?.retireAfter ?? .zero }
+        return (times + [object.overlapEnd].compactMap(\.self)).min()
+    }
+
+    private func unneededCredentials(of object: some Versioned) -> [StoredVersion] {
+        let old = object.oldCredentials
+        guard !old.isEmpty else { return [] }
+        let needed = pinnedVersions(of: object.source).union(keptCredentials(of: object).map(\.version))
+        return old.filter { !needed.contains($0.number) }
+    }
+
+    /// Makes `retire` due for every credential of a secret that nothing uses, so that the secret can be removed.
+    mutating func retireCredentials(of id: SecretID, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard var secret = secrets[id] else { throw Self.notFound("secret", id) }
+        try checkUnused(secret, at)
+        guard !secret.versions.contains(where: { $0.credential == .preparing }) else {
+            throw Failure(.conflict, "the prepare hook of \(secret.name) has not ended", try: "again in a moment")
+        }
+        leaveRollout(secret, at)
+        secret.standing?.rolloutID = .none
+        // A retire that has failed is tried again at once.
+        for version in secret.versions where version.mayHaveCredential || version.hasFailedRetire {
+            secret[version: version.number]?.hook = HookStatus {
+                $0.state = .retiring
+                $0.since = at.index
+            }
+        }
+        put(secret, at, spec: false)
+        return Self.successOutcome(id, at)
+    }
+
+    /// Ends the overlap and makes `retire` due, for the versions whose time is over.
+    mutating func applyRelease(_ release: Release, _ at: ApplyContext) {
+        guard var object = versioned(release.source), object.meta?.revision == release.revision,
+            object.standing?.rolloutID == release.rolloutID, nextRelease(of: object).map({ $0 <= at.time }) == true
+        else { return }
+        if object.overlapEnd.map({ $0 <= at.time }) == true { object.standing?.overlapEnd = .zero }
+        for version in unneededCredentials(of: object) where version.hook?.retireAfter ?? .zero <= at.time {
+            object[version: version.number]?.hook = HookStatus {
+                $0.state = .retiring
+                $0.since = at.index
+            }
+        }
+        pruneVersions(&object)
+        put(object, at)
+    }
+
+    /// Makes `prepare` due for the new versions that lack a credential; returns whether none does.
+    mutating func prepareCredentials(of rollout: Rollout, _ at: ApplyContext) -> Bool {
+        var isReady = true
+        for step in rollout.steps {
+            guard let secret = secrets[step.secretID], !secret.hook.isEmpty else { continue }
+            let state = secret[version: step.to]?.credential
+            if state != .prepared { isReady = false }
+            // A credential that is being removed is made again only afterwards.
+            guard state == .unspecified || state == .retired || state == .doubtful else { continue }
+            amend(step.source) {
+                $0[version: step.to]?.hook = HookStatus {
+                    $0.state = .preparing
+                    $0.since = at.index
+                }
+            }
+        }
+        return isReady
+    }
+
+    mutating func recordHookResult(_ result: HookResult, _ at: ApplyContext) -> Outcome {
+        let outcome = Self.successOutcome(result.secretID, at)
+        guard var secret = secrets[result.secretID], let version = secret[version: result.version], version.hasDueHook,
+            var status = version.hook, status.since == result.since
+        else { return outcome }
+        let isDone = result.error.isEmpty
+        status.state = status.state == .preparing ? (isDone ? .prepared : .doubtful) : (isDone ? .retired : .retiring)
+        status.error = result.error.prefix(bytes: StoreLimits.noteBytes)
+        secret[version: result.version]?.hook = status
+        pruneVersions(&secret)
+        put(secret, at, spec: false)
+        guard var rollout = activeRollout(of: secret), rollout.state == .preparing else { return outcome }
+        if status.state == .doubtful, rollout.steps[secret.source]?.to == result.version {
+            reverseRollout(&rollout, "the prepare hook of \(secret.name) failed \(result.error)", at)
+        } else {
+            startRollout(&rollout, at)
+        }
+        if rollout.state != .preparing { putRollout(rollout, at) }
+        return outcome
+    }
+
+    /// Lets a rollout go on that waited for hooks which the secret no longer has.
+    mutating func noticeHookChange(of secret: SecretID, _ at: ApplyContext) {
+        guard var rollout = secrets[secret].flatMap({ activeRollout(of: $0) }), rollout.state == .preparing else {
+            return
+        }
+        startRollout(&rollout, at)
+        if rollout.state != .preparing { putRollout(rollout, at) }
+    }
+}
+
+extension Secret {
+    var hasDueHook: Bool { versions.contains(where: \.hasDueHook) }
+
+    /// With its first hooks the version in use counts as prepared; without hooks nothing is left to prepare or retire.
+    mutating func replaceSpec(by new: SecretSpec) {
+        if hook.isEmpty, !new.hook.isEmpty { self[version: completed]?.hook = HookStatus { $0.state = .prepared } }
+        if !hook.isEmpty, new.hook.isEmpty { for place in versions.indices { versions[place].hook = nil } }
+        spec = new
+    }
+}
+
+extension StoredVersion {
+    fileprivate var hasDueHook: Bool { credential == .preparing || credential == .retiring }
+    fileprivate var hasFailedRetire: Bool { credential == .retiring && hook?.error.isEmpty == false }
+    fileprivate var mayHaveCredential: Bool { credential == .prepared || credential == .doubtful }
+}
+
+extension Versioned {
+    /// The earliest time at which an old version may be released; `nil`: there is none.
+    package var releaseTime: Timestamp? {
+        (oldCredentials.map { $0.hook?.retireAfter ?? .zero } + [overlapEnd].compactMap(\.self)).min()
+    }
+
+    fileprivate var overlapEnd: Timestamp? { standing.flatMap { $0.overlapEnd == .zero ? nil : $0.overlapEnd } }
+
+    /// The versions other than the completed one whose credentials may exist.
+    var oldCredentials: [StoredVersion] {
+        guard !hook.isEmpty else { return [] }
+        return versions.filter { $0.number != completed && $0.mayHaveCredential }
+    }
+}

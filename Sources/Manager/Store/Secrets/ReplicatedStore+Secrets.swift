@@ -1,0 +1,253 @@
+import Bytes
+import Model
+import Text
+import Wire
+
+extension ReplicatedStore {
+    mutating func create(_ command: CreateSecret, _ at: ApplyContext) throws(Failure) -> Outcome {
+        let spec = command.spec ?? SecretSpec()
+        try Self.checkSecretSpec(spec)
+        try Self.checkEnvelope(envelope: at.sealed)
+        guard indexes.secretNames[spec.name.folded] == nil else {
+            throw Failure(.conflict, "secret \(spec.name) already exists")
+        }
+        guard command.id != .none, secrets[command.id] == nil else { throw Self.idTaken(command.id) }
+        try checkRoom(at.sealed.count)
+        try checkFootprint(of: spec, replacing: nil, at)
+        try Self.checkChange(command.change)
+        var secret = Secret()
+        secret.id = command.id
+        secret.spec = spec
+        secret.versions = [Self.makeVersion(1, .envelope(at.sealed), command.change, at)]
+        put(secret, at, spec: true)
+        var outcome = Self.successOutcome(secret.id, at)
+        outcome.version = 1
+        // The first credential is made like every later one.
+        if !spec.hook.isEmpty {
+            outcome.rolloutID = beginRollout(to: [SourceVersion(secret.source, 1)], RolloutSpec(), at)
+        }
+        return outcome
+    }
+
+    mutating func updateSecret(_ command: UpdateSecret, _ at: ApplyContext) throws(Failure) -> Outcome {
+        if command.change?.retire == true, at.level >= FeatureLevel.sets {
+            return try retireCredentials(of: command.id, at)
+        }
+        let update = try changeSecret(command, at)
+        return rollOut(update, command.change, Self.successOutcome(command.id, at), at)
+    }
+
+    /// Stores a secret's new spec and version; no task gets that version yet.
+    mutating func changeSecret(_ command: UpdateSecret, _ at: ApplyContext) throws(Failure) -> VersionUpdate {
+        guard var secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
+        let before = secret
+        try Self.checkRevision(command.expected, secret.meta?.specRevision ?? .zero, "secret", secret.name)
+        if let spec = command.spec {
+            guard spec.name == secret.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
+            try Self.checkSecretSpec(spec)
+            try checkFootprint(of: spec, replacing: secret.spec, at)
+            secret.replaceSpec(by: spec)
+        }
+        if !at.sealed.isEmpty {
+            try Self.checkEnvelope(envelope: at.sealed)
+        } else if command.spec == nil, command.change == nil {
+            throw Failure(.invalid, "the request changes nothing in secret \(secret.name)")
+        }
+        let update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
+        // Logs from before versions have entries that repeat a spec, and made a revision by that.
+        if command.spec != nil || secret != before { put(secret, at, spec: true) }
+        if secret.hook != before.hook { noticeHookChange(of: secret.id, at) }
+        return update
+    }
+
+    mutating func remove(_ command: RemoveSecret, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard let secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
+        try checkUnused(secret, at)
+        leaveRollout(secret, at)
+        removeObject(.secret(secret.id), at)
+        for exposure in exposures(of: secret.id) { exposures[CompositeKey(secret.id, exposure.nodeID)] = nil }
+        cluster?.keyState?.purge = at.index
+        markPreviousUnusable(at) { $0.task.secretIDs.contains(secret.id) }
+        return Self.successOutcome(secret.id, at)
+    }
+
+    mutating func create(_ command: CreateConfig, _ at: ApplyContext) throws(Failure) -> Outcome {
+        let spec = command.spec ?? ConfigSpec()
+        try Self.checkConfigSpec(spec)
+        try Self.checkChange(command.change)
+        try Self.checkConfigData(data: command.data)
+        guard indexes.configNames[spec.name.folded] == nil else {
+            throw Failure(.conflict, "config \(spec.name) already exists")
+        }
+        guard command.id != .none, configs[command.id] == nil else { throw Self.idTaken(command.id) }
+        try checkRoom(command.data.count)
+        try checkFootprint(of: spec, replacing: nil, at)
+        var config = Config()
+        config.id = command.id
+        config.spec = spec
+        config.versions = [Self.makeVersion(1, .data(command.data), command.change, at)]
+        put(config, at, spec: true)
+        return Self.successOutcome(config.id, at)
+    }
+
+    mutating func updateConfig(_ command: UpdateConfigData, _ at: ApplyContext) throws(Failure) -> Outcome {
+        let update = try changeConfig(command, at)
+        return rollOut(update, command.change, Self.successOutcome(command.id, at), at)
+    }
+
+    /// Stores a config's new spec and version; no task gets that version yet.
+    mutating func changeConfig(_ command: UpdateConfigData, _ at: ApplyContext) throws(Failure) -> VersionUpdate {
+        guard var config = configs[command.id] else { throw Self.notFound("config", command.id) }
+        let before = config
+        try Self.checkRevision(command.expected, config.meta?.specRevision ?? .zero, "config", config.name)
+        if let spec = command.spec {
+            guard spec.name == config.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
+            try Self.checkConfigSpec(spec)
+            try checkFootprint(of: spec, replacing: config.spec, at)
+            config.spec = spec
+        }
+        if !command.data.isEmpty { try Self.checkConfigData(data: command.data) }
+        let update = try updateVersions(&config, command.data.isEmpty ? nil : .data(command.data), command.change, at)
+        if config != before { put(config, at, spec: true) }
+        return update
+    }
+
+    mutating func remove(_ command: RemoveConfig, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard let config = configs[command.id] else { throw Self.notFound("config", command.id) }
+        try checkUnused(config, at)
+        leaveRollout(config, at)
+        removeObject(.config(config.id), at)
+        markPreviousUnusable(at) { $0.task.configIDs.contains(config.id) }
+        return Self.successOutcome(config.id, at)
+    }
+}
+
+// MARK: - Checks
+
+extension ReplicatedStore {
+    private static func checkSecretSpec(_ spec: SecretSpec) throws(Failure) {
+        try Names.checkName(spec.name)
+        try Names.checkLabels(labels: spec.labels)
+        try checkTemplating(templating: spec.templating)
+        if let driver = spec.driver {
+            guard !driver.name.isEmpty else { throw Failure(.invalid, "secret driver must have a name") }
+            throw Failure(.notFound, "plugin \"\(driver.name)\" not found")
+        }
+        guard spec.keep <= StoreLimits.maxVersionsKept else {
+            throw Failure(.invalid, "at most \(StoreLimits.maxVersionsKept) versions of a secret can be kept")
+        }
+        guard spec.hook.isEmpty || Names.isVolume(spec.hook) && spec.hook.utf8.count <= StoreLimits.nameBytes else {
+            throw Failure(
+                .invalid, "invalid hook '\(spec.hook)'",
+                why: "a hook is named by its folder in the managers' --hook-dir",
+                try: "a name such as postgres, not a path")
+        }
+    }
+
+    private static func checkConfigSpec(_ spec: ConfigSpec) throws(Failure) {
+        try Names.checkName(spec.name)
+        try Names.checkLabels(labels: spec.labels)
+        try checkTemplating(templating: spec.templating)
+        guard spec.keep <= StoreLimits.maxVersionsKept else {
+            throw Failure(.invalid, "at most \(StoreLimits.maxVersionsKept) versions of a config can be kept")
+        }
+    }
+
+    private static func checkTemplating(templating driver: Driver?) throws(Failure) {
+        guard let driver else { return }
+        throw Failure(
+            .invalid, "template driver '\(driver.name)' is not known", why: "this version has no template drivers")
+    }
+
+    static func checkConfigData(data: Bytes) throws(Failure) {
+        guard (1..<StoreLimits.configBytes).contains(data.count) else {
+            throw Failure(.invalid, "config data must be larger than 0 and less than \(StoreLimits.configBytes) bytes")
+        }
+    }
+
+    static func checkEnvelope(envelope: Bytes) throws(Failure) {
+        guard (1...StoreLimits.envelopeBytes).contains(envelope.count) else {
+            throw Failure(.invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes")
+        }
+    }
+
+    func checkRoom(_ bytes: Int) throws(Failure) {
+        guard weight + bytes <= StoreLimits.stateBytes else {
+            throw Failure(
+                .unavailable, "the cluster's state is full",
+                why: "it has \(weight) bytes of at most \(StoreLimits.stateBytes)",
+                try: "remove secrets and configs that nothing uses")
+        }
+    }
+
+    static func idTaken<Kind>(_ id: ID<Kind>) -> Failure {
+        Failure(.conflict, "ID \(id) is taken", try: "send the request again")
+    }
+
+    static func notFound<Kind>(_ kind: String, _ id: ID<Kind>) -> Failure {
+        Failure(.notFound, "\(kind) \(id) not found")
+    }
+
+    /// Refuses a change that is based on a stale spec revision.
+    static func checkRevision(
+        _ expected: Revision, _ revision: Revision, _ kind: String, _ name: String
+    ) throws(Failure) {
+        guard expected == .zero || expected == revision else {
+            throw Failure(
+                .conflict, "\(kind) \"\(name)\" was not changed",
+                why: "it is at revision \(revision); you read revision \(expected)",
+                try: "conclave \(kind) inspect \(name), then repeat your change")
+        }
+    }
+
+    /// The sorted names of the services that use the secret or config in their spec or in a task that has not ended.
+    package func users(of source: Source) -> [String] {
+        let names =
+            serviceIDs(using: source).compactMap { services[$0]?.name }
+            + taskIDs(using: source).compactMap { tasks[$0]?.serviceName }
+        return Set(names).sorted()
+    }
+
+    func checkUnused(_ object: some Versioned, _ at: ApplyContext) throws(Failure) {
+        let (kind, name) = (object.source.kind, object.name)
+        let users = Set(users(of: object.source) + firstLevelUsers(of: object.source, at).map(\.name)).sorted()
+        let tasks = tasks(using: object.source)
+        guard !users.isEmpty else { return }
+        var failure = Failure(
+            .conflict,
+            "\(kind) '\(name)' is in use by the following service\(users.count == 1 ? "" : "s"): "
+                + users.joined(separator: ", "))
+        if let last = tasks.filter({ $0.desired >= .shutdown }).max(by: { $0.graceEnd < $1.graceEnd }) {
+            let task = "task \(last.name)" + (services[last.serviceID] == nil ? ", whose service was removed," : "")
+            let end = Moments.timestamp(Int64(clamping: last.graceEnd.rawValue))
+            if at.time <= last.graceEnd {
+                failure.why = "\(task) is being stopped, and has until \(end) to end"
+                failure.advice = "again after that time"
+            } else {
+                let node = nodes[last.nodeID].map(shownName) ?? last.nodeID.description
+                failure.why = "\(task) had until \(end) to end, and node \(node) has not reported its end"
+                failure.advice = "again in a moment; if that node is lost for good: conclave node rm \(node)"
+            }
+        }
+        throw failure
+    }
+
+    /// Marks the previous specs that name the object just removed: a rollback to them would destroy the service.
+    private mutating func markPreviousUnusable(_ at: ApplyContext, where names: (ServiceSpec) -> Bool) {
+        let spoilt = services.filter { pair in
+            !pair.value.previousUnusable && pair.value.previousSpec.map(names) ?? false
+        }
+        for var service in spoilt.map(\.value) {
+            service.previousUnusable = true
+            put(service, at, spec: false)
+        }
+    }
+}
+
+extension StoredTask {
+    /// When the task will be killed, if its last change was the request to stop; rounded up to a second.
+    fileprivate var graceEnd: Timestamp {
+        let seconds = (meta?.updated ?? .zero).rawValue / 1_000_000_000 + graceMilliseconds / 1000 + 1
+        return Timestamp(seconds: min(seconds, .max / 1_000_000_000))
+    }
+}

@@ -1,0 +1,62 @@
+import Model
+import Wire
+
+// MARK: - Programs that are not told
+
+// A program without an on-change may have read its file once, and use that credential until it ends.
+
+extension ReplicatedStore {
+    /// How many replaced credentials are kept for a task besides the one that it started with. Without a bound, a
+    /// daily rotation would use up a secret's versions under a task that runs for years.
+    static let keptForUntold = 8
+    /// The store knows when a live task was assigned. Its program may start this much later, after a pull, and so with a
+    /// version that is then rolled back.
+    private static let startMilliseconds: UInt64 = 600_000
+
+    /// The live tasks that follow a secret, and are neither told of a change nor restarted for it.
+    func untoldTasks(of source: Source) -> [StoredTask] {
+        tasks(using: source).filter { $0.nodeID != .none && $0.frozen[source] == nil && $0.spec.isUntold(of: source) }
+    }
+
+    /// The old versions whose credentials stay valid, each with a task that may still use it.
+    package func keptCredentials(of object: some Versioned) -> [(version: UInt64, task: StoredTask)] {
+        let kept = object.oldCredentials.filter { $0.hook?.keptUntil ?? .zero != .zero }
+        guard !kept.isEmpty else { return [] }
+        let untold = untoldTasks(of: object.source)
+        let recent = kept.filter { !$0.rolledBack }.suffix(Self.keptForUntold).map(\.number)
+        return kept.compactMap { version in
+            let user = untold.first { task in
+                let start = (task.status?.since ?? .zero).adding(
+                    milliseconds: version.rolledBack ? Self.startMilliseconds : 0)
+                let mayHaveStartedWithIt = version.created <= start
+                return task.meta?.specRevision ?? .zero < version.hook?.keptUntil ?? .zero
+                    && (mayHaveStartedWithIt || recent.contains(version.number))
+            }
+            return user.map { (version.number, $0) }
+        }
+    }
+}
+
+extension TaskSpec? {
+    fileprivate func isUntold(of source: Source) -> Bool {
+        let references = references(following: [source])
+        return !references.isEmpty && !references.contains { $0.reaction.map { $0.notifies || $0.restart } == true }
+    }
+}
+
+extension RolloutSpec {
+    /// Whoever gives an overlap says how soon the programs read their files again.
+    package var keepsForUntold: Bool { overlapMilliseconds == 0 && !retiresUntold }
+}
+
+extension Versioned {
+    /// Keeps the credential of a version that tasks leave with this entry; a rollout that keeps none releases all.
+    mutating func keepCredential(of number: UInt64, _ spec: RolloutSpec?, _ at: ApplyContext) {
+        guard spec?.keepsForUntold == false else {
+            self[version: number]?.hook?.keptUntil = at.index
+            return
+        }
+        guard self[version: number]?.rolledBack == false else { return }
+        for place in versions.indices { versions[place].hook?.keptUntil = .zero }
+    }
+}

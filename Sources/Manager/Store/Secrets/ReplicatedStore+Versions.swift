@@ -1,0 +1,254 @@
+import Bytes
+import Certificates
+import Model
+import Wire
+
+// MARK: - Which version a task has
+
+extension ReplicatedStore {
+    package func versioned(_ source: Source) -> (any Versioned)? {
+        switch source {
+        case .secret(let id): secrets[id]
+        case .config(let id): configs[id]
+        }
+    }
+
+    /// The version that a task has, or is on its way to; `nil`: the secret or config is gone.
+    ///
+    /// That is the pinned version; else the one that the task keeps for life; else the one that is due at its position.
+    package func version(of reference: SourceReference, for task: StoredTask) -> SourceVersion? {
+        guard reference.pin == 0 else { return SourceVersion(reference.source, reference.pin) }
+        guard var due = dueVersion(of: reference.source, for: task) else { return nil }
+        if let frozen = task.frozen[reference.source]?.version, frozen != due.version {
+            due.version = frozen
+            due.previous = 0
+            due.trial = false
+            due.returning = false
+        }
+        return due
+    }
+
+    /// `version(of:for:)` for each secret and config of a task, once.
+    package func versions(for task: StoredTask) -> [SourceVersion] {
+        var seen: Set<Source> = []
+        return task.spec.references.filter { seen.insert($0.source).inserted }.compactMap { version(of: $0, for: task) }
+    }
+
+    /// Whether a task keeps a version that is no longer due at its position, and must be replaced.
+    package func isOutdated(_ task: StoredTask) -> Bool {
+        task.frozen.contains { frozen in
+            dueVersion(of: frozen.source, for: task).map { $0.version != frozen.version } ?? false
+        }
+    }
+
+    /// The version for a task that starts at this task's position now.
+    func dueVersion(of source: Source, for task: StoredTask) -> SourceVersion? {
+        guard let object = versioned(source) else { return nil }
+        var due = SourceVersion(source, object.completed)
+        guard let standing = object.standing else { return due }
+        if standing.overlapEnd != .zero { due.previous = standing.previous }
+        guard let rollout = rollouts[standing.rolloutID] else { return due }
+        if !rollout.state.isForward {
+            due.attempt = rollout.attempt
+            due.returning = rollout.state != .completed
+        } else if rollout.batch(of: RolloutPosition(task)) != nil, let step = rollout.steps[source] {
+            due.version = step.to
+            due.attempt = rollout.attempt
+            guard step.to != step.from else { return due }
+            due.previous = rollout.spec?.overlapMilliseconds ?? 0 > 0 ? step.from : 0
+            due.trial = task.spec.files.contains {
+                $0.source == source && $0.reaction?.verify.isEmpty == false
+                    || $0.reaction?.verify == [Reaction.certificateCheck]
+            }
+        } else if let deployed = rollout.steps[source]?.version(deployedWith: task.serviceID) {
+            due.version = deployed
+        }
+        return due
+    }
+
+    /// The version that every task will have if all goes well: the completed one, unless a rollout is on its way.
+    package func currentVersion(of object: some Versioned) -> UInt64 {
+        guard let rollout = activeRollout(of: object), rollout.state.isForward, rollout.state != .staged else {
+            return object.completed
+        }
+        return rollout.steps[object.source]?.to ?? object.completed
+    }
+
+    /// Fixes the versions whose change restarts a task. A set changes as a whole, so that includes all its members.
+    ///
+    /// - Parameter set: sources whose rollout is about to begin.
+    func freezeVersions(of task: inout StoredTask, along set: Set<Source> = []) {
+        let followed = task.spec.files.filter { $0.pin == 0 }
+        var fixed = Set(followed.filter { $0.reaction?.restart == true }.map(\.source))
+        for source in fixed {
+            if set.contains(source) { fixed.formUnion(set) }
+            fixed.formUnion(versioned(source).flatMap { activeRollout(of: $0) }?.steps.map(\.source) ?? [])
+        }
+        for source in followed.map(\.source) where fixed.contains(source) && task.frozen[source] == nil {
+            task.frozen[source] = dueVersion(of: source, for: task).map { SourceVersion(source, $0.version) }
+        }
+    }
+}
+
+// MARK: - Making versions
+
+/// The content of a new version.
+enum VersionContent {
+    case envelope(Bytes)
+    case data(Bytes)
+}
+
+/// The version that a command asks for.
+struct VersionUpdate {
+    var target: SourceVersion
+    /// Whether the command names a version or brings content, rather than only settings.
+    var isAsked: Bool
+    /// The other versions that a rollback asks for.
+    var along: [SourceVersion] = []
+}
+
+extension ReplicatedStore {
+    static func makeVersion(_ number: UInt64, _ content: VersionContent, _ change: VersionChange?, _ at: ApplyContext)
+        -> StoredVersion
+    {
+        var version = StoredVersion {
+            $0.number = number
+            $0.created = at.time
+            $0.actor = at.actor
+        }
+        switch content {
+        case .envelope(let sealed):
+            version.sealed = sealed.copied()
+            let envelope = try? ValueEnvelope.decode(version.sealed)
+            version.expires = envelope?.certificateEnd ?? .zero
+            version.publicKey = envelope?.publicKey.copied() ?? Bytes()
+        case .data(let data):
+            version.data = data.copied()
+            let end = at.level >= FeatureLevel.sets ? CertificateEnd.find(in: data) : CertificateEnd.findFirst(in: data)
+            version.expires = Timestamp(rawValue: UInt64(clamping: end ?? 0))
+        }
+        version.recipe = change?.recipe ?? ""
+        version.annotate(change)
+        return version
+    }
+
+    /// Adds a version unless its content is there already, or finds the one to roll back to; then prunes.
+    func updateVersions(
+        _ object: inout some Versioned, _ content: VersionContent?, _ change: VersionChange?, _ at: ApplyContext
+    ) throws(Failure) -> VersionUpdate {
+        try Self.checkChange(change)
+        var number = currentVersion(of: object)
+        var along: [SourceVersion] = []
+        if let change, change.rollback {
+            number = try rollbackTarget(of: object, change.version)
+            if at.level >= FeatureLevel.sets { along = try rollbackTargets(change.along, beside: object.source) }
+        } else if let content {
+            number = try addVersion(content, to: &object, change, at)
+        }
+        object[version: number]?.annotate(change)
+        let previous = firstLevelUsers(of: object.source, at).flatMap { ($0.previousSpec?.task).references }
+        pruneVersions(&object, sparing: number, and: previous.filter { $0.source == object.source }.map(\.pin))
+        guard at.footprintBytes == nil || object.versions.count <= StoreLimits.maxVersionsPinned else {
+            throw Failure(
+                .conflict,
+                "\(object.source.kind) \(object.name) can't have more than \(StoreLimits.maxVersionsPinned) versions",
+                why: "services are pinned to its old versions, or their credentials are not retired yet",
+                try: "conclave \(object.source.kind) history \(object.name)")
+        }
+        return VersionUpdate(
+            target: SourceVersion(object.source, number), isAsked: content != nil || change?.rollback == true,
+            along: along)
+    }
+
+    private func addVersion(
+        _ content: VersionContent, to object: inout some Versioned, _ change: VersionChange?, _ at: ApplyContext
+    ) throws(Failure) -> UInt64 {
+        let (number, isOver) = (object.newest?.number ?? 0).addingReportingOverflow(1)
+        let version = Self.makeVersion(number, content, change, at)
+        if change != nil, let same = repeatableVersions(of: object).last(where: version.hasSameContent) {
+            return same.number
+        }
+        try checkRoom(version.sealed.count + version.data.count)
+        guard !isOver else {
+            let kind = object.source.kind
+            throw Failure(.conflict, "\(kind) \(object.name) has used up its version numbers", try: "a new \(kind)")
+        }
+        if change != nil || object.standing != nil {
+            var standing = object.standing ?? Standing()
+            standing.completed = object.completed
+            object.standing = standing
+        }
+        object.versions.append(version)
+        return number
+    }
+
+    /// The versions whose content, given again, makes no new version.
+    ///
+    /// With hooks that is all of them: retiring one of two equal versions would remove the other's credential.
+    package func repeatableVersions(of object: some Versioned) -> [StoredVersion] {
+        let numbers = [object.completed, currentVersion(of: object), object.newest?.number]
+        return object.versions.filter { !object.hook.isEmpty || numbers.contains($0.number) }
+    }
+
+    /// Keeps the newest `keep` versions, and every version that is in use or whose credential may exist.
+    func pruneVersions(_ object: inout some Versioned, sparing spared: UInt64 = 0, and pins: [UInt64] = []) {
+        let keep = object.keep == 0 ? StoreLimits.versionsKept : Int(object.keep)
+        guard object.versions.count > keep else { return }
+        var needed = pinnedVersions(of: object.source).union([spared, object.completed] + pins)
+        if let step = activeRollout(of: object)?.steps[object.source] {
+            needed.formUnion([step.to] + step.deployed.map(\.version))
+        }
+        if let standing = object.standing, keep > 1 || standing.overlapEnd != .zero { needed.insert(standing.previous) }
+        let surplus = object.versions.count - keep
+        object.versions = object.versions.enumerated().filter { place, version in
+            place >= surplus || needed.contains(version.number)
+                || ![.unspecified, .retired].contains(version.credential)
+        }.map(\.element)
+    }
+
+    /// The versions that a service pins, or that a live task pins or keeps for life.
+    func pinnedVersions(of source: Source) -> Set<UInt64> {
+        var pinned: Set<UInt64> = []
+        func collect(_ spec: TaskSpec?) {
+            for reference in spec.references where reference.source == source { pinned.insert(reference.pin) }
+        }
+        for service in serviceIDs(using: source).compactMap({ services[$0] }) {
+            collect(service.spec?.task)
+            if service.updateStatus?.state == .updating { collect(service.previousSpec?.task) }
+        }
+        var seen: Set<CompositeKey<ServiceID, Revision>> = []
+        for task in taskIDs(using: source).lazy.compactMap({ tasks[$0] }) {
+            if seen.insert(CompositeKey(task.serviceID, task.serviceRevision)).inserted { collect(task.spec) }
+            if let frozen = task.frozen[source] { pinned.insert(frozen.version) }
+        }
+        return pinned
+    }
+
+    static func checkChange(_ change: VersionChange?) throws(Failure) {
+        guard let change else { return }
+        guard change.note.utf8.count <= StoreLimits.noteBytes else {
+            throw Failure(.invalid, "a note can have at most \(StoreLimits.noteBytes) bytes")
+        }
+        if !change.recipe.isEmpty { _ = try Recipe(change.recipe) }
+    }
+
+    /// The secrets and configs whose completed versions have expired or will soon, earliest warning first.
+    package func expiringSources(at time: Timestamp) -> [Source] {
+        indexes.expiring.prefix { $0.key.first <= time }.map(\.key.second)
+    }
+}
+
+extension StoredVersion {
+    fileprivate mutating func annotate(_ change: VersionChange?) {
+        guard let change else { return }
+        if !change.note.isEmpty { note = change.note }
+        if change.expires != .zero { expires = change.expires }
+    }
+
+    /// Values are compared by their keyed digests, and never opened.
+    func hasSameContent(as other: StoredVersion) -> Bool {
+        guard !sealed.isEmpty else { return data == other.data }
+        guard let digest = try? ValueEnvelope.decode(sealed).digest, !digest.isEmpty else { return false }
+        return digest == (try? ValueEnvelope.decode(other.sealed).digest)
+    }
+}

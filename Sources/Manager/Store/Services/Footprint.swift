@@ -1,0 +1,113 @@
+import Model
+import Wire
+
+/// The space that specs and tasks take, and may come to take, in a manager's memory and in a snapshot (S11).
+///
+/// A small request can cost a lot, since every task holds its service's spec. So from the moment it is accepted, a
+/// service counts with all the tasks that the planner may create for it. Derived from the objects alone; all figures
+/// are bytes.
+struct Footprint: Sendable {
+    /// The space that one service, or all services, may come to take.
+    struct Claim: Sendable {
+        var fixed = 0
+        /// The space that global services take for each node.
+        var perNode = 0
+
+        func bytes(nodes: Int) -> Int { fixed + perNode * nodes }
+    }
+
+    /// A spec that tasks share, measured once for all of them.
+    private struct Shared: Sendable {
+        var spec: TaskSpec?
+        var bytes: Int
+        var tasks = 0
+    }
+
+    /// The space in use now.
+    private(set) var stored = 0
+    private(set) var claimed = Claim()
+    private var shared: [CompositeKey<ServiceID, Revision>: Shared] = [:]
+
+    /// Five ended tasks, and two that run during an update.
+    private static let tasksPerPosition = 7
+
+    mutating func replace<Spec: Message>(spec old: Spec?, _ new: Spec?) {
+        stored += Self.bytes(of: new) - Self.bytes(of: old)
+    }
+
+    mutating func replace(_ old: Service?, _ new: Service?) {
+        let (before, after) = (Self.claim(of: old), Self.claim(of: new))
+        claimed.fixed += after.fixed - before.fixed
+        claimed.perNode += after.perNode - before.perNode
+    }
+
+    /// Counts a task that was created (`sign` 1) or removed (-1).
+    mutating func countTask(_ task: StoredTask, _ sign: Int) {
+        let key = CompositeKey(task.serviceID, task.serviceRevision)
+        var known = shared[key] ?? Shared(spec: task.spec, bytes: Self.bytes(ofTask: task.spec))
+        stored += sign * (known.spec == task.spec ? known.bytes : Self.bytes(ofTask: task.spec))
+        known.tasks += sign
+        shared[key] = known.tasks == 0 ? nil : known
+    }
+
+    /// Lets a loaded task share the memory of its spec with its siblings, as it did before it was saved.
+    func shareSpec(_ task: inout StoredTask) {
+        guard let known = shared[CompositeKey(task.serviceID, task.serviceRevision)], known.spec == task.spec else {
+            return
+        }
+        task.spec = known.spec
+    }
+
+    // MARK: - Measures
+
+    /// The size of a secret's, config's or node's spec. The first KiB is free, so ordinary specs are never refused.
+    static func bytes(of spec: (some Message)?) -> Int { max(0, (spec?.encodedSize ?? 0) - 1024) }
+
+    /// The size of a task: its spec, its row and its index entries.
+    private static func bytes(ofTask spec: TaskSpec?) -> Int {
+        1024 + (spec.map { $0.encodedSize + 32 * $0.fileCount } ?? 0)
+    }
+
+    static func claim(of service: Service?) -> Claim {
+        guard let service else { return Claim() }
+        func tasks(_ spec: ServiceSpec?) -> Int {
+            let positions = min(spec?.replicated?.replicas ?? 1, StoreLimits.replicas)
+            return Int(positions) * tasksPerPosition * bytes(ofTask: spec?.task)
+        }
+        let row = 2 * max(service.spec?.encodedSize ?? 0, service.previousSpec?.encodedSize ?? 0)
+        // A failed update rolls back without another footprint check.
+        let most = max(tasks(service.spec), service.isBeingUpdated ? tasks(service.previousSpec) : 0)
+        return service.spec?.global == nil ? Claim(fixed: row + most) : Claim(fixed: row, perNode: most)
+    }
+}
+
+extension ReplicatedStore {
+    /// Bytes that specs and tasks take or may come to take, including those of stacks that are being deployed.
+    package var footprint: Int {
+        let staged = deployments.reduce(0) { $1.value.pieces.reduce($0) { $0 + $1.specBytes } }
+        return indexes.footprint.stored + indexes.footprint.claimed.bytes(nodes: nodes.count) + staged
+    }
+
+    /// The approximate size of a snapshot, in bytes.
+    package var savedBytes: Int { weight + indexes.footprint.stored + audit.bytes }
+
+    /// Refuses a change that adds `bytes` beyond the entry's bound; one that adds nothing always passes.
+    func checkFootprint(adding bytes: Int, for object: @autoclosure () -> String, _ at: ApplyContext) throws(Failure) {
+        guard bytes > 0, let bound = at.footprintBytes, footprint + bytes > bound else { return }
+        throw Failure(
+            .invalid, "the managers have no room for \(object())",
+            why: "it may need \(bytes) more bytes, and \(max(0, bound - footprint)) of \(bound) are left for specs; "
+                + "a service's spec counts once for each task, including ended tasks",
+            try: "fewer replicas; large data as a config, not in variables or labels; or remove other services")
+    }
+
+    func checkFootprint(of service: Service, _ at: ApplyContext) throws(Failure) {
+        let before = Footprint.claim(of: services[service.id]).bytes(nodes: nodes.count)
+        let after = Footprint.claim(of: service).bytes(nodes: nodes.count)
+        try checkFootprint(adding: after - before, for: "service \(service.name)", at)
+    }
+
+    func checkFootprint<Spec: Message>(of spec: Spec, replacing old: Spec?, _ at: ApplyContext) throws(Failure) {
+        try checkFootprint(adding: Footprint.bytes(of: spec) - Footprint.bytes(of: old), for: "these labels", at)
+    }
+}

@@ -1,0 +1,100 @@
+import Bytes
+import Model
+import Wire
+
+extension ReplicatedStore {
+    mutating func createService(_ command: CreateService, _ at: ApplyContext) throws(Failure) -> Outcome {
+        var spec = command.spec ?? ServiceSpec()
+        try Names.checkService(spec.name)
+        try checkAndNormaliseSpec(&spec, at)
+        if let other = indexes.serviceNames[spec.name.folded] {
+            let name = services[other]?.name ?? spec.name
+            throw Failure(.conflict, "name conflicts with an existing object: service \(name) already exists")
+        }
+        guard command.id != .none, services[command.id] == nil, !hasTasks(command.id) else {
+            throw Self.idTaken(command.id)
+        }
+        var ordinal: UInt32 = 0
+        while indexes.ordinals[ordinal] != nil { ordinal += 1 }
+        guard ordinal < StoreLimits.userOrdinals else {
+            throw Failure(.unavailable, "there can be no more than \(StoreLimits.userOrdinals) services")
+        }
+        var service = Service()
+        service.id = command.id
+        service.spec = spec
+        service.userOrdinal = ordinal
+        try checkFootprint(of: service, at)
+        put(service, at, spec: true)
+        return Self.successOutcome(service.id, at)
+    }
+
+    mutating func updateService(_ command: UpdateService, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard var service = services[command.id] else { throw Self.notFound("service", command.id) }
+        try Self.checkRevision(command.expected, service.meta?.specRevision ?? .zero, "service", service.name)
+        if command.rollback { return try rollBack(service, at) }
+        var spec = command.spec ?? ServiceSpec()
+        // Swift may treat strings with different bytes as equal; the index compares bytes.
+        try Names.checkService(spec.name)
+        guard spec.name == service.name, indexes.serviceNames[spec.name.folded] == service.id else {
+            throw Failure(.invalid, "renaming services is not supported")
+        }
+        guard (spec.global == nil) == (service.spec?.global == nil) else {
+            throw Failure(.unimplemented, "service mode change is not allowed")
+        }
+        try checkAndNormaliseSpec(&spec, at)
+        switch service.updateStatus?.state {
+        case _ where spec != service.spec:
+            service.replaceSpec(by: spec, at)
+            service.updateStatus = nil
+        // Sending the same spec again retries a paused update.
+        case .paused, .rollbackPaused: service.updateStatus = nil
+        // A request for the current spec is not told about an earlier rollback.
+        case .rollbackCompleted where !at.isOfFirstLevel: service.updateStatus?.state = .completed
+        default:
+            var outcome = Self.successOutcome(service.id, at)
+            outcome.revision = service.meta?.revision ?? .zero
+            return outcome
+        }
+        try checkFootprint(of: service, at)
+        put(service, at, spec: true)
+        return Self.successOutcome(service.id, at)
+    }
+
+    /// Swaps the spec with the previous one, so that a second rollback undoes the first.
+    private mutating func rollBack(_ service: Service, _ at: ApplyContext) throws(Failure) -> Outcome {
+        var service = service
+        guard let previous = service.previousSpec else {
+            throw Failure(.conflict, "service \(service.name) does not have a previous spec")
+        }
+        try checkPresent(previous.task, previousOf: service.name)
+        service.swapSpecs()
+        service.previousUnusable = false
+        service.updateStatus = UpdateStatus {
+            $0.state = .rollbackStarted
+            $0.started = at.time
+            $0.message = "manually requested rollback"
+        }
+        try checkFootprint(of: service, at)
+        put(service, at, spec: true)
+        return Self.successOutcome(service.id, at)
+    }
+
+    /// Removes a service. Its tasks are asked to stop, and forgotten once they have: see `changeTasks`.
+    mutating func removeService(_ command: RemoveService, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard let service = services[command.id] else { throw Self.notFound("service", command.id) }
+        removeObject(.service(service.id), at)
+        for var task in tasks(of: service.id) {
+            if task.hasEnded || task.nodeID == .none {
+                removeObject(.task(task.id), at)
+            } else if task.desired != .remove {
+                task.desired = .remove
+                put(task, at)
+            }
+        }
+        return Self.successOutcome(service.id, at)
+    }
+
+    private func hasTasks(_ service: ServiceID) -> Bool {
+        indexes.tasksByService.first(from: CompositeKey(service, .none))?.key.first == service
+    }
+}

@@ -1,0 +1,244 @@
+import Bytes
+import Model
+import Wire
+
+// A stack of any size is one transaction: its pieces are staged invisibly, each by its own entry, and one small entry
+// publishes them all, or is refused and leaves everything as it was.
+
+extension ReplicatedStore {
+    mutating func stagePiece(_ command: StagePiece, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard command.deployment != .none, let content = command.piece else {
+            throw Failure(.invalid, "a piece of a stack must say which deployment it belongs to, and what it is")
+        }
+        if case .config(let config) = content { try Self.checkConfigData(data: config.data) }
+        if !at.sealed.isEmpty { try Self.checkEnvelope(envelope: at.sealed) }
+        let piece = Deployment.Piece(content: content.owned, sealed: Bytes(at.sealed.array).copied())
+        let kept = deployments.filter { !Self.isExpired($0.value, at) }
+        var deployment = kept.first { $0.key == command.deployment }?.value ?? Deployment(begun: at.time)
+        guard deployment.pieces.count < StoreLimits.pieces else {
+            throw Failure(.invalid, "a stack can have at most \(StoreLimits.pieces) services, secrets and configs")
+        }
+        guard kept.count < StoreLimits.deployments || !deployment.pieces.isEmpty else {
+            throw Failure(
+                .unavailable, "too many stacks are being deployed at once",
+                why: "an unfinished deployment counts for ten minutes", try: "again later")
+        }
+        try checkRoom(piece.weight)
+        try checkFootprint(adding: piece.specBytes, for: "this stack", at)
+        dropDeployments(expiredAt: at)
+        deployment.pieces.append(piece)
+        weight += piece.weight
+        deployments[command.deployment] = deployment
+        return Self.successOutcome(command.deployment, at)
+    }
+
+    /// All or nothing: the pieces are carried out on a copy, which replaces the store only if no piece was refused. The
+    /// staged pieces are dropped either way.
+    mutating func publishStack(_ command: PublishStack, _ at: ApplyContext) throws(Failure) -> Outcome {
+        guard let deployment = deployments[command.deployment], !Self.isExpired(deployment, at) else {
+            throw Failure(
+                .notFound, "the deployment of stack \(command.stack) was not found",
+                why: "it has completed already, or took longer than ten minutes", try: "deploy the stack again")
+        }
+        guard deployment.pieces.count == command.pieces else {
+            // The pieces would only take up room that other deployments need.
+            if !at.isOfFirstLevel { forgetDeployment(command.deployment) }
+            throw Failure(
+                .conflict, "the deployment of stack \(command.stack) is incomplete",
+                why: "\(deployment.pieces.count) of \(command.pieces) pieces arrived", try: "deploy the stack again")
+        }
+        var trial = self
+        trial.forgetDeployment(command.deployment)
+        var outcome = Self.successOutcome(command.deployment, at)
+        do throws(Failure) {
+            (outcome.rolloutID, outcome.unchanged) = try trial.publishPieces(deployment, command, at)
+        } catch {
+            // A retry starts from scratch; these pieces would only take up room that other deployments need.
+            forgetDeployment(command.deployment)
+            throw error
+        }
+        trial.dropDeployments(expiredAt: at)
+        self = trial
+        return outcome
+    }
+
+    private mutating func publishPieces(
+        _ deployment: Deployment, _ command: PublishStack, _ at: ApplyContext
+    ) throws(Failure) -> (rollout: RolloutID, isUnchanged: Bool) {
+        let before = self
+        var named: Set<ServiceID> = []
+        var targets: [SourceVersion] = []
+        // Secrets and configs first: the services name them.
+        for piece in deployment.pieces {
+            var update: VersionUpdate?
+            switch piece.content {
+            case .secret(let secret):
+                update = try naming(piece: "secret \(secret.spec?.name ?? "")") { () throws(Failure) in
+                    try publishSecret(secret, piece.sealed, command, at)
+                }
+            case .config(let config):
+                update = try naming(piece: "config \(config.spec?.name ?? "")") { () throws(Failure) in
+                    try publishConfig(config, command, at)
+                }
+            case .service where command.set: throw Failure(.invalid, "a set has only secrets and configs")
+            case .service: break
+            }
+            if let update, update.isAsked { targets[update.target.source] = update.target }
+        }
+        let (rollout, isUnchanged) = rollOut(targets, command.rollout, at)
+        for piece in deployment.pieces {
+            guard case .service(let service) = piece.content else { continue }
+            let id = try naming(piece: "service \(service.spec?.name ?? "")") { () throws(Failure) in
+                try publish(service, command.stack, at)
+            }
+            named.insert(id)
+        }
+        joinRollout(rollout, to: named.sorted(), after: before, at)
+        if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
+        return (rollout, isUnchanged && command.set)
+    }
+
+    /// A deployment from the future also expires: it began while a clock was ahead, and would otherwise never end.
+    static func isExpired(_ deployment: Deployment, _ time: Timestamp) -> Bool {
+        let (begun, now) = (deployment.begun.rawValue, time.rawValue)
+        return max(begun, now) - min(begun, now) > StoreLimits.stagedNanoseconds
+    }
+
+    private static func isExpired(_ deployment: Deployment, _ at: ApplyContext) -> Bool {
+        isExpired(deployment, at.time) && !(at.isOfFirstLevel && deployment.begun > at.time)
+    }
+
+    mutating func dropDeployments(expiredAt at: ApplyContext) {
+        for (id, deployment) in deployments where Self.isExpired(deployment, at) { forgetDeployment(id) }
+    }
+
+    private mutating func forgetDeployment(_ id: DeploymentID) {
+        weight -= deployments[id]?.weight ?? 0
+        deployments[id] = nil
+    }
+}
+
+// MARK: - One piece
+
+extension ReplicatedStore {
+    /// - Returns: the version that an existing secret is to have; `nil`: the secret is new, or stays as it is.
+    private mutating func publishSecret(
+        _ staged: StagedSecret, _ sealed: Bytes, _ publish: PublishStack, _ at: ApplyContext
+    ) throws(Failure) -> VersionUpdate? {
+        var at = at
+        at.sealed = sealed
+        var spec = staged.spec ?? SecretSpec()
+        // An entry begins one rollout, so a stack's secret gets its hooks by an update of its own.
+        spec.hook = ""
+        guard let held = secret(named: spec.name) else {
+            guard staged.current == 0, !publish.set else { throw Self.changedMeanwhileFailure("secret", spec.name) }
+            _ = try create(
+                CreateSecret {
+                    $0.id = staged.id
+                    $0.spec = spec
+                    $0.change = staged.change
+                }, at)
+            return nil
+        }
+        if !publish.set { try Self.checkOwner(held.spec?.labels, publish.stack, "secret", spec.name) }
+        guard held.id == staged.id, held.newest?.number == staged.current else {
+            throw Self.changedMeanwhileFailure("secret", spec.name)
+        }
+        // The secret keeps its existing name, including its case, and the settings that a stack file lacks.
+        spec.name = held.name
+        spec.keep = held.keep
+        spec.hook = held.hook
+        var command = UpdateSecret {
+            $0.id = held.id
+            $0.change = publish.rollout.map { _ in staged.change ?? VersionChange() }
+        }
+        if !publish.set, spec != held.spec { command.spec = spec }
+        guard command.spec != nil || !sealed.isEmpty else { return nil }
+        return try changeSecret(command, at)
+    }
+
+    private mutating func publishConfig(_ staged: StagedConfig, _ publish: PublishStack, _ at: ApplyContext)
+        throws(Failure) -> VersionUpdate?
+    {
+        let spec = staged.spec ?? ConfigSpec()
+        guard let held = config(named: spec.name) else {
+            guard !publish.set else { throw Self.changedMeanwhileFailure("config", spec.name) }
+            let command = CreateConfig {
+                $0.id = staged.id
+                $0.spec = spec
+                $0.data = staged.data
+                $0.change = staged.change
+            }
+            _ = try create(command, at)
+            return nil
+        }
+        var command = UpdateConfigData {
+            $0.id = held.id
+            $0.change = publish.rollout.map { _ in staged.change ?? VersionChange() }
+        }
+        if !publish.set {
+            try Self.checkOwner(held.spec?.labels, publish.stack, "config", spec.name)
+            command.spec = held.spec
+            command.spec?.labels = spec.labels
+        }
+        if publish.set || held[version: currentVersion(of: held)]?.data != staged.data { command.data = staged.data }
+        return try changeConfig(command, at)
+    }
+
+    /// - Returns: the ID of the created or updated service.
+    private mutating func publish(
+        _ staged: StagedService, _ stack: String, _ at: ApplyContext
+    ) throws(Failure) -> ServiceID {
+        var spec = try resolvingReferences(staged.spec ?? ServiceSpec())
+        guard let held = indexes.serviceNames[spec.name.folded].flatMap({ services[$0] }) else {
+            let command = CreateService {
+                $0.id = staged.id
+                $0.spec = spec
+            }
+            _ = try createService(command, at)
+            return staged.id
+        }
+        try Self.checkOwner(held.spec?.labels, stack, "service", spec.name)
+        var command = UpdateService()
+        command.id = held.id
+        spec.task?.keepOneOffRequests(of: held.spec?.task)
+        command.spec = spec
+        _ = try updateService(command, at)
+        return held.id
+    }
+
+    private mutating func pruneServices(
+        _ stack: String, keeping named: Set<ServiceID>, _ at: ApplyContext
+    ) throws(Failure) {
+        let surplus = services.filter { pair in
+            pair.value.spec?.labels[StackLabel.namespace] == stack && !named.contains(pair.key)
+        }
+        for pair in surplus {
+            _ = try removeService(RemoveService { $0.id = pair.key }, at)
+        }
+    }
+
+    private static func checkOwner(
+        _ labels: StringMap?, _ stack: String, _ kind: String, _ name: String
+    ) throws(Failure) {
+        guard labels?[StackLabel.namespace] == stack else {
+            throw Failure(
+                .conflict, "\(kind) \(name) exists and does not belong to stack \(stack)",
+                try: kind == "service" ? "give one of them another name" : "write external: true, or another name")
+        }
+    }
+
+    private static func changedMeanwhileFailure(_ kind: String, _ name: String) -> Failure {
+        Failure(
+            .conflict, "\(kind) \(name) was changed while the stack was being deployed", try: "deploy the stack again")
+    }
+}
+
+extension StagedPiece {
+    /// A copy of the piece that shares no memory with the frame that it arrived in.
+    fileprivate var owned: StagedPiece {
+        guard case .config(var config) = self else { return self }
+        config.data = config.data.copied()
+        return .config(config)
+    }
+}

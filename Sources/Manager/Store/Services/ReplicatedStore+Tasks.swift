@@ -1,0 +1,124 @@
+import Model
+import Wire
+
+extension ReplicatedStore {
+    /// Carries out a batch in order. Changes that no longer apply are skipped, so a batch that was planned on an older
+    /// store does no harm.
+    mutating func changeTasks(_ command: ChangeTasks, _ at: ApplyContext) -> Outcome {
+        for change in command.changes {
+            if let task = change.create { createTask(task, change.id, at) }
+            guard var task = tasks[change.id] else { continue }
+            let before = task
+            assignTask(&task, change.nodeID, at)
+            if task.desired < change.desired { task.desired = change.desired }
+            if let status = change.status { applyTaskStatus(status, &task) }
+            // The task of a removed service is forgotten here: no later command would remove it.
+            let isUnwanted = task.desired == .remove && services[task.serviceID] == nil
+            if change.remove || isUnwanted, !task.isAlive {
+                removeObject(.task(task.id), at)
+            } else if task != before {
+                put(task, at)
+                if task.nodeID != before.nodeID { recordExposures(of: task) }
+            }
+        }
+        for progress in command.updates { applyUpdateProgress(progress, at) }
+        for pin in command.pins { applyImagePin(pin, at) }
+        for progress in command.rollouts { applyRolloutProgress(progress, at) }
+        for release in command.releases { applyRelease(release, at) }
+        return Outcome { $0.revision = at.index }
+    }
+
+    private mutating func createTask(_ task: StoredTask, _ id: TaskID, _ at: ApplyContext) {
+        var task = task
+        guard id != .none, tasks[id] == nil, let service = services[task.serviceID] else { return }
+        guard (task.slot > 0) != (task.boundNode != .none) else { return }
+        if task.spec == nil {
+            // The common case keeps a copy of the spec out of the log; the service's spec must still be the planned
+            // one.
+            guard task.serviceRevision == service.meta?.specRevision else { return }
+            task.spec = service.spec?.task
+        }
+        // A late batch must not bring a removed secret back into use.
+        for secret in task.spec.secretIDs where secrets[secret] == nil { return }
+        for config in task.spec.configIDs where configs[config] == nil { return }
+        task.id = id
+        task.meta = nil
+        task.serviceName = service.name
+        task.userBase = service.userBase
+        task.userOrdinal = service.userOrdinal
+        task.nodeID = .none
+        task.frozen = []
+        if task.desired == .unspecified { task.desired = .running }
+        if task.status == nil {
+            task.status = TaskStatus {
+                $0.state = .pending
+                $0.since = at.time
+                $0.message = "pending task scheduling"
+            }
+        }
+        put(task, at)
+    }
+
+    private func assignTask(_ task: inout StoredTask, _ node: NodeID, _ at: ApplyContext) {
+        guard node != .none, task.nodeID == .none, task.isAlive, nodes[node] != nil else { return }
+        guard task.boundNode == .none || task.boundNode == node else { return }
+        task.nodeID = node
+        freezeVersions(of: &task)
+        if let service = services[task.serviceID], task.spec?.isOfSameImage(as: service.spec?.task) == true {
+            task.imageDigest = service.imageDigest
+        }
+        var status = TaskStatus()
+        status.state = .assigned
+        status.since = at.time
+        status.message =
+            task.boundNode == .none
+            ? "scheduler assigned task to node" : "scheduler confirmed task can run on preassigned node"
+        task.status = status
+    }
+
+    private func applyTaskStatus(_ status: TaskStatus, _ task: inout StoredTask) {
+        // A status in the same state explains why the task waits, or why it is asked to stop.
+        let isExplanation = status.state == task.state && !task.hasEnded
+        guard status.state > task.state || isExplanation else { return }
+        var status = status
+        status.message = status.message.prefix(bytes: Limits.sentenceBytes)
+        status.error = status.error.prefix(bytes: Limits.sentenceBytes)
+        if isExplanation {
+            guard status.message != task.status?.message || status.error != task.status?.error else { return }
+        } else if status.state == .shutdown, status.error.isEmpty {
+            // The reason for stopping the task is kept after it has stopped.
+            status.error = task.status?.error ?? ""
+        }
+        task.status = status
+        // An ended task never runs again: its successor is a separate task.
+        if task.hasEnded, task.desired < .shutdown { task.desired = .shutdown }
+    }
+
+    /// Stores the planner's report on an update; ignored once the spec has changed.
+    private mutating func applyUpdateProgress(_ progress: UpdateProgress, _ at: ApplyContext) {
+        guard var service = services[progress.serviceID], var status = progress.status,
+            service.meta?.specRevision == progress.specRevision
+        else { return }
+        status.message = status.message.prefix(bytes: Limits.sentenceBytes)
+        service.updateStatus = status
+        if progress.rollback {
+            guard service.canRollBack else { return }
+            service.swapSpecs()
+            // The spec that has just failed is not kept as a rollback target.
+            if !at.isOfFirstLevel {
+                service.previousSpec = nil
+                service.previousImageDigest = ""
+            }
+        }
+        put(service, at, spec: progress.rollback)
+    }
+
+    /// Stores the image digest that a node found: the first report holds for the whole service.
+    private mutating func applyImagePin(_ pin: ImagePin, _ at: ApplyContext) {
+        guard var service = services[pin.serviceID], service.awaitsDigest,
+            service.meta?.specRevision == pin.specRevision, ImageName.isDigest(pin.digest)
+        else { return }
+        service.imageDigest = pin.digest
+        put(service, at, spec: false)
+    }
+}

@@ -1,0 +1,44 @@
+import Model
+
+// How apply changes a service's specs, and which objects those specs keep in use.
+
+extension Service {
+    /// Whether some of the service's tasks may still run the previous spec.
+    var isBeingUpdated: Bool {
+        guard let previousSpec, previousSpec.task != spec?.task else { return false }
+        // Unspecified: no leader has started the update yet.
+        return [.unspecified, .updating, .paused].contains(updateStatus?.state ?? .unspecified)
+    }
+    /// A running update may fail and then needs the previous spec, unless that spec names a removed object.
+    private var specsInUse: [ServiceSpec?] {
+        updateStatus?.state == .updating && canRollBack ? [spec, previousSpec] : [spec]
+    }
+    /// Whether the image's digest is still unknown: it is known only once a node has fetched the image.
+    package var awaitsDigest: Bool {
+        guard imageDigest.isEmpty, let image = spec?.task?.container?.image else { return false }
+        return ImageName(image).digest == nil
+    }
+    /// Replaces the spec. A changed image clears the digest; the previous spec keeps the digest that was found for it.
+    mutating func replaceSpec(by new: ServiceSpec, _ at: ApplyContext) {
+        if isBeingUpdated, !at.isOfFirstLevel, new.task == spec?.task {
+            // Scaled during an update: a rollback still returns to the task spec from before the update.
+            previousSpec?.replicated = new.replicated
+            spec = new
+            return
+        }
+        previousSpec = spec
+        previousImageDigest = imageDigest
+        // The objects that the current spec names were in use until now, so they exist.
+        previousUnusable = false
+        if new.task?.isOfSameImage(as: spec?.task) != true { imageDigest = "" }
+        spec = new
+    }
+
+    mutating func swapSpecs() {
+        swap(&spec, &previousSpec)
+        swap(&imageDigest, &previousImageDigest)
+    }
+
+    var namedSecrets: [SecretID] { specsInUse.flatMap { ($0?.task).secretIDs } }
+    var namedConfigs: [ConfigID] { specsInUse.flatMap { ($0?.task).configIDs } }
+}

@@ -1,0 +1,265 @@
+import Bytes
+import Model
+import Wire
+
+/// A piece of a saved store, in order.
+package struct SavedPiece: Equatable, Sendable {
+    package var bytes: Bytes
+    /// Ciphertext: stored as it is, never shown to a compressor.
+    package var isRaw: Bool
+}
+
+/// The store at one index, serialised piece by piece as the canonical stream.
+///
+/// Equal stores give equal streams. `ReplicatedStore.snapshot()` takes it instantly; the store may keep changing while
+/// the pieces are read, one or a few per turn. The stream is the pieces' bytes concatenated: records of `u32 length |
+/// u32 kind`, little-endian, and `length` bytes; `SavedKind` gives the order.
+///
+/// Each record is loaded before it is handed out (S10). A snapshot replaces the log, and a backup replaces older
+/// backups, so an unloadable stream must fail while those still exist.
+package struct SavedStore: Sendable {
+    private enum Step {
+        case head, cluster, nodes, secrets, configs, services, tasks, rollouts, exposures, requests, staged, audit
+        case end, done
+    }
+
+    private var step = Step.head
+    private let head: StoreHead
+    private let cluster: Cluster?
+    private var nodes: OrderedMap<NodeID, Node>.Iterator
+    private var secrets: OrderedMap<SecretID, Secret>.Iterator
+    private var configs: OrderedMap<ConfigID, Config>.Iterator
+    private var services: OrderedMap<ServiceID, Service>.Iterator
+    private var tasks: OrderedMap<TaskID, StoredTask>.Iterator
+    private var rollouts: OrderedMap<RolloutID, Rollout>.Iterator
+    private var exposures: OrderedMap<CompositeKey<SecretID, NodeID>, Exposure>.Iterator
+    /// The contents of the last config's versions that are still to come.
+    private var contents: ArraySlice<Bytes> = []
+    private let requests: RequestMemory
+    /// Pieces of deployments that are still to come.
+    private var staged: ArraySlice<(id: DeploymentID, begun: Timestamp, piece: Deployment.Piece)>
+    private var audit: ArraySlice<AuditChunk>
+    private var requestOffset = 0
+    /// Envelopes of the last record that are still to come.
+    private var sealed: ArraySlice<Bytes> = []
+    private var loader = StoreLoader.trial
+    /// Compressible records that make the next piece.
+    private var pending: [UInt8] = []
+
+    private let quarantine: CrashQuarantine
+    /// The services that are missing from the stream, along with their tasks.
+    package let omitted: [ServiceID]
+
+    init(_ store: ReplicatedStore, _ quarantine: CrashQuarantine) {
+        self.quarantine = quarantine
+        omitted = store.skippedSavingItems(quarantine).map(\.service).filter { $0 != .none }
+        var head = StoreHead()
+        head.format = Self.format
+        head.index = store.index
+        head.term = store.term
+        head.stateHash = store.stateHash
+        head.configuration = store.configuration
+        head.requestsForgotten = store.requests.forgotten
+        head.time = store.time
+        self.head = head
+        cluster = store.cluster
+        nodes = store.nodes.makeIterator()
+        secrets = store.secrets.makeIterator()
+        configs = store.configs.makeIterator()
+        services = store.services.makeIterator()
+        tasks = store.tasks.makeIterator()
+        rollouts = store.rollouts.makeIterator()
+        exposures = store.exposures.makeIterator()
+        requests = store.requests.saved
+        audit = store.audit.chunks[...]
+        staged =
+            store.deployments.flatMap { (id, deployment) in
+                deployment.pieces.map { (id, deployment.begun, $0) }
+            }[...]
+    }
+
+    /// The duty of producing the stream, which backups need too; `WorkItem(.saving)` is writing it to a snapshot.
+    static let workItem = WorkItem(.saving, ServiceID.none, Revision(1))
+    static let format: UInt32 = 1
+    static let requestsAtOnce = 256
+
+    /// The next piece, about `StoreLimits.pieceBytes` unless one record is larger, and never above
+    /// `StoreLimits.maxPieceBytes`; `nil`: the stream has ended.
+    ///
+    /// - Throws: `integrity`, naming the object that could not be loaded again; the stream is of no use then.
+    package mutating func nextPiece() throws(Failure) -> SavedPiece? {
+        guard !quarantine.omits(Self.workItem) else {
+            throw Failure(
+                .integrity, "the cluster's state can't be saved",
+                why: "this manager crashed repeatedly while saving it",
+                try: "keep a copy of a stopped manager's state directory, and please report this")
+        }
+        while pending.count < StoreLimits.pieceBytes {
+            guard let envelope = sealed.first else {
+                guard try quarantine.during(Self.workItem, { () throws(Failure) in try addNextRecords() }) else {
+                    break
+                }
+                continue
+            }
+            // Pending records go first, to keep the stream's order.
+            if let piece = flushPending() { return piece }
+            sealed.removeFirst()
+            try addRecord(.sealed, envelope, of: "a sealed value")
+            return flushPending(isRaw: true)
+        }
+        return flushPending()
+    }
+
+    private mutating func flushPending(isRaw: Bool = false) -> SavedPiece? {
+        guard !pending.isEmpty else { return nil }
+        guard pending.count > StoreLimits.maxPieceBytes else {
+            defer { pending = [] }
+            return SavedPiece(bytes: Bytes(pending), isRaw: isRaw)
+        }
+        // A large record, perhaps after others, is split: the loader accepts the stream cut at any point.
+        defer { pending.removeFirst(StoreLimits.maxPieceBytes) }
+        return SavedPiece(bytes: Bytes(Array(pending.prefix(StoreLimits.maxPieceBytes))), isRaw: isRaw)
+    }
+
+    /// Adds the next records; false: there are no more.
+    private mutating func addNextRecords() throws(Failure) -> Bool {
+        switch step {
+        case .head:
+            try addRecord(.head, head.encoded(), of: "the list of managers")
+            step = .cluster
+        case .cluster:
+            if let cluster { try addRecord(.cluster, cluster.encoded(), of: "the cluster's settings") }
+            step = .nodes
+        case .nodes:
+            if let (id, node) = nodes.next() {
+                try addRecord(.node, node.encoded(), of: "node \(id)")
+            } else {
+                step = .secrets
+            }
+        case .secrets:
+            if var secret = secrets.next()?.value {
+                sealed = secret.versions.map(\.sealed)[...]
+                for place in secret.versions.indices { secret.versions[place].sealed = Bytes() }
+                try addRecord(.secret, secret.encoded(), of: "secret \(secret.id)")
+            } else {
+                step = .configs
+            }
+        case .configs:
+            if let data = contents.popFirst() {
+                try addRecord(.configData, data, of: "a config's data")
+            } else if var config = configs.next()?.value {
+                contents = config.versions.map(\.data)[...]
+                config.data = Bytes()
+                for place in config.versions.indices { config.versions[place].data = Bytes() }
+                try addRecord(.config, config.encoded(), of: "config \(config.id)")
+            } else {
+                step = .services
+            }
+        case .services:
+            if let (id, service) = services.next() {
+                try addRecordUnlessOmitted(
+                    .service, service, WorkItem(.saving, id, service.meta?.specRevision), of: "service \(id)")
+            } else {
+                step = .tasks
+            }
+        case .tasks:
+            if let (id, task) = tasks.next() {
+                try addRecordUnlessOmitted(.task, task, WorkItem(.saving, task), of: "task \(id)")
+            } else {
+                step = .rollouts
+            }
+        case .rollouts:
+            if let (id, rollout) = rollouts.next() {
+                try addRecord(.rollout, rollout.encoded(), of: "rollout \(id)")
+            } else {
+                step = .exposures
+            }
+        case .exposures:
+            if let (_, exposure) = exposures.next() {
+                try addRecord(
+                    .exposure, exposure.encoded(), of: "the list of nodes that held secret \(exposure.secretID)")
+            } else {
+                step = .requests
+            }
+        case .requests:
+            var batch = RequestBatch()
+            batch.requests = requests.records(
+                from: requestOffset, limit: Self.requestsAtOnce, bytes: StoreLimits.pieceBytes)
+            requestOffset += batch.requests.count
+            if batch.requests.isEmpty {
+                step = .staged
+            } else {
+                try addRecord(.requests, batch.encoded(), of: "a stored reply")
+            }
+        case .staged:
+            if let next = staged.popFirst() {
+                try addStagedPiece(next.piece, of: next.id, begun: next.begun)
+            } else {
+                step = .audit
+            }
+        case .audit:
+            if let chunk = audit.popFirst() {
+                try addRecord(.audit, chunk.encoded(), of: "the audit trail")
+            } else {
+                step = .end
+            }
+        case .end:
+            var end = StoreEnd()
+            end.records = UInt64(loader.records)
+            end.hash = loader.hash.value
+            try addRecord(.end, end.encoded(), of: "the snapshot's end marker")
+            step = .done
+        case .done:
+            return false
+        }
+        return true
+    }
+
+    private mutating func addStagedPiece(_ staged: Deployment.Piece, of deployment: DeploymentID, begun: Timestamp)
+        throws(Failure)
+    {
+        let piece = StagePiece {
+            $0.deployment = deployment
+            $0.piece = staged.content
+        }
+        var saved = SavedStaged()
+        saved.piece = piece
+        saved.begun = begun
+        saved.sealed = !staged.sealed.isEmpty
+        if saved.sealed { sealed = [staged.sealed] }
+        try addRecord(.staged, saved.encoded(), of: "a stack that is being deployed")
+    }
+
+    private mutating func addRecordUnlessOmitted(
+        _ kind: SavedKind, _ message: some Message, _ workItem: WorkItem, of object: @autoclosure () -> String
+    ) throws(Failure) {
+        guard !omitted.contains(workItem.service) else { return }
+        try quarantine.during(workItem) { () throws(Failure) in try addRecord(kind, message.encoded(), of: object()) }
+    }
+
+    private mutating func addRecord(_ kind: SavedKind, _ body: Bytes, of object: @autoclosure () -> String)
+        throws(Failure)
+    {
+        do throws(StoreError) { try loader.loadRecord(kind, body) } catch {
+            throw Failure(
+                .integrity, "the cluster's state can't be saved",
+                why: "\(object()), of \(body.count) bytes, could not be loaded again: \(error)",
+                try: "change or remove that object, and please report this")
+        }
+        for word in [UInt32(body.count), kind.rawValue] {
+            for shift in stride(from: UInt32(0), to: 32, by: 8) {
+                pending.append(UInt8(truncatingIfNeeded: word >> shift))
+            }
+        }
+        pending.append(contentsOf: body)
+    }
+}
+
+extension ReplicatedStore {
+    /// A snapshot of the store, which can be saved while the store keeps changing.
+    ///
+    /// - Parameter quarantine: services whose saving it skips are missing from the stream; only a backup may lack them.
+    package func snapshot(_ quarantine: CrashQuarantine = CrashQuarantine()) -> SavedStore {
+        SavedStore(self, quarantine)
+    }
+}

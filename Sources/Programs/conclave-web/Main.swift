@@ -1,0 +1,123 @@
+import Bytes
+import CommandLine
+import Cryptography
+import Glibc
+import Linux
+import Model
+import Platform
+
+@main
+struct Main {
+    private enum Work { case serve, showDefaults, showSupportFile }
+
+    private static let settings = Settings(
+        program: "conclave-web", path: "/etc/conclave/conclave-web.conf",
+        flags: [
+            .text(
+                "listen", nil, "string", "Address and port, or unix:///path, to serve on", standard: "127.0.0.1:9377"),
+            .text("token-file", nil, "path", "File with the token that clients must show; created if it is missing"),
+            .text(
+                "host", "H", "string", "Monitor socket, or control socket, of the daemon",
+                standard: "unix:///run/conclave/monitor.sock"),
+        ])
+
+    private static let declaration = Command<Work>(
+        "conclave-web", "Serves a node's metrics, its health, and a page that shows its cluster",
+        discussion: """
+            Serves a node's metrics at /metrics, its health at /healthz and /readyz, and a page that shows its cluster at /. \
+            It changes nothing, and never sees a value.
+
+            With --token-file, /metrics needs the token as "Authorization: Bearer TOKEN", and the page asks for it, or is \
+            opened as /#token=TOKEN. Without it, a unix socket serves everything to its group, a loopback port serves no \
+            metrics, and no other port is allowed.
+
+            \(settings.discussion)
+            """,
+        examples: [Example("conclave-web --token-file token", "Serve on 127.0.0.1:9377")],
+        flags: settings.flags + [settings.fileFlag, .truth("version", nil, "Show the version")], action: .serve
+    ).with(commands: [
+        Command(
+            "completion", "Print a completion script, or the manual page",
+            arguments: [Argument("bash|zsh|fish|man", offering: [.words(Command<Work>.supportFiles)])],
+            action: .showSupportFile),
+        Command("defaults", "Print a configuration file that explains every option", action: .showDefaults),
+    ])
+
+    static func main() {
+        do throws(UsageError) {
+            write(try answer(programArguments()), to: STDOUT_FILENO)
+        } catch {
+            write(error.text(program: declaration.name), to: STDERR_FILENO)
+            exit(FailureCode.invalid.exitCode)
+        }
+    }
+
+    /// The output of a command line; does not return if the line asks to serve.
+    private static func answer(_ words: [String]) throws(UsageError) -> String {
+        guard words.first != Shell.request else {
+            return declaration.complete(Array(words.dropFirst())) { _, _ in [] }.text
+        }
+        switch try declaration.parse(words) {
+        case .help(let text): return text
+        case .run(let parsed) where parsed.has("version"): return "\(declaration.name) \(programVersion)\n"
+        case .run(let parsed):
+            switch parsed.command.action {
+            case .showDefaults: return settings.commentedFile
+            case .showSupportFile:
+                guard let text = declaration.supportFile(parsed.arguments[0], section: 8) else {
+                    throw parsed.failure("unknown shell \(parsed.arguments[0])")
+                }
+                return text
+            case .serve, nil: try serve(try settings.complete(parsed, environment: environmentVariable))
+            }
+        }
+    }
+
+    private static func serve(_ parsed: Parsed<Work>) throws(UsageError) -> Never {
+        let (listen, host) = (parsed.text("listen") ?? "", parsed.text("host") ?? "")
+        guard let address = SocketAddress(listen), address.host != "" else {
+            throw parsed.failure(
+                listen, of: "listen", "must be an address and port such as 0.0.0.0:9377, or unix:///path")
+        }
+        guard case .unix? = SocketAddress(host) else {
+            throw parsed.failure(host, of: "host", "must be the path of a socket")
+        }
+        guard address.host == nil || address.isLoopback || parsed.isGiven("token-file") else {
+            throw parsed.failure(
+                "other hosts could reach \(address), so a token is needed", at: "listen", try: "--token-file PATH")
+        }
+        do throws(SystemError) {
+            var access = address.host == nil ? Site.Access.byFileMode : .loopback
+            if let path = parsed.text("token-file") { access = .token(try token(at: path)) }
+            let socket = try Loop.openListeningSocket(address, ListenOptions(mode: 0o660))
+            let server = try HTTPServer(socket.descriptor, Site(access, Observer(host: host)))
+            write("serving on \(socket.address)\n", to: STDERR_FILENO)
+            ServiceManager.notify("READY=1")
+            server.serveForEver()
+        } catch {
+            write("\(declaration.name): can't \(error)\n", to: STDERR_FILENO)
+            exit(1)
+        }
+    }
+
+    private static func token(at path: String) throws(SystemError) -> String {
+        let files = LinuxFiles()
+        if try files.status(path) == nil {
+            var generator = SecureGenerator()
+            let token = Hex.text((0..<24).map { _ in UInt8.random(in: 0...255, using: &generator) })
+            try files.replace(path, with: Bytes(utf8: token + "\n"), mode: 0o640)
+        }
+        let words = String(decoding: try files.read(path, limit: 1024), as: UTF8.self).split(
+            whereSeparator: \.isWhitespace)
+        guard words.count == 1, words[0].count >= 16 else {
+            throw SystemError(
+                "use the token in", path,
+                detail: "it must be one word of at least 16 characters; remove the file to get a new one")
+        }
+        return String(words[0])
+    }
+
+    private static func write(_ text: String, to descriptor: Descriptor) {
+        try? StandardOutput.write(Bytes(utf8: text), to: descriptor)
+    }
+}

@@ -1,0 +1,129 @@
+import Client
+import Linux
+import Metrics
+import Model
+import Platform
+import Text
+import Wire
+
+/// Asks the daemon, when somebody looks and not more often than the cluster can bear.
+final class Observer: SiteSource {
+    /// A result that is kept for half a second, or for five times as long as it took to get, up to ten seconds.
+    private final class Kept<Value> {
+        private var kept: (value: Value, until: ContinuousClock.Instant)?
+
+        func value(_ fetch: () -> Value) -> Value {
+            if let kept, .now < kept.until { return kept.value }
+            let (begun, value) = (ContinuousClock.now, fetch())
+            kept = (value, .now + min(max(.milliseconds(500), (.now - begun) * 5), .seconds(10)))
+            return value
+        }
+    }
+
+    private let client: ClusterClient
+    private let statuses = Kept<ClusterSample>()
+    private let lists = Kept<ClusterSample>()
+    private let overview = Kept<String>()
+    private var events = RecentEvents()
+
+    init(host: String) { client = ClusterClient(undialled: host, timeout: .seconds(2)) }
+
+    func readState() -> DaemonState { statuses.value(fetchStatuses).standing }
+
+    func readCluster() -> ClusterSample { lists.value(fetchLists) }
+
+    func readOverview() -> String {
+        overview.value {
+            var (sample, tasks) = (readCluster(), [ShownTask]())
+            if sample.own?.role == .manager, sample.own?.locked == false {
+                attempt(&sample) { sample throws(Failure) in
+                    try fetchEvents()
+                    guard sample.cluster != nil, case .tasks(let list) = try ask(.listTasks(ListTasks()), sample)
+                    else { return }
+                    tasks = list.tasks
+                }
+            }
+            return Overview(sample: sample, tasks: tasks, events: events.all, now: client.loop.wallClock).json.text
+        }
+    }
+
+    private func fetchStatuses() -> ClusterSample {
+        var sample = ClusterSample()
+        attempt(&sample) { sample throws(Failure) in
+            try client.reconnectIfLost()
+            let own = try client.localStatus()
+            sample.own = own
+            // Without a leader the request would only time out.
+            guard own.role == .manager, own.counts?.hearsLeader ?? (own.leader != .none) else { return }
+            if case .status(let status)? = try client.sendRequest(.getStatus(GetStatus())).result {
+                sample.cluster = status
+            }
+        }
+        return sample
+    }
+
+    private func fetchLists() -> ClusterSample {
+        var sample = statuses.value(fetchStatuses)
+        guard sample.own?.role == .manager, sample.own?.locked == false else { return sample }
+        let all = ListObjects()
+        attempt(&sample) { sample throws(Failure) in
+            for operation in [
+                Operation.listNodes(all), .listServices(all), .listSecrets(all), .listConfigs(all), .listRollouts(all),
+            ] {
+                switch try ask(operation, sample) {
+                case .nodes(let list)?: sample.nodes = list.nodes
+                case .services(let list): sample.services = list.services
+                case .secrets(let list): sample.sources += list.secrets.map(SourceSummary.init)
+                case .configs(let list): sample.sources += list.configs.map(SourceSummary.init)
+                case .rollouts(let list): sample.rollouts = list.rollouts
+                default: throw .unexpected
+                }
+            }
+        }
+        return sample
+    }
+
+    private func fetchEvents() throws(Failure) {
+        var watch = WatchEvents()
+        watch.since = events.lastTime
+        watch.until = client.loop.wallClock
+        try client.replies(to: .watchEvents(watch), stale: true, until: client.loop.now + client.timeout) { reply in
+            if case .events(let list)? = reply.result { events.append(list.events) }
+        }
+    }
+
+    private func ask(_ operation: Operation, _ sample: ClusterSample) throws(Failure) -> Answer? {
+        try client.sendRequest(operation, stale: sample.cluster == nil).result
+    }
+
+    /// Records a failure in the reading, and gives up the connection with whatever is still open on it.
+    private func attempt(_ sample: inout ClusterSample, _ body: (inout ClusterSample) throws(Failure) -> Void) {
+        do throws(Failure) { try body(&sample) } catch {
+            sample.failure = error
+            client.connection.closeConnection()
+        }
+    }
+}
+
+/// The last events that are worth a line on the page, newest first.
+struct RecentEvents {
+    private(set) var all: [ClusterEvent] = []
+    /// Where the next watch begins; never zero, which would mean only new events.
+    private(set) var lastTime = Timestamp(seconds: 1)
+
+    private static let most = 15
+
+    mutating func append(_ events: [ClusterEvent]) {
+        for event in events {
+            lastTime = Timestamp(rawValue: event.time.rawValue &+ 1)
+            guard event.type != "task" || event.event == "update" && ["failed", "rejected"].contains(event.state) else {
+                continue
+            }
+            // An object that changes again and again shows once.
+            if let last = all.first, last.id == event.id, last.event == event.event, last.state == event.state {
+                all.removeFirst()
+            }
+            all = [event] + all.prefix(Self.most - 1)
+        }
+    }
+}

@@ -1,0 +1,110 @@
+import Bytes
+import Cryptography
+import Metrics
+import Model
+import Text
+
+/// What the site shows; `Observer` gets it from a daemon.
+protocol SiteSource {
+    func readState() -> DaemonState
+    func readCluster() -> ClusterSample
+    /// The state of the page, as JSON.
+    func readOverview() -> String
+}
+
+/// Which path shows what, and to whom.
+struct Site {
+    enum Access {
+        /// A unix socket, whose mode says who may read.
+        case byFileMode
+        /// A loopback port without a token, which every process of the host can reach, tasks among them.
+        case loopback
+        case token(String)
+    }
+
+    struct Request {
+        var method = "GET"
+        var path: String
+        var host = ""
+        var authorization = ""
+        /// Whether a proxy says that it passes the request on.
+        var isProxied = false
+    }
+
+    struct Answer {
+        var status: UInt32 = 200
+        var type = "text/plain"
+        var body: [UInt8]
+
+        init(_ status: UInt32, _ line: String) {
+            self.status = status
+            body = Array((line + "\n").utf8)
+        }
+        init(type: String, _ body: some Sequence<UInt8>) {
+            self.type = type
+            self.body = Array(body)
+        }
+    }
+
+    private let access: Access
+    private let source: any SiteSource
+
+    init(_ access: Access, _ source: any SiteSource) {
+        self.access = access
+        self.source = source
+    }
+
+    func answer(_ request: Request) -> Answer {
+        guard request.method == "GET" || request.method == "HEAD" else { return Answer(405, "only GET is served") }
+        switch request.path {
+        // The page's own files hold nothing of the cluster.
+        case "/": return Answer(type: "text/html", PackageResources.page_html)
+        case "/page.css": return Answer(type: "text/css", PackageResources.page_css)
+        case "/page.js": return Answer(type: "text/javascript", PackageResources.page_js)
+        case "/healthz":
+            let standing = source.readState()
+            return Answer(standing == .down ? 502 : 200, standing.rawValue)
+        case "/readyz":
+            let standing = source.readState()
+            return Answer(Self.readiness(standing), standing.rawValue)
+        case "/metrics":
+            if case .loopback = access {
+                return Answer(403, "metrics on a port need a token: conclave-web --token-file PATH")
+            }
+            return refusal(of: request)
+                ?? Answer(type: "text/plain; version=0.0.4", source.readCluster().metrics.map(\.text).joined().utf8)
+        case "/overview.json":
+            return refusal(of: request) ?? Answer(type: "application/json", source.readOverview().utf8)
+        default: return Answer(404, "there are /, /metrics, /healthz and /readyz")
+        }
+    }
+
+    /// A standby serves every request, so it is ready; its code is its own all the same.
+    private static func readiness(_ standing: DaemonState) -> UInt32 {
+        switch standing {
+        case .leader, .worker: 200
+        case .standby: 202
+        case .locked: 423
+        case .outside: 501
+        case .down: 502
+        case .noQuorum, .disconnected: 503
+        }
+    }
+
+    private func refusal(of request: Request) -> Answer? {
+        switch access {
+        case .byFileMode: return nil
+        case .loopback:
+            // A foreign page can reach a loopback port through a name of its own that it makes resolve there.
+            guard SocketAddress(request.host, defaultPort: 80)?.isLoopback != true || request.isProxied else {
+                return nil
+            }
+            return Answer(403, "beyond loopback a token is needed: conclave-web --token-file PATH")
+        case .token(let token):
+            // Digests are compared, so the time that this takes tells nothing about the token.
+            let (shown, wanted) = (Bytes(utf8: request.authorization), Bytes(utf8: "Bearer " + token))
+            return BLAKE2b.digest(shown).bytes == BLAKE2b.digest(wanted).bytes
+                ? nil : Answer(401, "the token is missing or wrong")
+        }
+    }
+}

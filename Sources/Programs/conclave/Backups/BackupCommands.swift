@@ -1,0 +1,381 @@
+import Bytes
+import Client
+import CommandLine
+import Cryptography
+import DockerJSON
+import Model
+import Storage
+import Store
+import Text
+
+/// `conclave backup`.
+enum BackupCommands {
+    static let group: Verb = Verb(
+        "backup", "Back up the cluster, test backups, and restore from them",
+        discussion: """
+            Back up the cluster, test backups, and restore from them.
+
+            A backup is one file with the cluster's whole state: nodes, services, secrets and the cluster's keys. The file \
+            is encrypted with a passphrase, or with a public key from "conclave backup keygen". Anyone who has a backup \
+            and its passphrase or private key can read every secret.
+            """,
+        commands: [create, keygen, verify, rehearse, restore, take])
+
+    private static let passphraseFile = Flag.text(
+        "passphrase-file", nil, "path", "File with the passphrase; without this option the command prompts for it"
+    )
+    private static let keyFile = Flag.text(
+        "key", nil, "path", "File with the private key from \"conclave backup keygen\""
+    ).offering([.files])
+
+    // MARK: - Creating
+
+    private static let create: Verb = Verb(
+        "create", "Store the cluster's state in a file",
+        discussion: """
+            Store the cluster's state in a file, or write it to standard output.
+
+            The cluster keeps running, and the backup holds its state at one moment. Any manager can create a backup; with \
+            --stale, even a manager without a leader can. The file gets its name only once it is complete. "conclave \
+            status" does not count a backup that was written to standard output, since it can't know whether that backup \
+            was kept.
+            """,
+        examples: [
+            Example("conclave backup create cluster.backup", "Prompt for a passphrase"),
+            Example(
+                "conclave backup create --to CNCLB-1-p-… - | ssh host 'cat > cluster.backup'",
+                "Encrypt with a public key, and store the backup on another host"),
+        ],
+        flags: [
+            .text("to", nil, "key", "Encrypt the backup with this public key instead of a passphrase"), passphraseFile,
+            .truth("force", "f", "Overwrite FILE if it exists"),
+        ],
+        arguments: [Argument("FILE|-", offering: [.files])]
+    ) { session throws(Failure) in
+        let output = try BackupOutput(session.parsed.arguments[0], replaces: session.parsed.has("force"))
+        let recipient = try recipient(session)
+        let client = try session.client()
+        let reply = try client.createBackup(for: recipient, stale: session.parsed.has("stale")) {
+            portion throws(Failure) in try output.writeChunk(portion)
+        }
+        try output.finishBackup()
+        if !reply.warning.isEmpty { session.printNote(reply.warning) }
+        session.printNote("backed up as of entry \(reply.index), \(Quantities.bytes(Int64(output.count)))")
+        if output.isFile { recordBackup(NoteBackup(.stored, index: reply.index), session) }
+        return 0
+    }
+
+    private static let keygen: Verb = Verb(
+        "keygen", "Create a key pair for backups",
+        discussion: """
+            Create a key pair for backups.
+
+            The private key is written to FILE, which only you can read. Keep a copy of the private key outside the \
+            cluster, for example on paper. The command prints the public key, which is not secret; pass the public key to \
+            "conclave backup create --to" or "conclaved --backup-key".
+            """,
+        arguments: [Argument("FILE", offering: [.files])]
+    ) { session throws(Failure) in
+        var generator = SecureGenerator()
+        let key = AgreementKey(random: &generator)
+        try BackupInput.storeKey(key, session.parsed.arguments[0])
+        session.print(BackupKey.text(of: key.publicKey))
+        return 0
+    }
+
+    // MARK: - Testing
+
+    private static let verify: Verb = Verb(
+        "verify", "Decrypt a whole backup and summarize its contents",
+        discussion: """
+            Decrypt a whole backup and summarize its contents. No daemon is needed.
+
+            Every secret value is decrypted too, and wiped at once. Verifying needs about as much memory as a manager uses.
+            """,
+        flags: [keyFile, passphraseFile, Flags.inspectFormat], arguments: [Argument("FILE|-", offering: [.files])]
+    ) { session throws(Failure) in
+        let backup = try readBackup(session.parsed.arguments[0], session)
+        let values = try backup.openAllValues()
+        if let format = session.parsed.text("format") {
+            let object = json(backup, values)
+            if format == "json" {
+                session.print(object.indentedText)
+            } else {
+                try session.showObjects([object], format)
+            }
+        } else {
+            session.printText(text(backup, values, session))
+        }
+        return 0
+    }
+
+    private static let rehearse: Verb = Verb(
+        "rehearse", "Test a restore, in memory",
+        discussion: """
+            Test a restore in memory, and record the success in the cluster.
+
+            Without FILE the command creates a new backup and tests that one; nothing is written to disk. The test does \
+            everything that a restore does: it starts a cluster from the backup, reads that cluster's log back, checks \
+            every invariant and decrypts every value. "conclave status" shows when a backup was last tested. The \
+            command warns if the running cluster has newer keys than FILE, which then can't take the workers back.
+            """,
+        flags: [keyFile, passphraseFile], arguments: [Argument("FILE|-", .optional, offering: [.files])]
+    ) { session throws(Failure) in
+        let path = session.parsed.arguments.first
+        let backup = if let path { try readBackup(path, session) } else { try takeFreshBackup(session) }
+        let (head, values) = (backup.head, try backup.openAllValues())
+        let cluster = backup.store.cluster ?? Cluster()
+        var generator = SecureGenerator()
+        try backup.rehearseRestore(random: &generator)
+        session.print("restorable as of \(moment(head.taken)), entry \(head.index): \(values) values open")
+        let news = NoteBackup(.rehearsed, index: head.index, taken: head.taken)
+        let isRecorded = recordBackup(news, session, of: head.clusterID)
+        if path != nil, isRecorded { warnOfNewerKeys(than: cluster, session) }
+        return 0
+    }
+
+    private static func warnOfNewerKeys(than saved: Cluster, _ session: Session) {
+        guard case .status(let status)? = try? session.askDaemon(.getStatus(GetStatus())).result, let keys = status.keys
+        else {
+            return session.printNote("the cluster did not answer, so its keys were not compared with the backup's")
+        }
+        guard keys.linkEpoch > saved.linkEpoch || keys.rootEpoch > saved.rootEpoch else { return }
+        session.printWarning(
+            "this backup can't take the workers back, since keys were rotated or a manager left after it; "
+                + "they would have to leave and join again. Create a new one: conclave backup create")
+    }
+
+    /// A new backup of the running cluster, sealed in transit to a key that exists only in this process.
+    private static func takeFreshBackup(_ session: Session) throws(Failure) -> Backup {
+        var generator = SecureGenerator()
+        let key = AgreementKey(random: &generator)
+        let reader = BackupReader(opening: key)
+        _ = try session.client().createBackup(for: BackupRecipient(key.publicKey), stale: session.parsed.has("stale")) {
+            portion throws(Failure) in
+            try reportingBackupErrors("the backup") { () throws(BackupError) in try reader.addPortion(portion) }
+        }
+        return try reportingBackupErrors("the backup") { () throws(BackupError) in try reader.finish() }
+    }
+
+    // MARK: - Restoring
+
+    private static let restore: Verb = Verb(
+        "restore", "Restore the cluster from a backup, with this node as its first manager",
+        discussion: """
+            Restore the cluster from a backup, with this node as its first manager.
+
+            This host's daemon must be running and must not be part of a cluster. The restored cluster has the backup's \
+            ID, keys, tokens, nodes, services and secrets. The old managers are not members of the restored cluster: make \
+            sure that none of them is still running.
+            """,
+        examples: [
+            Example("conclave backup restore --advertise-addr 10.0.0.1 cluster.backup", "Restore on a new host")
+        ],
+        flags: [keyFile, passphraseFile] + SwarmCommands.placeFlags, arguments: [Argument("FILE|-", offering: [.files])]
+    ) { session throws(Failure) in
+        let input = try BackupInput(session.parsed.arguments[0])
+        let first = try input.nextChunk() ?? Bytes()
+        let key = try privateKey(for: first, input.name, session)
+        var wish = RestoreCluster()
+        wish.key = key.secret
+        wish.advertise = session.parsed.text("advertise-addr") ?? ""
+        wish.availability = try NodeCommands.availability(session.parsed.text("availability"))
+        wish.name = session.parsed.text("name") ?? ""
+        var rest: Bytes? = first
+        let reply = try session.client().restoreCluster(wish) { () throws(Failure) in
+            if let portion = rest.take() { return portion }
+            return try input.nextChunk()
+        }
+        session.printWarning(reply.warning)
+        let joined = try SwarmCommands.joinedNode(reply)
+        session.print(
+            """
+            The cluster is restored: current node (\(joined.nodeID)) is its only manager.
+
+            Workers reconnect by themselves if this node has the address of one of the old managers,
+            or once they are restarted with: conclaved --peer OLD-MANAGER=\(joined.workerToken?.address ?? "")
+            "conclave node ls" shows a worker as Unknown until it is back, and as Down after a minute.
+            Workers can't return if the link key or the root was rotated, or a manager left, after the backup was taken.
+            Remove such a worker here with "conclave node rm". On it, and on each further manager, leave the old
+            cluster and join this one:
+
+                conclave swarm leave --force
+                conclave swarm join --token … \(joined.workerToken?.address ?? "")
+
+            "conclave swarm join-token worker" or "conclave swarm join-token manager" shows the token.
+            """)
+        // The key is the one from the time of the backup; the operator may only have a later one.
+        if let key = joined.unlockKey {
+            session.print("")
+            LockCommands.printUnlockBlock(key, session)
+        }
+        return 0
+    }
+
+    private static let take: Verb = Verb(
+        "take", "Copy one secret's value from a backup into the running cluster",
+        discussion: """
+            Copy one secret's value from a backup into the running cluster.
+
+            The value becomes the secret's next version, or with --as a new secret. The value is never shown or written \
+            to disk unencrypted.
+            """,
+        examples: [
+            Example(
+                "conclave backup take cluster.backup db-password@3", "Copy version 3; without @3, the newest version")
+        ],
+        flags: [keyFile, passphraseFile, .text("as", nil, "string", "Name of a new secret that gets the value")],
+        arguments: [Argument("FILE|-", offering: [.files]), Argument("SECRET[@VERSION]", offering: [.secrets])]
+    ) { session throws(Failure) in
+        let reference = try VersionReference(session.parsed.arguments[1])
+        let backup = try readBackup(session.parsed.arguments[0], session)
+        let value = SecretBox(try backup.value(of: reference.name, version: reference.number))
+        let found = try backup.store.findSecret(reference.name)
+        if let new = session.parsed.text("as") {
+            var put = PutSecret()
+            var spec = found.spec ?? SecretSpec()
+            spec.name = new
+            put.spec = spec
+            put.value = value
+            session.print(SecretID(bytes: try session.askDaemon(.putSecret(put)).id))
+            return 0
+        }
+        var replace = ReplaceSecret()
+        replace.reference = found.spec?.name ?? reference.name
+        replace.value = value
+        do throws(Failure) {
+            let reply = try session.askDaemon(.replaceSecret(replace))
+            session.print(replace.reference)
+            session.printNote("the value from the backup is now version \(reply.version) of the secret")
+        } catch  where error.code == .notFound {
+            throw Failure(.notFound, error.message, try: "--as \(replace.reference) creates the secret again")
+        }
+        return 0
+    }
+}
+
+// MARK: - Keys
+
+extension BackupCommands {
+    /// The public key or passphrase to which a new backup is sealed.
+    private static func recipient(_ session: Session) throws(Failure) -> BackupRecipient {
+        if let text = session.parsed.text("to") {
+            guard session.parsed.text("passphrase-file") == nil else {
+                throw Failure(.invalid, "--to and --passphrase-file can't be used together", try: "one of them")
+            }
+            return BackupRecipient(
+                try reportingBackupErrors("--to") { () throws(BackupError) in try BackupKey.readPublic(text) })
+        }
+        let passphrase = try BackupInput.passphrase(session.parsed.text("passphrase-file"), isNew: true)
+        var generator = SecureGenerator()
+        return try reportingBackupErrors("the passphrase") { () throws(BackupError) in
+            try passphrase.lend { passphrase throws(BackupError) in
+                try BackupRecipient.makeWithKey(from: passphrase, random: &generator).0
+            }
+        }
+    }
+
+    /// The private key of the backup that begins with `portion`.
+    private static func privateKey(for portion: Bytes, _ name: String, _ session: Session) throws(Failure)
+        -> AgreementKey
+    {
+        let head = portion.slice(0..<min(portion.count, BackupHeader.byteCount))
+        let recipient = try reportingBackupErrors(name) { () throws(BackupError) in try BackupHeader(head).recipient }
+        if let path = session.parsed.text("key") {
+            guard !recipient.needsPassphrase else {
+                throw Failure(.denied, "\(name) is sealed to a passphrase, not to a key", try: "again without --key")
+            }
+            let text = try BackupInput.readSecretFile(path)
+            return try reportingBackupErrors(path.printable) { () throws(BackupError) in
+                try text.lend { text throws(BackupError) in try BackupKey.readSecret(text) }
+            }
+        }
+        guard recipient.needsPassphrase else {
+            throw Failure(
+                .denied, "\(name) is sealed to a key", try: "--key with the file that conclave backup keygen made")
+        }
+        let passphrase = try BackupInput.passphrase(session.parsed.text("passphrase-file"), isNew: false)
+        return try reportingBackupErrors(name) { () throws(BackupError) in
+            try passphrase.lend { passphrase throws(BackupError) in try recipient.unlockKey(with: passphrase) }
+        }
+    }
+
+    private static func readBackup(_ path: String, _ session: Session) throws(Failure) -> Backup {
+        let input = try BackupInput(path)
+        guard let first = try input.nextChunk() else { throw Failure(BackupError.cut, input.name) }
+        let reader = BackupReader(opening: try privateKey(for: first, input.name, session))
+        var next: Bytes? = first
+        while let portion = next {
+            try reportingBackupErrors(input.name) { () throws(BackupError) in try reader.addPortion(portion) }
+            next = try input.nextChunk()
+        }
+        return try reportingBackupErrors(input.name) { () throws(BackupError) in try reader.finish() }
+    }
+
+    /// Runs `body`, which reads `subject`, and turns its error into a message for people.
+    private static func reportingBackupErrors<R>(_ subject: String, _ body: () throws(BackupError) -> R) throws(Failure)
+        -> R
+    {
+        do throws(BackupError) { return try body() } catch { throw Failure(error, subject) }
+    }
+
+    /// Records the backup in the cluster, for `status`. The backup is still good if this fails.
+    @discardableResult
+    private static func recordBackup(_ news: NoteBackup, _ session: Session, of cluster: ClusterID? = nil) -> Bool {
+        do throws(Failure) {
+            if let cluster {
+                var status = GetStatus()
+                status.local = true
+                guard case .status(let own)? = try session.askDaemon(.getStatus(status)).result,
+                    own.clusterID == cluster
+                else {
+                    session.printNote(
+                        "the backup is of another cluster, so this cluster's status does not record the test")
+                    return false
+                }
+            }
+            _ = try session.askDaemon(.noteBackup(news))
+            return true
+        } catch {
+            session.printNote("the cluster's status does not record this backup: \(error.message)")
+            return false
+        }
+    }
+}
+
+// MARK: - Showing
+
+extension BackupCommands {
+    private static func moment(_ time: Timestamp) -> String {
+        Moments.timestamp(Int64(clamping: time.seconds) * 1_000_000_000)
+    }
+
+    private static func json(_ backup: Backup, _ values: Int) -> JSON {
+        let store = backup.store
+        return [
+            "Cluster": .string(backup.head.clusterID.description), "TakenAt": backup.head.taken.dockerJSON,
+            "Index": JSON(backup.head.index.rawValue), "Version": .string(backup.head.version),
+            "StateHash": .string(hash(store)), "Nodes": JSON(UInt64(store.nodes.count)),
+            "Secrets": JSON(UInt64(store.secrets.count)), "Values": JSON(UInt64(values)),
+            "Configs": JSON(UInt64(store.configs.count)), "Services": JSON(UInt64(store.services.count)),
+            "Tasks": JSON(UInt64(store.tasks.count)),
+        ]
+    }
+
+    private static func hash(_ store: ReplicatedStore) -> String {
+        let digits = String(store.stateHash, radix: 16)
+        return String(repeating: "0", count: 16 - digits.count) + digits
+    }
+
+    private static func text(_ backup: Backup, _ values: Int, _ session: Session) -> String {
+        let (store, head) = (backup.store, backup.head)
+        return Showing.block([
+            ("Cluster", head.clusterID.description),
+            ("As of", "\(moment(head.taken)), \(session.ago(head.taken)), entry \(head.index)"),
+            ("Made by", "conclave \(head.version)"), ("Nodes", "\(store.nodes.count)"),
+            ("Secrets", "\(store.secrets.count), with \(values) values, all of which open"),
+            ("Configs", "\(store.configs.count)"), ("Services", "\(store.services.count)"),
+            ("Tasks", "\(store.tasks.count)"), ("State hash", hash(store)),
+        ])
+    }
+}

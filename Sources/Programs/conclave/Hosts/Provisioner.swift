@@ -1,0 +1,302 @@
+import CommandLine
+import Compose
+import Glibc
+import HostChecks
+import Linux
+import Model
+import Platform
+import Provisioning
+import Text
+
+/// Carries out a `Plan` over ssh: looks at the hosts, takes one step, and looks again.
+final class Provisioner {
+    private typealias Host = HostsFile.Host
+
+    private let file: HostsFile
+    private let path: String
+    private let session: Session
+    private let shell: RemoteShell
+    /// How long one thing is waited for.
+    private let timeout: Duration
+    private var architectures: [Host: String] = [:]
+    /// The host that this run has upgraded last, and the version that it had.
+    private var upgraded: (host: Host, before: String)?
+
+    init(_ file: HostsFile, path: String, _ session: Session) throws(Failure) {
+        self.file = file
+        self.path = path
+        self.session = session
+        shell = RemoteShell(config: file.sshConfig)
+        timeout = try (session.parsed.isGiven("timeout") ? session.duration("timeout") : nil) ?? .seconds(90)
+        if let key = session.parsed.text("unlock-file") { try ValueInput.checkReadable(key) }
+        Output.leaveOnInterrupt(saying: "\nInterrupted. The same command goes on from here.\n")
+    }
+
+    // MARK: - Checking
+
+    /// Shows the table of checks.
+    ///
+    /// - Throws: if a check has failed.
+    func checkHosts() throws(Failure) {
+        for package in file.packages { try Self.checkPackage(package.path) }
+        var (surveys, refusals, asked) = ([Host: Preflight.Survey](), [Host: String](), [Host: Int64]())
+        let programs = try shell.runEach(file.hosts) { host throws(Failure) in
+            asked[host] = Session.wallClock
+            return try shell.startScript(Preflight.script(for: host), on: host)
+        }
+        for (host, program) in programs {
+            refusals[host] = program.complaint?.split(separator: "\n").last.map(String.init)
+            guard refusals[host] == nil else { continue }
+            surveys[host] = Preflight.Survey(
+                HostFacts(program.output), asked: asked[host] ?? 0, answered: Session.wallClock)
+        }
+        for (host, program) in try dialManagers(file.hosts.filter { surveys[$0] != nil }) {
+            surveys[host]?.dials = HostFacts(program.output)
+        }
+        architectures = surveys.mapValues { $0.facts["architecture"] }
+        let preflight = Preflight(file, surveys: surveys, refusals: refusals)
+        session.printText(preflight.report + "\n")
+        guard preflight.isPassed else {
+            throw Failure(
+                .unspecified, "the hosts are not ready, and nothing was changed",
+                try: "mend what is marked with !, and run the command again")
+        }
+    }
+
+    private static func checkPackage(_ path: String) throws(Failure) {
+        let start = Array("!<arch>\ndebian-binary".utf8)
+        guard let bytes = try? LinuxFiles().read(path, limit: 1 << 30), bytes.starts(with: start) else {
+            throw Failure(
+                .invalid, "\(path) is missing, or is not a Debian package", why: "nothing was changed",
+                try: "Tools/package builds it")
+        }
+    }
+
+    /// Lets each host dial the managers, on which a stand-in listens meanwhile unless a daemon does.
+    private func dialManagers(_ hosts: [Host]) throws(Failure) -> [(host: Host, program: ChildProgram)] {
+        var listeners: [ChildProgram] = []
+        // The stand-ins end with the pipe, and so also when this command is killed.
+        defer { _ = shell.loop.run(until: { listeners.allSatisfy(\.isDone) }) }
+        return try shell.withPipe { read, _ throws(Failure) in
+            for host in hosts where host.isManager {
+                listeners.append(
+                    try shell.startScript(HostFacts.listenScript(port: Preflight.port), on: host, input: read))
+            }
+            _ = shell.loop.run(until: { listeners.allSatisfy { $0.isDone || !$0.output.isEmpty } }, limit: .seconds(30))
+            return try shell.runEach(hosts) { host throws(Failure) in
+                try shell.startScript(HostFacts.dialScript(Preflight.targets(of: host, among: hosts)), on: host)
+            }
+        }
+    }
+
+    // MARK: - Stepping
+
+    func reachGoal(_ goal: Plan.Goal) throws(Failure) {
+        var (last, repeats, deadline, isChanged) = (Plan.Step.done, 0, ContinuousClock.now + timeout, false)
+        do throws(Failure) {
+            while true {
+                let states = try observeHosts(file.hosts.filter(goal.needsState))
+                let plan = Plan(file, states, hasUnlockKey: session.parsed.isGiven("unlock-file"))
+                let step = plan.nextStep(to: goal)
+                (last, repeats) = (step, step == last ? repeats + 1 : 0)
+                switch step {
+                case .done: return conclude(goal, plan, states, isChanged: isChanged)
+                case .wait(let subject):
+                    guard .now < deadline else {
+                        throw Failure(
+                            .timedOut, "the cluster is not healthy", why: "it is still waiting for \(subject)")
+                    }
+                    if repeats == 5 { session.printNote("waiting for \(subject)") }
+                    usleep(300_000)
+                default:
+                    guard repeats < 3 else {
+                        throw Failure(
+                            .unspecified, "the last step succeeds, but has no effect",
+                            try: "--remove HOST --force, if that host lies")
+                    }
+                    try takeStep(step, states)
+                    deadline = .now + timeout
+                    isChanged = true
+                }
+            }
+        } catch {
+            throw advising(error)
+        }
+    }
+
+    private func observeHosts(_ hosts: [Host]) throws(Failure) -> [Host: HostState] {
+        let programs = try shell.runEach(hosts) { host throws(Failure) in
+            try shell.startScript(HostState.script, on: host)
+        }
+        return Dictionary(
+            uniqueKeysWithValues: programs.filter { $0.program.complaint == nil }.map {
+                ($0.host, HostState(HostFacts($0.program.output)))
+            })
+    }
+
+    private func takeStep(_ step: Plan.Step, _ states: [Host: HostState]) throws(Failure) {
+        let version = file.packages[0].version
+        switch step {
+        case .install(let hosts): try installPackage(hosts, "installing \(version)")
+        case .upgrade(let host):
+            let before = states[host].flatMap { $0.package.isEmpty ? nil : $0.package }
+            upgraded = (host, before ?? "the earlier version")
+            try installPackage([host], "replacing \(before ?? "an unfinished installation") with \(version)")
+        case .start(let host):
+            try runScript(
+                "systemctl start conclaved 2>/dev/null || { journalctl --identifier conclaved --output cat --lines 3 >&2; exit 1; }",
+                on: host, "starting conclaved")
+        case .unlock(let host):
+            try work("unlocking the manager", on: [host]) { host throws(Failure) in
+                // The other managers may be quicker.
+                try shell.startScript(
+                    "conclave swarm unlock || [ $? = 5 ]", on: host, reading: session.parsed.text("unlock-file") ?? "")
+            }
+        case .found(let host):
+            try runScript("conclave swarm init \(Self.place(host)) >/dev/null", on: host, "creating the cluster")
+        case .join(let hosts, let manager): try joinHosts(hosts, through: manager)
+        case .changeNode(let words, let manager, let text):
+            try runScript("conclave node " + words.map(\.shellQuoted).joined(separator: " "), on: manager, text)
+        case .leave(let host): try runScript("conclave swarm leave --force", on: host, "leaving the cluster")
+        case .refuse(let why, let advice): throw Failure(.conflict, why, try: advice)
+        case .wait, .done: break
+        }
+    }
+
+    private func work(
+        _ text: String, on hosts: [Host], limit: Duration = .seconds(90),
+        _ start: (Host) throws(Failure) -> ChildProgram
+    ) throws(Failure) {
+        session.printNote("\(hosts.map(\.name).joined(separator: ", ")): \(text)")
+        try shell.requireEach(hosts, text, limit: limit, start)
+    }
+
+    private func runScript(_ script: String, on host: Host, _ text: String) throws(Failure) {
+        try work(text, on: [host]) { host throws(Failure) in try shell.startScript(script, on: host) }
+    }
+
+    private static func place(_ host: Host) -> String { "--name \(host.name) --advertise-addr \(host.address)" }
+
+    /// Each token admits one node, and goes from one ssh to the other without passing through this process.
+    private func joinHosts(_ hosts: [Host], through manager: Host) throws(Failure) {
+        let role = hosts[0].isManager ? "manager" : "worker"
+        for host in hosts {
+            var issuer: ChildProgram?
+            do throws(Failure) {
+                try work("joining as a \(role)", on: [host]) { host throws(Failure) in
+                    try shell.withPipe { read, write throws(Failure) in
+                        issuer = try shell.startScript(
+                            "conclave swarm join-token --quiet --expires 5m --uses 1 \(role)", on: manager,
+                            output: write)
+                        return try shell.startScript(
+                            "conclave swarm join --token - \(Self.place(host)) \(manager.address):\(Preflight.port)",
+                            on: host, input: read)
+                    }
+                }
+            } catch {
+                guard let issuer, shell.loop.run(until: { issuer.isDone }), let why = issuer.complaint else {
+                    throw error
+                }
+                throw Failure(.unspecified, "\(manager.name) gave no join token", why: why)
+            }
+        }
+    }
+
+    private func installPackage(_ hosts: [Host], _ text: String) throws(Failure) {
+        try work(text, on: hosts, limit: .seconds(900)) { host throws(Failure) in
+            let package = file.packages.first { $0.architecture == architectures[host] } ?? file.packages[0]
+            return try shell.startScript(Self.installScript(package.version), on: host, reading: package.path)
+        }
+    }
+
+    /// apt writes to a file, so that an interruption of ssh can't end it halfway.
+    private static func installScript(_ version: String) -> String {
+        #"""
+        export DEBIAN_FRONTEND=noninteractive LC_ALL=C
+        folder=$(mktemp -d /var/tmp/conclave.XXXXXX) || exit
+        trap 'rm -r "$folder"' EXIT
+        chmod 755 "$folder" && cd "$folder" && cat >conclave.deb && dpkg-deb --fsys-tarfile conclave.deb >/dev/null || exit
+        found=$(dpkg-deb --field conclave.deb Version)
+        [ "$found" = \#(version.shellQuoted) ] || { echo "the package has version $found, which its name must say" >&2; exit 1; }
+        install() {
+            apt-get install --yes --reinstall --allow-downgrades --no-remove --no-install-recommends -o DPkg::Lock::Timeout=300 \
+                -o Dpkg::Options::=--force-confold ./conclave.deb
+        }
+        repair() {
+            dpkg-query --show --showformat '${Status}' conclave | grep reinstreq && dpkg --force-confold --install conclave.deb
+            dpkg --force-confold --configure --pending
+            apt-get update
+        }
+        { install || { repair; install; }; } >log 2>&1 || { tail -n 8 log >&2; exit 1; }
+        """#
+    }
+
+    // MARK: - Ending
+
+    private func advising(_ failure: Failure) -> Failure {
+        var failure = failure
+        if let (host, before) = upgraded {
+            failure.message = "the upgrade stopped after \(host.name): \(failure.message)"
+            failure.advice =
+                "ssh \(host.destination) journalctl --unit conclaved. To go back, name the package of \(before) in \(path), and run the same command again"
+        } else if failure.advice.isEmpty {
+            failure.advice = "mend that, and run the same command again"
+        }
+        return failure
+    }
+
+    /// No other node may suit the tasks of a node that was removed.
+    private func warnOfMissingTasks(_ states: [Host: HostState]) {
+        let manager = file.hosts.filter { $0.isManager && states[$0]?.rows.isEmpty == false }.prefix(1)
+        let script = "conclave service ls --format '{{.Name}} {{.Replicas}}'"
+        let listed = try? shell.runEach(Array(manager)) { host throws(Failure) in
+            try shell.startScript(script, on: host)
+        }
+        for line in listed?.first?.program.output.split(separator: "\n") ?? [] {
+            let words = line.split { $0 == " " || $0 == "/" }
+            guard words.count > 2, words[1] != words[2] else { continue }
+            session.printWarning("service \(words[0]) runs \(words[1]) of \(words[2]) tasks at present")
+        }
+    }
+
+    private func conclude(_ goal: Plan.Goal, _ plan: Plan, _ states: [Host: HostState], isChanged: Bool) {
+        if case .remove(let name, _) = goal {
+            warnOfMissingTasks(states)
+            session.print("\(name) is not in the cluster. Take it out of \(path), or the next run adds it again.")
+            return session.print("Its package is still installed; apt purge conclave removes it.")
+        }
+        func count(_ number: Int, _ noun: String) -> String { "\(number) \(noun)\(number == 1 ? "" : "s")" }
+        let managers = file.hosts.count(where: \.isManager)
+        let size = "\(count(managers, "manager")) and \(count(file.hosts.count - managers, "worker"))"
+        session.print(
+            "\(isChanged ? "\n" : "")The cluster is healthy, with \(size).\(isChanged ? "" : " Nothing was changed.")")
+        // Every manager repeats the cluster's warnings.
+        var told: Set<String> = []
+        for host in file.hosts {
+            let warnings = (states[host]?.status?["Warnings"]?.array ?? []).compactMap(\.string)
+            for warning in warnings where told.insert(warning).inserted || !host.isManager {
+                session.printWarning("\(host.name): \(warning.printable)")
+            }
+        }
+        if !plan.outdated.isEmpty {
+            let names = plan.outdated.map(\.name).joined(separator: ", ")
+            session.print("Another version than \(file.packages[0].version) runs on \(names); --upgrade replaces it.")
+        }
+        let listed = states.values.map { $0.text("Node") }
+        let others = (states[file.hosts[0]]?.rows ?? []).filter { !listed.contains($0.id) }
+        if !others.isEmpty {
+            session.print("These nodes are not in \(path): \(others.map(\.name).joined(separator: ", ").printable).")
+        }
+        guard isChanged, goal == .up else { return }
+        session.print(
+            """
+
+            Next, on \(file.hosts[0].name):
+
+                conclave status
+                conclave secret create NAME FILE
+                conclave swarm update --autolock=true    # locks the managers' keys on disk
+                conclave backup keygen backup.key        # for backups
+            """)
+    }
+}

@@ -1,0 +1,88 @@
+import Compose
+import Glibc
+import HostChecks
+import Linux
+import Model
+import Platform
+
+/// Runs shell scripts as root on the hosts of a hosts file, over ssh.
+///
+/// A script is an argument of ssh, so it never holds a secret: tokens and keys go through standard input.
+final class RemoteShell {
+    typealias Host = HostsFile.Host
+
+    let loop = Loop()
+    private let options: [String]
+
+    /// Connections at a time.
+    private static let width = 16
+
+    init(config: String?) { options = config.map { ["-F", $0] } ?? [] }
+
+    /// Starts a script, through sudo unless ssh logs in as root.
+    func startScript(_ script: String, on host: Host, input: Descriptor? = nil, output: Descriptor? = nil)
+        throws(Failure) -> ChildProgram
+    {
+        let asRoot = #"[ "$(id -u)" = 0 ] && exec sh -c "$0"; exec sudo -n sh -c "$0""#
+        let words =
+            ChildProgram.ssh + options + ["--", host.destination, "sh", "-c", asRoot.shellQuoted, script.shellQuoted]
+        do throws(SystemError) { return try ChildProgram(loop, words, input: input, output: output) } catch {
+            throw Failure(.unspecified, "ssh can't be started", why: "\(error)")
+        }
+    }
+
+    /// Starts programs for each host, some hosts at a time, and waits for their end; after `limit` they are killed.
+    func runEach(
+        _ hosts: [Host], limit: Duration = .seconds(90), _ start: (Host) throws(Failure) -> ChildProgram
+    ) throws(Failure) -> [(host: Host, program: ChildProgram)] {
+        var all: [(host: Host, program: ChildProgram)] = []
+        while all.count < hosts.count {
+            for host in hosts[all.count...].prefix(Self.width) { all.append((host, try start(host))) }
+            if loop.run(until: { all.allSatisfy(\.program.isDone) }, limit: limit) { continue }
+            for (_, program) in all { program.sendSignal(SIGKILL) }
+            _ = loop.run(until: { all.allSatisfy(\.program.isDone) })
+        }
+        return all
+    }
+
+    /// Like `runEach`, for programs that must succeed.
+    ///
+    /// - Parameter work: what the programs do, for the failure: `installing the package`.
+    func requireEach(
+        _ hosts: [Host], _ work: String, limit: Duration = .seconds(90), _ start: (Host) throws(Failure) -> ChildProgram
+    ) throws(Failure) {
+        for (host, program) in try runEach(hosts, limit: limit, start) {
+            if let why = program.complaint { throw Failure(.unspecified, "\(work) failed on \(host.name)", why: why) }
+        }
+    }
+
+    /// Starts a script that reads a file of this machine.
+    func startScript(_ script: String, on host: Host, reading path: String) throws(Failure) -> ChildProgram {
+        let file: Descriptor
+        do throws(SystemError) { file = try loop.openFile(path, append: false) } catch {
+            throw Failure(.invalid, "can't \(error)")
+        }
+        defer { loop.closeDescriptor(file) }
+        return try startScript(script, on: host, input: file)
+    }
+
+    /// Calls `body` with the ends of a new pipe, and closes both afterwards.
+    func withPipe<Result>(_ body: (_ read: Descriptor, _ write: Descriptor) throws(Failure) -> Result) throws(Failure)
+        -> Result
+    {
+        let pipe: (read: Descriptor, write: Descriptor)
+        do throws(SystemError) { pipe = try loop.openPipe() } catch { throw Failure(.unspecified, "can't \(error)") }
+        defer { [pipe.read, pipe.write].forEach(loop.closeDescriptor) }
+        return try body(pipe.read, pipe.write)
+    }
+}
+
+extension ChildProgram {
+    /// The end of what a program that failed has said; `nil`: it succeeded.
+    var complaint: String? {
+        guard status != .exited(0) else { return nil }
+        let lines = errors.split(whereSeparator: \.isNewline).suffix(8).joined(separator: "\n")
+        return !lines.isEmpty
+            ? lines : status == .signalled(SIGKILL) ? "it took too long" : "exit code \(status?.code ?? -1)"
+    }
+}

@@ -1,0 +1,70 @@
+import Bytes
+import CommandLine
+import Cryptography
+import Model
+import Storage
+import Store
+
+/// The options that `swarm init` and `swarm update` share.
+enum ClusterSettings {
+    static let certificateExpiry = Flag.text(
+        "cert-expiry", nil, "duration", "Life of node certificates, from 1h to 8784h; a new cluster has 168h")
+
+    static let flags: [Flag] = [
+        .truth("autolock", nil, "Lock the managers' keys on disk; --autolock=false turns that off"),
+        .truth("peer-unlock", nil, "Let managers unlock a manager that restarts; on unless --peer-unlock=false"),
+        .truth("passphrase", nil, "Prompt for a passphrase that unlocks managers, as the unlock key does"),
+        .text("passphrase-file", nil, "path", "Read that passphrase from a file"),
+        certificateExpiry, .number("task-history-limit", nil, "How many tasks to keep for each replica, up to 100"),
+        .number("audit-days", nil, "How many days to keep audit records, up to 3660; a new cluster has 90"),
+    ]
+
+    /// The change that the options ask for; `nil`: none. Everything is checked before a passphrase is prompted for.
+    static func change(_ session: Session, isNewCluster: Bool) throws(Failure) -> ChangeCluster? {
+        let parsed = session.parsed
+        var change = ChangeCluster()
+        change.certificateSeconds = try certificateSeconds(session)
+        if let limit = parsed.number("task-history-limit") {
+            guard limit > 0 else { throw session.invalid("0", "task-history-limit", "at least 1 task is kept") }
+            change.taskHistory = UInt32(clamping: limit)
+        }
+        if let days = parsed.number("audit-days") {
+            guard days > 0 else { throw session.invalid("0", "audit-days", "records are kept for at least 1 day") }
+            change.auditDays = UInt32(clamping: days)
+        }
+        var spec = ClusterSpec()
+        try spec.applyChange(change)
+        if parsed.isGiven("autolock") { change.autolock = parsed.has("autolock") }
+        if parsed.isGiven("peer-unlock") { change.peerUnlock = parsed.has("peer-unlock") }
+        change.removePassphrase = parsed.has("remove-passphrase")
+        let path = parsed.text("passphrase-file")
+        guard [parsed.has("passphrase"), path != nil, change.removePassphrase].count(where: { $0 }) <= 1 else {
+            throw Failure(.invalid, "the options for the passphrase can't be used together", try: "one of them")
+        }
+        if parsed.has("passphrase") || path != nil {
+            guard change.autolock ?? !isNewCluster else {
+                throw Failure(.invalid, "a passphrase needs autolock", try: "add --autolock=true")
+            }
+            change.passphrase = try recipient(passphraseFile: path)
+        }
+        return change == ChangeCluster() ? nil : change
+    }
+
+    /// The value of `--cert-expiry`; 0: not given. The daemon checks its bounds.
+    static func certificateSeconds(_ session: Session) throws(Failure) -> UInt64 {
+        try session.milliseconds("cert-expiry").map { max(1, $0 / 1000) } ?? 0
+    }
+
+    /// The public key that a passphrase stands for; the passphrase itself never reaches the daemon.
+    private static func recipient(passphraseFile path: String?) throws(Failure) -> BackupRecipient {
+        let passphrase = try BackupInput.passphrase(path, isNew: true, withoutTerminal: "--passphrase-file")
+        var generator = SecureGenerator()
+        do throws(BackupError) {
+            return try passphrase.lend { passphrase throws(BackupError) in
+                try BackupRecipient.makeWithKey(from: passphrase, random: &generator).0
+            }
+        } catch {
+            throw Failure(error, "the passphrase")
+        }
+    }
+}

@@ -1,0 +1,281 @@
+import Bytes
+import CommandLine
+import Glibc
+import Model
+import Text
+import Wire
+
+/// `conclave swarm`.
+enum SwarmCommands {
+    static let group: Verb = Verb(
+        "swarm", "Create, join, change or leave a cluster",
+        commands: [
+            KeyCommands.root, initialise, join, token, leave, KeyCommands.rotate, LockCommands.unlock,
+            LockCommands.unlockKey, update,
+        ], refusedCommands: DockerHabits.swarm)
+
+    private static let advertise = Flag.text(
+        "advertise-addr", nil, "string",
+        "Address at which other nodes reach this one: an IP address, host name or interface, with or without :PORT",
+        aliases: ["advertise"])
+    private static let availability = Flag.text(
+        "availability", nil, "string", "Whether the node takes tasks: \"active\", \"pause\" or \"drain\"",
+        standard: "active"
+    ).offering([.availabilities])
+    private static let name = Flag.text("name", nil, "string", "Name of the node (default the host name)")
+
+    /// The options that describe a node when it enters a cluster.
+    static let placeFlags = [advertise, availability, name]
+
+    private static let initialise: Verb = Verb(
+        "init", "Create a cluster with this node as its first manager",
+        discussion: """
+            Create a cluster with this node as its first manager.
+
+            Without --advertise-addr the node advertises this host's IP address; of several, the one on the default route. \
+            The command prints the line that joins a worker. The token in that line is a secret.
+
+            With --autolock a manager that restarts must be unlocked: by the other managers, or with the unlock key \
+            that this command prints.
+            """,
+        examples: [Example("conclave swarm init --autolock", "Keep no key on a manager's disk in the clear")],
+        flags: placeFlags + ClusterSettings.flags,
+        refused: DockerHabits.settingFlags.merging([
+            "force-new-cluster": "stop conclaved, then run conclaved recover --force-new-cluster"
+        ]) { first, _ in first }
+    ) { session throws(Failure) in
+        var request = InitCluster()
+        request.advertise = session.parsed.text("advertise-addr") ?? ""
+        request.availability = try NodeCommands.availability(session.parsed.text("availability"))
+        request.name = session.parsed.text("name") ?? ""
+        request.settings = try ClusterSettings.change(session, isNewCluster: true)
+        let joined = try joinedNode(try session.askDaemon(.initCluster(request)))
+        session.print("Swarm initialized: current node (\(joined.nodeID)) is now a manager.\n")
+        if let token = joined.workerToken {
+            session.print("To add a worker to this swarm, run the following command:\n")
+            session.printJoinCommand(token)
+            session.print("")
+        }
+        session.print(
+            """
+            To add a manager to this swarm, run 'conclave swarm join-token manager' and
+            follow the instructions.
+            """)
+        if let key = joined.unlockKey {
+            session.print("")
+            LockCommands.printUnlockBlock(key, session)
+        }
+        return 0
+    }
+
+    private static let update: Verb = Verb(
+        "update", "Change the cluster's settings",
+        discussion: """
+            Change the cluster's settings; those that no option names stay as they are.
+
+            When autolock is turned on, the command prints the unlock key. A passphrase unlocks managers too, and is \
+            never stored. A new life of certificates applies to those that are issued from now on.
+            """,
+        examples: [
+            Example("conclave swarm update --autolock=true", "Lock the managers' keys on disk"),
+            Example("conclave swarm update --cert-expiry 24h", "Issue certificates for one day"),
+        ],
+        flags: ClusterSettings.flags + [.truth("remove-passphrase", nil, "Let no passphrase unlock managers")],
+        refused: DockerHabits.settingFlags
+    ) { session throws(Failure) in
+        guard let change = try ClusterSettings.change(session, isNewCluster: false) else {
+            throw Failure(.invalid, "there is nothing to change", try: "conclave swarm update --help")
+        }
+        // A leader of the version before would ignore this setting; any newer manager says why there is no trail.
+        if change.auditDays != 0 { _ = try session.askDaemon(.readAudit(ReadAudit { $0.after = .max })) }
+        // A script that repeats its settings must not print the key into its log each time.
+        let isLocking = change.autolock == true ? try session.leaderStatus().keys?.autolock != true : false
+        _ = try session.askDaemon(.changeCluster(change))
+        session.print("Swarm updated.")
+        if isLocking {
+            try LockCommands.showUnlockKey(session, isNew: true)
+        } else if change.autolock != nil || change.peerUnlock != nil || change.passphrase != nil
+            || change.removePassphrase
+        {
+            LockCommands.awaitLock(session)
+        }
+        return 0
+    }
+
+    private static let join: Verb = Verb(
+        "join", "Join a cluster as a worker or a manager",
+        discussion: """
+            Join a cluster as a worker or a manager.
+
+            The token decides the role. The command returns once the node has heard from the leader, or at once if the \
+            node must wait for approval.
+
+            Every process of this host can read a token on the command line; "--token -" reads the token from standard \
+            input instead.
+            """,
+        examples: [Example("conclave swarm join --token CNCLT-1-w-… 10.0.0.11:7377", "Join as a worker")],
+        flags: placeFlags + [
+            .text("token", nil, "string", "Join token; \"-\" reads it from standard input")
+        ],
+        arguments: [Argument("HOST:PORT", .several)]
+    ) { session throws(Failure) in
+        guard let token = session.parsed.text("token"), !token.isEmpty else {
+            throw Failure(
+                .invalid, "a token is needed to join", try: "on a manager: conclave swarm join-token worker")
+        }
+        var request = JoinCluster()
+        request.token = try readToken(token)
+        request.managers = session.parsed.arguments
+        request.advertise = session.parsed.text("advertise-addr") ?? ""
+        request.availability = try NodeCommands.availability(session.parsed.text("availability"))
+        request.name = session.parsed.text("name") ?? ""
+        Output.leaveOnInterrupt(
+            saying: "\nThe daemon keeps trying to join until --timeout is over; see \"conclave status\".\n")
+        let joined = try joinedNode(try session.askDaemon(.joinCluster(request)))
+        guard !joined.pending else {
+            session.print(
+                """
+                This node waits for approval. To admit it, run the following command on a manager:
+
+                    conclave node approve \(joined.nodeID)
+
+                The daemon keeps asking for up to a day; 'conclave swarm leave' cancels that.
+                """)
+            return 0
+        }
+        session.print("This node joined a swarm as a \(joined.role == .manager ? "manager" : "worker").")
+        return 0
+    }
+
+    private static let token: Verb = Verb(
+        "join-token", "Show or change a join token",
+        discussion: """
+            Show the command and token with which a host joins as a worker or as a manager.
+
+            Each role has one standing token. With --expires, --uses or --approve the command creates a limited token \
+            beside it, which is shown only this once. --rotate replaces the standing token, and ends the role's limited \
+            tokens too.
+            """,
+        examples: [
+            Example("conclave swarm join-token --expires 1h --uses 1 worker", "Let one host join within an hour")
+        ],
+        flags: [
+            .truth("quiet", "q", "Show the token only"),
+            .truth("rotate", nil, "Create a new token first; the role's other tokens stop working"),
+            .text("expires", nil, "duration", "Create a token that stops working after this time"),
+            .number("uses", nil, "Create a token that admits this many nodes"),
+            .truth("approve", nil, "Create a token whose nodes wait for \"conclave node approve\""),
+        ],
+        arguments: [Argument("worker|manager", offering: [.roles])]
+    ) { session throws(Failure) in
+        let request = try tokenRequest(session)
+        let role = session.parsed.arguments[0]
+        guard case .token(let shown)? = try session.askDaemon(.getJoinToken(request)).result else { throw .unexpected }
+        if request.isLimited { session.printNote(limits(of: request)) }
+        if session.parsed.has("quiet") {
+            session.printToken(shown)
+            session.print("")
+            return 0
+        }
+        if request.rotate { session.print("Successfully rotated \(role) join token.\n") }
+        session.print("To add a \(role) to this swarm, run the following command:\n")
+        session.printJoinCommand(shown)
+        session.print("")
+        return 0
+    }
+
+    private static let leave: Verb = Verb(
+        "leave", "Leave the cluster and erase this node's copy of its state",
+        flags: [.truth("force", "f", "Leave even if the cluster loses its quorum, or this is its last manager")]
+    ) { session throws(Failure) in
+        _ = try session.askDaemon(.leaveCluster(LeaveCluster { $0.force = session.parsed.has("force") }))
+        session.print("Node left the swarm.")
+        return 0
+    }
+
+    /// The request that the options of `join-token` describe.
+    static func tokenRequest(_ session: Session) throws(Failure) -> GetJoinToken {
+        var request = GetJoinToken()
+        switch session.parsed.arguments[0] {
+        case "worker": request.role = .worker
+        case "manager": request.role = .manager
+        case let role: throw Failure(.invalid, "unknown role \(role)", try: "worker or manager")
+        }
+        if let life = try session.milliseconds("expires") {
+            guard life > 0 else {
+                throw session.invalid(session.parsed.text("expires") ?? "", "expires", "the token would never work")
+            }
+            request.expiresMilliseconds = life
+        }
+        if let uses = session.parsed.number("uses") {
+            guard uses > 0, uses <= UInt32.max else {
+                throw session.invalid("\(uses)", "uses", "give a number from 1 to \(UInt32.max)")
+            }
+            request.uses = UInt32(uses)
+        }
+        request.approve = session.parsed.has("approve")
+        request.rotate = session.parsed.has("rotate")
+        guard !request.rotate || !request.isLimited else {
+            throw Failure(
+                .invalid, "--rotate can't be used with --expires, --uses or --approve",
+                try: "--rotate first, then create the limited token")
+        }
+        return request
+    }
+
+    /// The sentence that states a limited token's limits.
+    static func limits(of request: GetJoinToken) -> String {
+        var parts: [String] = []
+        if request.expiresMilliseconds > 0 {
+            let nanoseconds = Int64(min(request.expiresMilliseconds, UInt64(Int64.max / 1_000_000))) * 1_000_000
+            parts.append("it expires in \(Moments.duration(nanoseconds))")
+        }
+        if request.uses > 0 { parts.append("it admits \(request.uses) node\(request.uses == 1 ? "" : "s")") }
+        if request.approve { parts.append("each node waits for \"conclave node approve\"") }
+        return "This token is shown only once; \(parts.joined(separator: "; "))."
+    }
+
+    /// The joined node in a reply.
+    static func joinedNode(_ reply: Reply) throws(Failure) -> Joined {
+        guard case .joined(let joined)? = reply.result else { throw .unexpected }
+        return joined
+    }
+
+    private static func readToken(_ text: String) throws(Failure) -> SecretBox {
+        guard text == "-" else {
+            let bytes = Array(text.utf8)
+            return SecretBox(unsafe SecretBytes(count: bytes.count) { unsafe $0.copyBytes(from: bytes) })
+        }
+        return try ValueInput.line(asking: "Token: ")
+    }
+}
+
+extension Session {
+    /// Prints a token, which is meant to be shown, without copying it in memory.
+    func printToken(_ token: ShownToken) {
+        unsafe token.token?.borrow { bytes in
+            var offset = 0
+            while offset < bytes.count {
+                let count = unsafe write(
+                    STDOUT_FILENO, bytes.baseAddress.map { unsafe $0 + offset }, bytes.count - offset)
+                if count < 0, errno != EINTR, errno != EAGAIN { exit(1) }
+                offset += max(0, count)
+            }
+        }
+    }
+
+    /// Prints the indented join command for a token, with a warning if it can't work on another host.
+    func printJoinCommand(_ token: ShownToken) {
+        printText("    conclave swarm join --token ")
+        printToken(token)
+        // Brackets are a pattern to zsh.
+        print(token.address.hasPrefix("[") ? " '\(token.address)'" : " \(token.address)")
+        guard SocketAddress(token.address)?.isLoopback == true else { return }
+        printNote("")
+        printWarning(
+            """
+            \(token.address) is a loopback address, so other hosts can't join.
+            To let them, restart conclaved with --advertise and an address that they reach.
+            """)
+    }
+}

@@ -1,0 +1,70 @@
+import Bytes
+import Glibc
+import Linux
+import Model
+import Platform
+import Text
+
+/// Writes all of a text to a descriptor.
+enum Output {
+    static func writeText(_ text: String, to descriptor: Int32) {
+        do throws(SystemError) {
+            try StandardOutput.write(Bytes(utf8: text), to: descriptor)
+        } catch {
+            // The reader is gone, or the disk is full. On standard output that fails the whole command.
+            if descriptor == STDOUT_FILENO { exit(1) }
+        }
+    }
+
+    /// Prints a failure: what happened, why, and what to do now.
+    static func printFailure(_ failure: Failure) {
+        var text = "conclave: \(failure.message.escapedLines)\n"
+        if !failure.why.isEmpty { text += "    why: \(failure.why.escapedLines)\n" }
+        if !failure.advice.isEmpty { text += "    try: \(failure.advice.escapedLines)\n" }
+        writeText(text, to: STDERR_FILENO)
+    }
+
+    /// Lets Ctrl-C end this command with exit code 130 and a note; the daemon continues with the request.
+    static func leaveOnInterrupt(saying note: StaticString) {
+        unsafe interruption = note
+        signal(SIGINT) { _ in
+            _ = unsafe Glibc.write(STDERR_FILENO, Output.interruption.utf8Start, Output.interruption.utf8CodeUnitCount)
+            _exit(130)
+        }
+    }
+
+    /// Set before the handler that reads it.
+    private static nonisolated(unsafe) var interruption: StaticString = ""
+
+    /// Text for standard output: unchanged, but escaped for a terminal, whose cursor it could move.
+    static func escapedForTerminal(_ text: String) -> String { isTerminal(STDOUT_FILENO) ? text.printableText : text }
+
+    static func isTerminal(_ descriptor: Int32) -> Bool { TerminalMode.isTerminal(descriptor) }
+
+    /// Whether the terminal named by `TERM` understands escape sequences.
+    static var canDraw: Bool { environmentVariable("TERM") != "dumb" }
+
+    /// The width for prose: the terminal's, clamped to a readable range; 80 without a terminal.
+    static var width: Int { min(max(terminal(STDOUT_FILENO)?.columns ?? 80, 60), 120) }
+
+    /// The terminal's current size; `nil`: the descriptor is not a terminal.
+    static func terminal(_ descriptor: Int32) -> Terminal? {
+        guard isTerminal(descriptor) else { return nil }
+        guard let size = TerminalMode.windowSize(descriptor) else { return Terminal(columns: 80, rows: 24) }
+        return Terminal(columns: Int(size.columns), rows: Int(size.rows))
+    }
+}
+
+/// The size of a terminal.
+struct Terminal: Equatable {
+    var columns: Int
+    var rows: Int
+}
+
+extension String {
+    /// The text with control characters escaped, except for newlines, which are followed by an indent.
+    fileprivate var escapedLines: String {
+        split(separator: "\n", omittingEmptySubsequences: false).map { String($0).printable }
+            .joined(separator: "\n    ")
+    }
+}

@@ -1,0 +1,49 @@
+import CommandLine
+import Model
+import Wire
+
+/// The pieces of a stack or a set on their way into the cluster, where they are invisible until they are published.
+struct PieceUpload {
+    private let session: Session
+    private var deploy: DeployStack
+
+    /// - Parameter stack: empty for a set.
+    init(stack: String, _ session: Session) throws(Failure) {
+        self.session = session
+        var generator = SystemRandomNumberGenerator()
+        deploy = DeployStack {
+            $0.deployment = DeploymentID(random: &generator)
+            $0.stack = stack
+            $0.set = stack.isEmpty
+        }
+        deploy.prune = session.parsed.has("prune")
+        deploy.rollout = try RolloutFlags.rolloutSpec(session)
+    }
+
+    mutating func stagePiece(_ piece: PieceContent) throws(Failure) {
+        _ = try session.askDaemon(
+            .putPiece(
+                PutPiece {
+                    $0.deployment = deploy.deployment
+                    $0.piece = piece
+                    $0.set = deploy.set
+                }))
+        deploy.pieces += 1
+    }
+
+    func publishPieces() throws(Failure) -> Reply { try session.askDaemon(.deployStack(deploy)) }
+
+    /// Shows what publishing would do, and drops the pieces; returns the exit code.
+    func previewPieces() throws(Failure) -> Int32 {
+        defer { discardPieces() }
+        return try session.showPreview(PreviewChange { $0.stack = deploy })
+    }
+
+    /// Cancels the upload by overstating its number of pieces, so that the cluster drops it.
+    func discardPieces(after failure: Failure? = nil) {
+        guard deploy.pieces > 0, failure?.code != .unavailable, failure?.code != .timedOut else { return }
+        var end = deploy
+        end.pieces = .max
+        _ = try? session.askDaemon(.deployStack(end))
+    }
+}

@@ -1,0 +1,83 @@
+import CommandLine
+import Model
+import Text
+import Wire
+
+// MARK: - The way back
+
+extension VersionCommands {
+    var rollback: Verb {
+        Verb(
+            "rollback", "Go back to an earlier version of a \(kind)",
+            discussion: """
+                Go back to an earlier version of a \(kind): to the one before the current one or, with NAME@3, to version 3. \
+                The way back is a rollout like any other, and makes no new version. While a rollout is under way, the \
+                command without a version takes that rollout back.
+                Several names go back in one rollout. With --set, so do all the secrets and configs that were changed \
+                together with the named one.
+                """,
+            examples: [
+                Example("conclave \(kind) rollback --wait app@3", "Go back to version 3"),
+                Example("conclave \(kind) rollback --set --wait site.crt", "Take a certificate and its key back"),
+            ],
+            flags: [.truth("set", nil, "Also take back what was changed together with it")] + RolloutFlags.all
+                + [Flags.revision],
+            arguments: [Argument(kind.uppercased(), .several, offering: offers)]
+        ) { session throws(Failure) in
+            var references: [VersionReference] = []
+            for text in session.parsed.arguments { references.append(try VersionReference(text)) }
+            let targets = try rollbackTargets(references, session)
+            var change = try RolloutFlags.versionChange(session)
+            change.rollback = true
+            change.version = targets[0].version
+            change.along = Array(targets.dropFirst())
+            let fields = (references[0].name, Index(session.parsed.number("revision") ?? 0), Optional(change))
+            var request = PreviewChange()
+            if kind == "secret" {
+                request.secret = ReplaceSecret { ($0.reference, $0.expected, $0.change) = fields }
+            } else {
+                request.config = ReplaceConfig { ($0.reference, $0.expected, $0.change) = fields }
+            }
+            return try session.changeVersion(of: references[0].name, by: request)
+        }
+    }
+
+    /// The named versions and, with `--set`, the rest of their sets; warns of members that stay behind.
+    private func rollbackTargets(_ references: [VersionReference], _ session: Session) throws(Failure)
+        -> [SourceVersion]
+    {
+        let takesSets = session.parsed.has("set")
+        guard !takesSets || references.allSatisfy({ $0.number == 0 }) else {
+            throw Failure(
+                .invalid, "--set takes no version", why: "each member goes back to the version that the set replaced",
+                try: "without --set, name each member with its version")
+        }
+        var named: [Found] = []
+        for reference in references { named.append(try find(reference.name, session)) }
+        var targets = zip(named, references).map { found, reference in
+            SourceVersion(found.object.source, takesSets ? found.versionBeforeSet : reference.number)
+        }
+        for (found, reference) in zip(named, references) {
+            let others = found.set.filter { targets[$0.source] == nil }
+            let names = others.prefix(20).map(\.name).joined(separator: ", ") + (others.count > 20 ? ", …" : "")
+            if others.isEmpty {
+                if takesSets, found.set.isEmpty { session.printWarning("no set is on record for \(found.object.name)") }
+            } else if takesSets || found.isRolling && reference.number == 0 {
+                if takesSets { targets += others.map { SourceVersion($0.source, $0.to) } }
+                session.printNote("going back together with \(found.object.name): \(names)")
+            } else {
+                session.printWarning(
+                    "\(found.object.name) was changed together with \(names), which this command does not take back; "
+                        + "for the whole set: conclave \(kind) rollback --set \(found.object.name)")
+            }
+        }
+        return targets
+    }
+}
+
+extension VersionCommands.Found {
+    fileprivate var isRolling: Bool { rollout != .unspecified && !rollout.hasEnded }
+
+    /// 0: the object is in no set.
+    fileprivate var versionBeforeSet: UInt64 { self.set.first { $0.source == object.source }?.to ?? 0 }
+}

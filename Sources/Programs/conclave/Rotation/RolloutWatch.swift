@@ -1,0 +1,112 @@
+import CommandLine
+import DockerJSON
+import Glibc
+import Model
+import Text
+import Wire
+
+/// Follows a rollout: on a terminal as a block that is redrawn, otherwise as one line of JSON per change.
+struct RolloutWatch {
+    private var block = RedrawnBlock()
+    private var lastLine = ""
+    private var waiting: (reason: String, due: ContinuousClock.Instant?) = ("", nil)
+
+    /// Follows the rollout until it ends or waits for an operator; at most for `--timeout`, if that was given.
+    ///
+    /// - Parameter isRollbackAsked: whether the user asked for a rollback, which is then not a failure.
+    /// - Returns: the exit code: 11 if it was rolled back. Failures have already been reported.
+    static func followRollout(_ id: RolloutID, isRollbackAsked: Bool = false, isQuiet: Bool = false, _ session: Session)
+        throws(Failure) -> Int32
+    {
+        Output.leaveOnInterrupt(saying: "\nThe rollout goes on. See `conclave secret rollout ls`.\n")
+        var watch = RolloutWatch()
+        var last = Rollout()
+        var (isAsked, isFirst) = (isRollbackAsked, true)
+        let missing = try session.poll(for: try session.openEndedTimeout(), firstPause: .milliseconds(5)) {
+            (ask) throws(Failure) in
+            let shown = try RolloutCommands.rollout(in: try ask(.listRollouts(session.objectRequest(id.description))))
+            last = shown.rollout ?? Rollout()
+            // A command that was waiting for the new version has not got what it asked for.
+            if isFirst { isAsked = isAsked || last.message == Rollout.askedBack }
+            isFirst = false
+            if !isQuiet, !session.parsed.has("quiet") { watch.showRollout(shown, session) }
+            if last.state.hasEnded || last.state == .paused || last.state == .staged { return nil }
+            return shown.waiting.first.map(describe) ?? "it is \(last.state.word)"
+        }
+        let inspect = "conclave secret rollout inspect --pretty \(id.short)"
+        if let missing {
+            throw Failure(
+                .timedOut, "the rollout of \(last.name) is not over yet, and goes on", why: missing, try: inspect)
+        }
+        for trouble in last.troubles where !last.message.hasSuffix(trouble.reason) {
+            session.printWarning(describe(trouble))
+        }
+        for lost in last.unreachable {
+            session.printWarning("\(describe(lost)); it may still run, with either version")
+        }
+        switch last.state {
+        case .completed: return 0
+        case .rolledBack where isAsked:
+            guard last.hasFailedBack else { return 0 }
+            let why = "a task has not taken the earlier version"
+            session.reportFailure(Failure(.unspecified, "the rollback of \(last.name) failed", why: why, try: inspect))
+            return Convergence.rolledBack
+        case .rolledBack where !last.reachesAll && last.steps.allSatisfy({ $0.from == $0.to }):
+            let advice = "repair the hook, then: conclave secret update \(last.name)"
+            session.reportFailure(
+                Failure(.unspecified, "\(last.name) is stored, but has no credential", why: last.message, try: advice))
+            return Convergence.rolledBack
+        case .rolledBack:
+            session.reportFailure(
+                Failure(.unspecified, last.failureText, why: last.message, try: inspect))
+            if last.message.hasSuffix("non-zero exit (\(128 + SIGHUP))") {
+                session.printNote("that is how a program ends on HUP if it has no handler; on-change=restart suits it")
+            }
+            return Convergence.rolledBack
+        case .superseded: throw Failure(.conflict, "the rollout of \(last.name) was superseded", why: last.message)
+        default:
+            let advice = "conclave secret rollout resume \(id.short), or conclave secret rollout abort \(id.short)"
+            session.reportFailure(
+                Failure(
+                    .unspecified, "the rollout of \(last.name) is \(last.state.word)", why: last.message, try: advice))
+            return Session.changesPending
+        }
+    }
+
+    static func describe(_ trouble: TaskTrouble) -> String {
+        "task \(trouble.task)\(trouble.node.isEmpty ? "" : " on \(trouble.node)"): \(trouble.reason)"
+    }
+
+    private mutating func showRollout(_ shown: ShownRollout, _ session: Session) {
+        if Output.canDraw, let terminal = Output.terminal(STDOUT_FILENO) {
+            return session.printText(
+                block.redraw(Array(Self.lines(of: shown).prefix(max(1, terminal.rows - 2))), on: terminal))
+        }
+        let line = JSON.object(shown.progressMembers).text
+        if line != lastLine { session.print(line) }
+        lastLine = line
+        noteLongWait(shown.waiting.first.map(Self.describe) ?? "", session)
+    }
+
+    /// Says once what the rollout waits for, when the reason has lasted: the lines of JSON have only numbers.
+    private mutating func noteLongWait(_ reason: String, _ session: Session) {
+        if reason != waiting.reason { waiting = (reason, .now + .seconds(10)) }
+        guard !reason.isEmpty, let due = waiting.due, due <= .now else { return }
+        session.printNote("waiting for \(reason)")
+        waiting.due = nil
+    }
+
+    /// The steps, a bar of the tasks that have taken them, and what the rollout waits for.
+    static func lines(of shown: ShownRollout) -> [String] {
+        let rollout = shown.rollout ?? Rollout()
+        let steps = rollout.steps.prefix(8).map { "\($0.source.kind) \($0.name): v\($0.from) → v\($0.to)" }
+        guard !rollout.state.hasEnded, shown.tasks > 0 else { return (steps + [rollout.state.word]).map(\.printable) }
+        let width: UInt64 = 20
+        let done = Int(min(shown.confirmed, shown.tasks) * width / shown.tasks)
+        let bar = String(repeating: "=", count: done) + String(repeating: " ", count: Int(width) - done)
+        var state = "\(rollout.state.word) [\(bar)] \(shown.confirmed)/\(shown.tasks) tasks"
+        if shown.batches > 0, rollout.state != .rollingBack { state += ", batch \(shown.batches)" }
+        if shown.failed > 0 { state += ", \(shown.failed) failed" }
+        return (steps + [state] + shown.waiting.map { "  " + describe($0).dropFirst("task ".count) }).map(\.printable)
+    }
+}

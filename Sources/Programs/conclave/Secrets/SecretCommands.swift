@@ -1,0 +1,242 @@
+import Bytes
+import CommandLine
+import DockerJSON
+import Glibc
+import Model
+import Text
+import Wire
+
+/// `conclave secret`.
+enum SecretCommands {
+    static let group: Verb = Verb(
+        "secret", "Manage secrets",
+        discussion: """
+            Manage secrets.
+
+            A secret has a name and numbered versions of its value. A task reads the value from a file in /run/secrets, which exists \
+            only in memory. No command takes a value as an argument or prints one.
+            """,
+        commands: ([create, inspect, list, SecretRemoval.command, update] + VersionCommands(kind: "secret").all).sorted
+        {
+            $0.name < $1.name
+        }, refusedCommands: DockerHabits.secret)
+
+    private static let create: Verb = Verb(
+        "create", "Create a secret from a file or standard input",
+        discussion: """
+            Create a secret from a file or standard input.
+
+            Without FILE, or with "-", the value is read from standard input; on a terminal the command prompts for it \
+            without showing what you type. The value is stored byte for byte, including a trailing newline. The command \
+            prints the secret's ID.
+            """,
+        examples: [
+            Example("conclave secret create db-password password.txt", "Read the value from a file"),
+            Example("pass show db | conclave secret create db-password -", "Read the value from another program"),
+            Example(
+                "conclave secret create --generate password:32 db-password",
+                "Let a manager make a value that nobody sees"),
+        ],
+        flags: [
+            Flags.label, RolloutFlags.keep, RolloutFlags.generate, RolloutFlags.hook,
+            .truth("or-update", nil, "If the secret exists, give it this value as \"secret update\" does"),
+            RolloutFlags.force,
+        ] + RolloutFlags.version,
+        refused: RefusedFlags.value, arguments: [Argument("SECRET"), Argument("FILE|-", .optional, offering: [.files])]
+    ) { session throws(Failure) in
+        let arguments = session.parsed.arguments
+        var spec = SecretSpec()
+        spec.name = arguments[0]
+        spec.labels = session.labels(session.parsed.list("label"))
+        spec.keep = try RolloutFlags.keptVersions(session) ?? 0
+        spec.hook = session.parsed.text("hook") ?? ""
+        var put = PutSecret { $0.spec = spec }
+        put.change = try RolloutFlags.versionChange(session)
+        put.value = try newValue(session)
+        let reply: Reply
+        do throws(Failure) {
+            reply = try session.askDaemon(.putSecret(put))
+        } catch  where error.code == .conflict && session.parsed.has("or-update") {
+            return try updateExisting(put, session)
+        } catch {
+            throw error.advising("conclave secret update \(spec.name), to change its value", on: .conflict)
+        }
+        session.print(SecretID(bytes: reply.id))
+        // A service that is created next must find its credential.
+        return reply.rolloutID == .none ? 0 : try RolloutWatch.followRollout(reply.rolloutID, isQuiet: true, session)
+    }
+
+    /// `create --or-update` for a secret that exists.
+    private static func updateExisting(_ put: PutSecret, _ session: Session) throws(Failure) -> Int32 {
+        var replace = try settingsRequest(session)
+        replace.value = put.value
+        replace.change = put.change
+        replace.labelsAdded = put.spec?.labels ?? [:]
+        let old = try findSecret(replace.reference, session)
+        // A script that runs again must not rotate the value each time.
+        guard put.value == nil, old.secret?[version: old.current]?.recipe == put.change?.recipe else {
+            let reply = try session.askDaemon(.replaceSecret(replace))
+            session.print(SecretID(bytes: reply.id))
+            return try session.reportRollout(
+                reply, of: "version \(reply.version)", kind: "secret", name: replace.reference)
+        }
+        replace.change?.recipe = ""
+        if hasSettings(session) { _ = try session.askDaemon(.replaceSecret(replace)) }
+        session.print(old.secret?.id ?? .none)
+        session.printNote("the generated value is kept; \"conclave secret update --generate\" makes a new one")
+        return 0
+    }
+
+    private static func hasSettings(_ session: Session) -> Bool {
+        ["label", "label-add", "label-rm", "keep", "hook", "note", "expires"].contains(where: session.parsed.isGiven)
+    }
+
+    /// The value from the file or standard input; `nil`: a manager generates it.
+    private static func newValue(_ session: Session) throws(Failure) -> SecretBox? {
+        let path = session.parsed.arguments.dropFirst().first
+        guard session.parsed.isGiven("generate") else { return try ValueInput.secret(path ?? "-", isNew: true) }
+        guard path == nil else { throw Failure(.invalid, "a value can be given or generated, not both") }
+        return nil
+    }
+
+    private static func settingsRequest(_ session: Session) throws(Failure) -> ReplaceSecret {
+        let (parsed, keep) = (session.parsed, try RolloutFlags.keptVersions(session))
+        return ReplaceSecret {
+            $0.reference = parsed.arguments[0]
+            $0.expected = Index(parsed.number("revision") ?? 0)
+            $0.labelsAdded = session.labels(parsed.list("label-add"))
+            $0.labelsRemoved = parsed.list("label-rm")
+            $0.keep = keep
+            $0.hook = parsed.text("hook")
+        }
+    }
+
+    private static let update: Verb = Verb(
+        "update", "Change a secret's value or settings",
+        discussion: """
+            Change a secret's value or settings.
+            A new value becomes a new version, which a rollout takes to the running tasks: at the same path, without a \
+            restart unless a service asks for one, and back again if tasks fail. The same value again changes nothing.
+            Without FILE the value is read from standard input, as with "secret create". With an option that changes a \
+            setting (labels, --keep, --hook, --note, --expires), the value changes only if FILE, "-" or --generate is given.
+            With --file, several secrets and configs change together. The file has the keys "secrets" and "configs", each \
+            with lines of NAME: PATH, or NAME: {generate: RECIPE}.
+            """,
+        examples: [
+            Example("pass show db | conclave secret update db-password -", "Store a new value"),
+            Example(
+                "conclave secret update --generate password --canary 1 --wait db-password",
+                "Try a new value on one task first"),
+            Example("conclave secret update -f set.yaml", "Change a certificate and its key together"),
+            Example("conclave secret update --label-add env=prod db-password", "Change only a label"),
+        ],
+        flags: [SetUpdate.flag, RolloutFlags.generate, RolloutFlags.hook] + RolloutFlags.update,
+        arguments: [
+            Argument("SECRET", .optional, offering: [.secrets]), Argument("FILE|-", .optional, offering: [.files]),
+        ]
+    ) { session throws(Failure) in
+        let parsed = session.parsed
+        if let path = parsed.text("file") { return try SetUpdate.updateSet(from: path, session) }
+        guard let name = parsed.arguments.first else {
+            throw Failure(
+                .invalid, "'\(parsed.path)' requires a secret's name, or --file", try: "\(parsed.path) --help")
+        }
+        var replace = try settingsRequest(session)
+        replace.change = try RolloutFlags.versionChange(session)
+        let hasValue =
+            parsed.arguments.count > 1 || parsed.isGiven("generate") || !hasSettings(session)
+            || RolloutFlags.expectsVersion(session)
+        if hasValue {
+            // The name is checked first, so that the user does not type a value twice in vain.
+            if parsed.arguments.count == 1, Output.isTerminal(STDIN_FILENO) { _ = try findSecret(name, session) }
+            replace.value = try newValue(session)
+        } else if ValueInput.isPiped {
+            session.printNote("only settings are changed; add \"-\" to read a new value from standard input")
+        }
+        return try session.changeVersion(of: name, by: PreviewChange { $0.secret = replace }, hasContent: hasValue)
+    }
+
+    private static let list: Verb = Verb(
+        "ls", aliases: ["list"], "List secrets",
+        discussion: """
+            List secrets.
+
+            TASKS shows how many running tasks have a secret's current version, out of all running tasks that use the \
+            secret. The filter node=NODE lists the secrets that a node ever held.
+            """,
+        flags: [
+            Flags.filter(["id": [], "label": [], "name": [.secrets], "node": [.nodes]]), Flags.listFormat, Flags.full,
+            Flags.quiet,
+        ]
+    ) { session throws(Failure) in
+        guard case .secrets(let answer)? = try session.askDaemon(.listSecrets(try session.filteredListRequest())).result
+        else {
+            throw .unexpected
+        }
+        var listing = Listing([
+            .id, .name(), .init("Driver", "DRIVER"), .init("Version", "VERSION"),
+            .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole), .init("Expires", "EXPIRES"),
+            .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
+        ])
+        for shown in answer.secrets {
+            let secret = shown.secret ?? Secret()
+            listing.append(
+                id: secret.id.description,
+                [
+                    "ID": .string(secret.id.description), "Name": .string(secret.spec?.name ?? ""),
+                    "Driver": .string(secret.spec?.driver?.name ?? ""), "Version": .string("v\(shown.current)"),
+                    "Tasks": .string(shown.using == 0 ? "" : "\(shown.holding)/\(shown.using)"),
+                    "CreatedAt": .string(session.ago(secret.meta?.created ?? .zero)),
+                    "UpdatedAt": .string(session.ago(secret.meta?.updated ?? .zero)),
+                    "Labels": .string(Showing.line(secret.spec?.labels.pairs ?? [])),
+                    "Services": .string(shown.services.joined(separator: ",")),
+                    "CurrentVersion": JSON(shown.current), "TasksCurrent": JSON(shown.holding),
+                    "TasksTotal": JSON(shown.using), "Rollout": .string(shown.rollout.word),
+                    "Expires": .string(session.expiry(of: secret[version: secret.completed])),
+                ], meta: secret.meta, cells: session.shortened(secret.id))
+        }
+        try listing.showListing(session)
+        return 0
+    }
+
+    private static let inspect: Verb = Verb(
+        "inspect", "Show secrets in detail, without their values",
+        examples: [Example("conclave secret inspect db-password@3", "Show version 3")],
+        flags: [Flags.inspectFormat, Flags.pretty], arguments: [Argument("SECRET", .several, offering: [.secrets])]
+    ) { session throws(Failure) in
+        try session.inspect(session.parsed.arguments, pretty: pretty) { (reference) throws(Failure) in
+            let reference = try VersionReference(reference)
+            let shown = try findSecret(reference.name, session)
+            return try Showing.selecting(reference, of: shown.secret ?? Secret(), in: shown.dockerJSON)
+        }
+    }
+
+    static func findSecret(_ reference: String, _ session: Session) throws(Failure) -> ShownSecret {
+        guard case .secrets(let list)? = try session.askDaemon(.listSecrets(session.objectRequest(reference))).result,
+            let shown = list.secrets.first
+        else { throw .unexpected }
+        return shown
+    }
+
+    // MARK: - Showing
+
+    private static func pretty(_ object: JSON) -> String {
+        let spec = object["Spec"] ?? .null
+        return Showing.block(
+            [
+                ("ID", object["ID"]?.string ?? ""), ("Name", spec["Name"]?.string ?? ""),
+                ("Driver", spec["Driver"]?["Name"]?.string ?? ""), ("Created at", object["CreatedAt"]?.string ?? ""),
+                ("Updated at", object["UpdatedAt"]?.string ?? ""),
+                (
+                    "Version",
+                    "v\(object["CurrentVersion"]?.integer ?? 0), revision \(object["Version"]?["Index"]?.integer ?? 0)"
+                ),
+                (
+                    "Held by",
+                    "\(object["HeldBy"]?["Current"]?.integer ?? 0) of \(object["HeldBy"]?["Tasks"]?.integer ?? 0) tasks"
+                ),
+                ("Services", (object["Services"]?.array ?? []).compactMap(\.string).joined(separator: ", ")),
+            ] + (spec["Hook"]?.string.map { [("Hook", $0)] } ?? []) + Showing.selectedVersion(in: object))
+            + Showing.pretty(labels: spec["Labels"])
+    }
+}

@@ -1,0 +1,121 @@
+import CommandLine
+import Compose
+import Model
+import Text
+import Wire
+
+/// Parses `--secret` and `--config`: a name, or `source=,target=,uid=,gid=,mode=,on-change=,verify=,timeout=`.
+struct FileReference {
+    /// `secret` or `config`.
+    let kind: String
+    var source = ""
+    /// The part of the source after `@`; 0: follow the rollouts.
+    var version: UInt64 = 0
+    var target = FileTarget()
+    /// A warning about a mode that has two readings.
+    private var doubt: String?
+    private var reaction = Reaction()
+
+    /// - Throws: `Failure` in Docker's words.
+    init(_ text: String, kind: String) throws(Failure) {
+        self.kind = kind
+        let fields = Self.splitFields(text)
+        if fields.count == 1, !text.contains("=") {
+            source = text
+        } else {
+            for field in fields { try applyReferenceField(field) }
+        }
+        guard !source.isEmpty else { throw Failure(.invalid, "source is required") }
+        let pinned = try VersionReference(source)
+        source = pinned.name
+        version = pinned.number
+        if target.name.isEmpty { target.name = source }
+    }
+
+    /// Splits at commas, except for those within a command that are quoted or not followed by `key=`.
+    private static func splitFields(_ text: String) -> [String] {
+        var fields: [String] = []
+        for piece in text.split(separator: ",", omittingEmptySubsequences: false).map(String.init) {
+            let isField = piece.drop { $0.isLetter || $0 == "-" }.hasPrefix("=") || piece.hasPrefix("verify:")
+            if let last = fields.last, last.hasPrefix("verify") || last.hasPrefix("on-change=exec:"),
+                !isField || ShellWords(last) == nil
+            {
+                fields[fields.count - 1] += "," + piece
+            } else {
+                fields.append(piece)
+            }
+        }
+        return fields
+    }
+
+    private mutating func applyReferenceField(_ field: String) throws(Failure) {
+        let field = field.hasPrefix("verify:") ? "verify=" + field : field
+        let parts = field.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        guard parts.count == 2 else {
+            throw Failure(.invalid, "invalid field '\(field.printable)' must be a key=value pair")
+        }
+        switch parts[0].lowercased() {
+        case "source", "src": source = parts[1]
+        case "target": target.name = parts[1]
+        case "uid": target.uid = parts[1]
+        case "gid": target.gid = parts[1]
+        case "mode":
+            target.mode = try Self.mode(parts[1])
+            doubt = Quantities.doubt(aboutMode: parts[1])
+        case "on-change": try reaction.setOnChange(parts[1], in: "\(kind) request")
+        case "verify": try reaction.setVerify(parts[1], in: "\(kind) request")
+        case "timeout":
+            guard let nanoseconds = try? Moments.read(duration: parts[1]), nanoseconds >= 1_000_000 else {
+                throw Failure(.invalid, "invalid timeout in \(kind) request: \(parts[1].printable)", try: "timeout=30s")
+            }
+            reaction.timeoutMilliseconds = UInt64(nanoseconds / 1_000_000)
+        default: throw Failure(.invalid, "invalid field in \(kind) request: \(parts[0].printable)")
+        }
+    }
+
+    static func mode(_ text: String) throws(Failure) -> UInt32 {
+        do throws(TextError) {
+            return try Quantities.read(mode: text)
+        } catch {
+            throw Failure(.invalid, "\(error)")
+        }
+    }
+
+    /// Prints the warnings about the references that `flags` give; their faults are reported when they are used.
+    static func warnOfModes(in flags: [String], _ session: Session) {
+        for text in flags.flatMap(session.parsed.list) {
+            session.printWarning((try? FileReference(text, kind: ""))?.doubt ?? "")
+        }
+    }
+
+    /// Parses several references of one kind; no two may have the same target.
+    static func parseAll(_ texts: [String], kind: String) throws(Failure) -> [FileReference] {
+        var references: [FileReference] = []
+        for text in texts {
+            let reference = try FileReference(text, kind: kind)
+            if references.contains(where: { $0.target.name == reference.target.name }) {
+                throw Failure(.invalid, "duplicate \(kind) target for \(reference.source.printable) not allowed")
+            }
+            references.append(reference)
+        }
+        return references
+    }
+
+    var secret: SecretReference {
+        SecretReference {
+            $0.secretName = source
+            $0.target = target
+            $0.version = version
+            $0.reaction = reaction == Reaction() ? nil : reaction
+        }
+    }
+
+    var config: ConfigReference {
+        ConfigReference {
+            $0.configName = source
+            $0.version = version
+            $0.reaction = reaction == Reaction() ? nil : reaction
+            $0.target = target
+        }
+    }
+}

@@ -1,0 +1,249 @@
+import Bytes
+import CommandLine
+import Compose
+import Glibc
+import Model
+import Text
+import Wire
+
+/// One deployment of a stack: reads its values, stages its pieces, and publishes them all at once.
+struct StackDeployment {
+    private let stack: String
+    private let definition: StackDefinition
+    private let variables: [String: String]
+    private let session: Session
+    private var upload: PieceUpload
+
+    init(_ stack: String, _ definition: StackDefinition, variables: [String: String], _ session: Session)
+        throws(Failure)
+    {
+        self.stack = stack
+        self.definition = definition
+        self.variables = variables
+        self.session = session
+        guard !stack.isEmpty else { throw Failure(.invalid, "a stack must have a name") }
+        upload = try PieceUpload(stack: stack, session)
+    }
+
+    /// Returns the rollout of the secrets and configs that have changed, if one is needed.
+    consuming func deployStack() throws(Failure) -> RolloutID {
+        try checkSources()
+        let before = try listStackObjects()
+        try uploadStack()
+        let rollout: RolloutID
+        do throws(Failure) {
+            rollout = try upload.publishPieces().rolloutID
+        } catch {
+            throw failure(error)
+        }
+        if let after = try? listStackObjects() {
+            reportChanges(before, after)
+        } else {
+            session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
+        }
+        return rollout
+    }
+
+    /// Shows what deploying would do; returns the exit code.
+    consuming func previewStack() throws(Failure) -> Int32 {
+        try checkSources()
+        try uploadStack()
+        return try upload.previewPieces()
+    }
+
+    private mutating func uploadStack() throws(Failure) {
+        do throws(Failure) { try stagePieces() } catch {
+            upload.discardPieces(after: error)
+            throw error
+        }
+    }
+
+    /// Sends all pieces, which stay invisible until they are published.
+    private mutating func stagePieces() throws(Failure) {
+        let change = session.parsed.has("force") ? VersionChange { $0.force = true } : nil
+        for item in definition.secrets where item.source != .external {
+            var put = PutSecret()
+            var spec = SecretSpec()
+            spec.name = item.name
+            for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
+            put.spec = spec
+            put.change = change
+            try naming(piece: "secret \(item.name)") { () throws(Failure) in
+                put.value = try value(item)
+                try upload.stagePiece(.secret(put))
+            }
+        }
+        for item in definition.configs where item.source != .external {
+            var put = PutConfig()
+            var spec = ConfigSpec()
+            spec.name = item.name
+            for key in item.labels.keys.sorted() { spec.labels[key] = item.labels[key] }
+            put.spec = spec
+            put.change = change
+            try naming(piece: "config \(item.name)") { () throws(Failure) in
+                put.data = try data(item)
+                try upload.stagePiece(.config(put))
+            }
+        }
+        for service in try withLogins() {
+            let put = PutService { $0.spec = service }
+            try naming(piece: "service \(service.name)") { () throws(Failure) in
+                try upload.stagePiece(.service(put))
+            }
+        }
+    }
+
+    /// The failure of the final request. That request decides, so if its reply is lost, the outcome is unknown.
+    private func failure(_ error: Failure) -> Failure {
+        switch error.code {
+        case .unavailable, .timedOut, .unknownOutcome:
+            Failure(
+                error.code, "it is not known whether stack \(stack.printable) was deployed",
+                why: error.message, try: "deploy it again: parts that are up to date are left alone")
+        default:
+            Failure(
+                error.code, "stack \(stack.printable) was not deployed: \(error.message)", why: error.why,
+                try: error.advice)
+        }
+    }
+
+    // MARK: Logins
+
+    /// The services, each with the login to its image's registry: this user's, stored as a secret of the stack, or the
+    /// one that the service already has.
+    private mutating func withLogins() throws(Failure) -> [ServiceSpec] {
+        let held = try StackCommands.stackServices(stack, session)
+        var logins: [String: SecretReference] = [:]
+        if session.parsed.has("with-registry-auth") {
+            let images = definition.services.compactMap { $0.task?.container?.image }
+            for registry in Set(images.map { ImageName($0).registry }).sorted() {
+                logins[registry] = try stageLogin(registry)
+            }
+        }
+        return definition.services.map { service in
+            var service = service
+            guard var container = service.task?.container else { return service }
+            let before = held.first { $0.spec?.name == service.name }?.spec?.task?.container
+            RegistryAuth.carryOverLogin(before, in: &container)
+            if let login = logins[ImageName(container.image).registry] { container.registry = login }
+            service.task?.container = container
+            return service
+        }
+    }
+
+    private mutating func stageLogin(_ registry: String) throws(Failure) -> SecretReference? {
+        guard let login = try RegistryAuth.credentials(for: registry, session) else { return nil }
+        let name = "\(stack)_\(RegistryAuth.secretName(registry))"
+        var put = PutSecret()
+        var spec = RegistryAuth.spec(registry, name)
+        spec.labels[StackLabel.namespace] = stack
+        put.spec = spec
+        put.value = login
+        try naming(piece: "secret \(name)") { () throws(Failure) in try upload.stagePiece(.secret(put)) }
+        return RegistryAuth.reference(name)
+    }
+
+    // MARK: Values
+
+    /// Fails before anything is sent: staged pieces that are never published take up shared space for a while.
+    private func checkSources() throws(Failure) {
+        for item in definition.secrets + definition.configs {
+            switch item.source {
+            case .file(let path): try ValueInput.checkReadable(path)
+            case .environment(let name): _ = try variable(name, item)
+            case .external, .content: break
+            }
+        }
+    }
+
+    /// A secret's value; a file is read straight into locked memory.
+    private func value(_ item: StackDefinition.Item) throws(Failure) -> SecretBox {
+        let text: String
+        switch item.source {
+        case .file(let path): return try ValueInput.secret(path)
+        case .content(let content): text = content
+        case .environment(let name): text = try variable(name, item)
+        case .external: preconditionFailure("an external secret has no value here")
+        }
+        guard (1..<StoreLimits.secretBytes).contains(text.utf8.count) else {
+            throw Failure(
+                .invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes",
+                why: "\(item.mark): secret \(item.name) has \(text.utf8.count)")
+        }
+        let bytes = Bytes(utf8: text)
+        defer { bytes.wipe() }
+        return SecretBox(SecretBytes(copying: bytes))
+    }
+
+    private func data(_ item: StackDefinition.Item) throws(Failure) -> Bytes {
+        switch item.source {
+        case .file(let path): return try ValueInput.config(path)
+        case .content(let content): return Bytes(utf8: content)
+        case .environment(let name): return Bytes(utf8: try variable(name, item))
+        case .external: preconditionFailure("an external config has no data here")
+        }
+    }
+
+    private func variable(_ name: String, _ item: StackDefinition.Item) throws(Failure) -> String {
+        guard let value = variables[name] else {
+            throw Failure(.invalid, "\(item.mark): \(item.name) is the variable \(name.printable), which is not set")
+        }
+        return value
+    }
+
+    // MARK: Reporting changes
+
+    /// The stack's objects by name, with the versions and revisions that show whether they changed.
+    private struct Names: Equatable {
+        struct OneService: Equatable {
+            var name: String
+            var id: ServiceID
+            var revision: Index
+        }
+
+        var services: [OneService] = []
+        /// The current version of each secret and config.
+        var secrets: [String: UInt64] = [:]
+        var configs: [String: UInt64] = [:]
+    }
+
+    private func listStackObjects() throws(Failure) -> Names {
+        var list = ListObjects()
+        list.filters = [StackCommands.namespaceFilter(stack)]
+        var names = Names()
+        guard case .secrets(let secrets)? = try session.askDaemon(.listSecrets(list)).result,
+            case .configs(let configs)? = try session.askDaemon(.listConfigs(list)).result
+        else { throw .unexpected }
+        for shown in secrets.secrets { names.secrets[shown.secret?.spec?.name ?? ""] = shown.current }
+        for shown in configs.configs { names.configs[shown.config?.spec?.name ?? ""] = shown.current }
+        for service in try StackCommands.stackServices(stack, session) {
+            names.services.append(
+                Names.OneService(
+                    name: service.spec?.name ?? "", id: service.id, revision: service.meta?.specRevision ?? .zero))
+        }
+        return names
+    }
+
+    /// Reports the changes in Docker's words; unchanged objects are not mentioned.
+    private func reportChanges(_ before: Names, _ after: Names) {
+        if before == after { return session.printNote("Nothing has changed in stack \(stack.printable)") }
+        for (kind, old, new) in [("secret", before.secrets, after.secrets), ("config", before.configs, after.configs)] {
+            for (name, version) in new.sorted(by: { $0.key.precedesNaturally($1.key) }) where version != old[name] {
+                session.printNote(
+                    old[name] == nil ? "Creating \(kind) \(name)" : "Updating \(kind) \(name) (version \(version))")
+            }
+        }
+        for service in after.services {
+            guard let held = before.services.first(where: { $0.id == service.id }) else {
+                session.printNote("Creating service \(service.name)")
+                continue
+            }
+            if held.revision != service.revision {
+                session.printNote("Updating service \(service.name) (id: \(service.id))")
+            }
+        }
+        for service in before.services where !after.services.contains(where: { $0.id == service.id }) {
+            session.printNote("Removing service \(service.name)")
+        }
+    }
+}

@@ -1,0 +1,28 @@
+import Glibc
+import Model
+import NodeAgent
+import Platform
+
+/// The users and groups that the options name, as this host knows them.
+struct Accounts {
+    let hookUser: (uid: UInt32, gid: UInt32)
+    let socketGroup: UInt32?
+    let monitorGroup: UInt32?
+
+    /// - Throws: `invalid` for a name that the host lacks, or a range of task users that it has given to others.
+    init(_ options: DaemonOptions, _ files: any Files) throws(Failure) {
+        try options.taskUsers.checkRange(in: files)
+        hookUser = try options.taskUsers.hookUser(named: options.hookUser, in: files)
+        socketGroup = try Self.groupID(options.socketGroup, of: "socket-group")
+        monitorGroup = try Self.groupID(options.monitorGroup, of: "monitor-group")
+    }
+
+    private static func groupID(_ name: String, of flag: String) throws(Failure) -> UInt32? {
+        guard !name.isEmpty else { return nil }
+        if let number = UInt32(name) { return number }
+        guard let entry = unsafe getgrnam(name) else {
+            throw Failure(.invalid, "there is no group \(name)", try: "--\(flag)")
+        }
+        return unsafe entry.pointee.gr_gid
+    }
+}

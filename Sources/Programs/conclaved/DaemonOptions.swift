@@ -1,0 +1,287 @@
+import CommandLine
+import Logging
+import Managing
+import NodeAgent
+import Runners
+import Storage
+import Text
+
+import struct Model.BackupRecipient
+import struct Model.Failure
+import enum Model.FeatureLevel
+import enum Model.SocketAddress
+
+/// The options of `conclaved`, from its command line, its environment and its configuration file.
+struct DaemonOptions: Equatable, Sendable {
+    /// `host:port` of cluster traffic.
+    var listen = "0.0.0.0:7377"
+    /// `host` or `host:port` at which other nodes reach this one; empty: the daemon picks an address of this host.
+    var advertise = ""
+    var socket = "/run/conclave/control.sock"
+    /// Group that may use the socket, which makes it a cluster administrator; empty: root only.
+    var socketGroup = ""
+    var stateDirectory = "/var/lib/conclave"
+    var runDirectory = "/run/conclave"
+    /// The node's name; empty: the host name.
+    var name = ""
+    var taskUsers = TaskUsers()
+    var hooks = HookRunner.Options()
+    /// Empty: an ID without an account.
+    var hookUser = ""
+    /// Socket of the container engine, or `none`; empty: Docker's and Podman's default sockets are tried.
+    var engine = ""
+    var logLevel = LogLevel.info
+    /// `nil`: the journal's if standard error leads there, and otherwise text.
+    var logFormat: LogFormat?
+    /// A second socket that only shows the cluster's state; empty: none.
+    var monitorSocket = ""
+    /// Group that may use the monitor socket; empty: root only.
+    var monitorGroup = ""
+    var heldLevel = FeatureLevel.own
+    /// The schedule for a manager's backups; `nil`: no scheduled backups.
+    var backups: BackupPlan?
+    /// Managers' addresses that the cluster does not know yet.
+    var peers: [Peer] = []
+    /// A file whose content unlocks this manager; empty: none.
+    var unlockFile = ""
+
+    /// One `--peer NAME=ADDRESS`.
+    struct Peer: Equatable, Sendable {
+        var manager: String
+        /// `host:port`.
+        var address: String
+    }
+
+    /// The name of the systemd credential that stands in for `--unlock-file`.
+    static let unlockCredential = "conclave.unlock"
+
+    /// The action that a command line asks for.
+    enum Outcome {
+        case run(DaemonOptions, Parsed<Work>)
+        /// A command other than the daemon.
+        case tool(@Sendable (Parsed<Work>) throws(Failure) -> Int32, Parsed<Work>)
+        /// The text of `--help`, or of `--version`.
+        case text(String)
+    }
+
+    /// - Parameter arguments: without the program's name.
+    /// - Throws: `UsageError`, which leads to exit code 2.
+    static func parse(_ arguments: [String], environment: (String) -> String? = { _ in nil }) throws(UsageError)
+        -> Outcome
+    {
+        switch try declaration.parse(arguments) {
+        case .help(let text): return .text(text)
+        case .run(var parsed):
+            if parsed.has("version") { return .text("conclaved \(programVersion)\n") }
+            if parsed.command.flags.contains(where: { $0.name == settings.fileFlag.name }) {
+                parsed = try settings.complete(parsed) { name in
+                    let value = environment(name)
+                    return name == "CONCLAVED_SOCKET" && value?.isEmpty != false
+                        ? environment("CONCLAVE_SOCKET") : value
+                }
+            }
+            if case .tool(let tool) = parsed.command.action { return .tool(tool, parsed) }
+            return .run(try DaemonOptions(parsed), parsed)
+        }
+    }
+}
+
+// MARK: - Declaration
+
+extension DaemonOptions {
+    private static let standard = DaemonOptions()
+
+    static let settings = Settings(
+        program: "conclaved", path: "/etc/conclave/conclaved.conf",
+        flags: [
+            .text("listen", nil, "string", "Address and port for cluster traffic", standard: standard.listen),
+            .text("advertise", nil, "string", "Address (and optional port) at which other nodes reach this node"),
+            .list("peer", nil, "name=address", "New address of a manager, for when all managers have moved"),
+            .text(
+                "unlock-file", nil, "path",
+                "File that unlocks this manager under autolock (default the systemd credential conclave.unlock)"),
+            .text(
+                "socket", nil, "path", "Control socket; also $CONCLAVE_SOCKET", standard: standard.socket),
+            .text("socket-group", nil, "group", "Group that may use the socket, as a cluster administrator"),
+            .text(
+                "monitor-socket", nil, "path", "Second socket, which only shows the cluster's state; for conclave-web"),
+            .text("monitor-group", nil, "group", "Group that may use the monitor socket"),
+            .text("state-dir", nil, "path", "Directory for the node's state", standard: standard.stateDirectory),
+            .text("run-dir", nil, "path", "Directory for sockets and task files", standard: standard.runDirectory),
+            .text("name", nil, "string", "Name of the node (default the host name)"),
+            .text(
+                "task-uids", nil, "range", "User IDs for services that specify no user",
+                standard: "\(standard.taskUsers.range.lowerBound)-\(standard.taskUsers.range.upperBound)"),
+            .truth("allow-root-tasks", nil, "Let services run as user 0, and with any group"),
+            .list("allow-task-group", nil, "group", "Let services run with this host group"),
+            .text("hook-dir", nil, "path", "Directory of a manager's hooks", standard: standard.hooks.folder),
+            .text("hook-user", nil, "user", "User that runs hooks (default the ID after --task-uids)"),
+            .text("hook-timeout", nil, "duration", "Time after which a hook is killed", standard: "30s"),
+            .text(
+                "engine", nil, "address", "Socket of the container engine, or none (default Docker's or Podman's own)"),
+            .choice(
+                "log-level", nil, LogLevel.allCases.map(\.rawValue), "Lowest level to log",
+                standard: standard.logLevel.rawValue),
+            .choice(
+                "log-format", nil, LogFormat.allCases.map(\.rawValue),
+                "Form of log lines; journal under systemd, else text"),
+            .text("backup-dir", nil, "path", "Directory for a manager's scheduled backups"),
+            .text("backup-every", nil, "duration", "Time between scheduled backups", standard: "24h"),
+            .text("backup-key", nil, "key", "Public key to seal backups to; see conclave backup keygen"),
+            .number("backup-keep", nil, "Number of scheduled backups to keep", standard: "7"),
+            .number("hold-level", nil, "Keep the cluster at this feature level, so that an upgrade can be undone"),
+        ])
+
+    /// The options that a reload changes in a running daemon.
+    static func isReloadable(_ option: String) -> Bool { option.hasPrefix("log-") || option.hasPrefix("backup-") }
+
+    static let declaration = Command<Work>(
+        "conclaved", "Runs a node of a Conclave cluster",
+        discussion: """
+            Runs a node of a Conclave cluster, as a manager or a worker.
+
+            It starts without a cluster and listens on its control socket; conclave swarm init and conclave swarm join \
+            do the rest. It needs root to mount memory for secrets and to run tasks as other users. Several daemons \
+            can share a host if their ports, directories and sockets differ.
+
+            \(settings.discussion) SIGHUP reads the file again: the --log and --backup options take effect at once, and \
+            the log names the changed options that need a restart. SIGTERM stops the daemon and leaves its tasks running; \
+            SIGUSR1 stops the tasks too.
+            """,
+        examples: [
+            Example("conclaved", "Run a node with the default settings"),
+            Example(
+                "conclaved --listen [::1]:7378 --state-dir /b/s --run-dir /b --socket /b/c",
+                "Run a second node on the same host"),
+        ],
+        flags: settings.flags + [settings.fileFlag, .truth("version", nil, "Show the version")], action: .daemon
+    ).with(commands: Tools.all)
+
+    init(_ parsed: Parsed<Work>) throws(UsageError) {
+        listen = try Self.address(parsed, "listen", needsPort: true)
+        advertise = try Self.address(parsed, "advertise", needsPort: false)
+        socket = try Self.socketPath(parsed, "socket")
+        if parsed.isGiven("monitor-socket") { monitorSocket = try Self.socketPath(parsed, "monitor-socket") }
+        guard monitorSocket != socket else {
+            throw parsed.failure(socket, of: "monitor-socket", "that is the control socket")
+        }
+        monitorGroup = parsed.text("monitor-group") ?? ""
+        heldLevel = UInt32(clamping: parsed.number("hold-level") ?? UInt64(heldLevel))
+        guard (FeatureLevel.lowest...FeatureLevel.own).contains(heldLevel) else {
+            let levels = "\(FeatureLevel.lowest) to \(FeatureLevel.own)"
+            throw parsed.failure(
+                parsed.text("hold-level") ?? "", of: "hold-level", "this version works at the levels \(levels)")
+        }
+        socketGroup = parsed.text("socket-group") ?? ""
+        stateDirectory = try Self.path(parsed, "state-dir")
+        runDirectory = try Self.path(parsed, "run-dir")
+        name = parsed.text("name") ?? ""
+        taskUsers.range = try Self.range(parsed)
+        taskUsers.groups = parsed.list("allow-task-group")
+        taskUsers.allowsRoot = parsed.has("allow-root-tasks")
+        engine = try Self.engine(parsed)
+        logLevel = parsed.text("log-level").flatMap(LogLevel.init) ?? logLevel
+        logFormat = parsed.text("log-format").flatMap(LogFormat.init)
+        backups = try Self.backups(parsed)
+        hooks.folder = try Self.path(parsed, "hook-dir")
+        hookUser = parsed.text("hook-user") ?? ""
+        let limit = parsed.text("hook-timeout") ?? ""
+        guard let nanoseconds = try? Moments.read(duration: limit),
+            (1_000_000...3_600_000_000_000).contains(nanoseconds)
+        else {
+            throw parsed.failure(limit, of: "hook-timeout", "must be a duration from 1ms to 1h")
+        }
+        hooks.limit = .nanoseconds(nanoseconds)
+        for text in parsed.list("peer") {
+            let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
+            guard parts.count == 2, let address = SocketAddress(parts[1], defaultPort: 7377), address.host != nil else {
+                throw parsed.failure(
+                    text, of: "peer", "must be a manager's name and address, such as m2=10.0.1.12:7377")
+            }
+            peers.append(Peer(manager: parts[0], address: "\(address)"))
+        }
+        if parsed.isGiven("unlock-file") { unlockFile = try Self.path(parsed, "unlock-file") }
+    }
+
+    private static func backups(_ parsed: Parsed<Work>) throws(UsageError) -> BackupPlan? {
+        guard parsed.isGiven("backup-dir") else {
+            for flag in ["backup-key", "backup-every", "backup-keep"] where parsed.isGiven(flag) {
+                throw parsed.failure("--\(flag) needs --backup-dir", at: flag)
+            }
+            return nil
+        }
+        guard let text = parsed.text("backup-key") else {
+            throw parsed.failure(
+                "--backup-dir needs --backup-key", at: "backup-dir", try: "conclave backup keygen FILE prints one")
+        }
+        let recipient: BackupRecipient
+        do throws(BackupError) { recipient = BackupRecipient(try BackupKey.readPublic(text)) } catch {
+            // The argument is not shown: it may be the private key.
+            throw parsed.failure(
+                "invalid argument for \"--backup-key\" flag: \(Failure(error, "").why)", at: "backup-key")
+        }
+        let every = parsed.text("backup-every") ?? ""
+        guard let nanoseconds = try? Moments.read(duration: every), nanoseconds >= 1_000_000_000 else {
+            throw parsed.failure(every, of: "backup-every", "must be a duration of at least 1s, such as 6h")
+        }
+        guard let keep = parsed.number("backup-keep"), (1...1_000_000).contains(keep) else {
+            throw parsed.failure(parsed.text("backup-keep") ?? "", of: "backup-keep", "must be between 1 and 1000000")
+        }
+        return BackupPlan(
+            directory: try path(parsed, "backup-dir"), every: .nanoseconds(nanoseconds), recipient: recipient,
+            keep: Int(keep))
+    }
+
+    private static func path(_ parsed: Parsed<Work>, _ flag: String) throws(UsageError) -> String {
+        let path = parsed.text(flag) ?? ""
+        guard path.hasPrefix("/") else { throw parsed.failure(path, of: flag, "must be an absolute path") }
+        return path
+    }
+
+    private static func socketPath(_ parsed: Parsed<Work>, _ flag: String) throws(UsageError) -> String {
+        let path = try path(parsed, flag)
+        // A socket's address holds 107 bytes and a zero.
+        guard path.utf8.count <= 107 else {
+            throw parsed.failure(path, of: flag, "a socket path can have at most 107 bytes")
+        }
+        return path
+    }
+
+    /// An engine is reached only over a Unix socket: its containers must be on this host.
+    private static func engine(_ parsed: Parsed<Work>) throws(UsageError) -> String {
+        let text = parsed.text("engine") ?? ""
+        guard text.isEmpty || text == "none" || text.hasPrefix("unix:///") || text.hasPrefix("/") else {
+            throw parsed.failure(text, of: "engine", "must be a socket such as unix:///run/docker.sock, or none")
+        }
+        return text
+    }
+
+    private static func address(
+        _ parsed: Parsed<Work>, _ flag: String, needsPort: Bool
+    ) throws(UsageError) -> String {
+        let text = parsed.text(flag) ?? ""
+        if text.isEmpty, !needsPort { return text }
+        // With an IPv6 address, a port can only follow the closing bracket.
+        let colon = text.lastIndex(of: ":")
+        let isBracketed = text.hasPrefix("[")
+        let isBare = !isBracketed && text.count { $0 == ":" } > 1
+        guard let colon, !isBare, !text.hasSuffix("]") else {
+            if needsPort { throw parsed.failure(text, of: flag, "must be an address and port, such as 0.0.0.0:7377") }
+            return text
+        }
+        let port = text[text.index(after: colon)...]
+        guard UInt16(port) != nil, !text[..<colon].isEmpty else {
+            throw parsed.failure(text, of: flag, "must be an address and a port up to 65535")
+        }
+        return text
+    }
+
+    private static func range(_ parsed: Parsed<Work>) throws(UsageError) -> ClosedRange<UInt32> {
+        let text = parsed.text("task-uids") ?? ""
+        let parts = text.split(separator: "-", omittingEmptySubsequences: false)
+        guard parts.count == 2, let first = UInt32(parts[0]), let last = UInt32(parts[1]), first > 0, first <= last,
+            last < UInt32.max
+        else { throw parsed.failure(text, of: "task-uids", "must be FIRST-LAST, two numbers above 0") }
+        return first...last
+    }
+}

@@ -1,0 +1,53 @@
+import CommandLine
+import Glibc
+import HostChecks
+import Linux
+import Platform
+import Text
+
+import struct Model.Failure
+import enum Model.SocketAddress
+
+/// `conclaved diagnose`: the checks of `conclave cluster up`, on this host.
+enum Diagnose {
+    static let command = Tool(
+        "diagnose", "Check whether this host can be a node",
+        discussion: """
+            Check whether this host can be a node: its kernel, memory that can't be swapped, bubblewrap, clock, ports, \
+            the disk's sync time and space, swap, and container engines. With the addresses of managers, it also checks \
+            that this host reaches them. The daemon may be running. The exit code is 1 if a check has failed.
+            """,
+        examples: [Example("conclaved diagnose 10.0.0.11 10.0.0.12", "Check this host, and its way to two managers")],
+        flags: DaemonOptions.settings.flags.filter { ["listen", "socket", "state-dir"].contains($0.name) }
+            + [DaemonOptions.settings.fileFlag],
+        arguments: [Argument("MANAGER", .any)], action: .tool(diagnose))
+
+    private static func diagnose(_ parsed: Parsed<Work>) throws(Failure) -> Int32 {
+        guard getuid() == 0 else {
+            throw Failure(.denied, "the checks must run as root", try: "sudo conclaved diagnose")
+        }
+        let (options, loop) = (try Tools.daemonOptions(parsed), Loop())
+        guard case .tcp(_, let port)? = SocketAddress(options.listen) else {
+            throw Failure(.invalid, "\(options.listen) is not a valid address", try: "--listen host:port")
+        }
+        let managers = parsed.arguments.map { SocketAddress($0, defaultPort: 7377)?.description ?? $0 }
+        let script =
+            HostFacts.script(stateDirectory: options.stateDirectory, port: port) + HostFacts.dialScript(managers)
+        let shell: ChildProgram
+        do throws(SystemError) { shell = try ChildProgram(loop, ["sh", "-c", script]) } catch {
+            throw Failure(.unspecified, "the checks can't be started", why: "\(error)")
+        }
+        guard loop.run(until: { shell.isDone }, limit: .seconds(60)) else {
+            throw Failure(
+                .timedOut, "the checks did not end within a minute", try: "check the disk of \(options.stateDirectory)")
+        }
+        var checks = Checks(HostFacts(shell.output))
+        checks.hasDaemon = (try? LinuxFiles().status(options.socket)) != nil
+        checks.dials = managers.map { ($0, checks.facts[$0]) }
+        var table = Table(["CHECK", "RESULT", "VERDICT"])
+        for check in checks.all { table.append([check.name, check.result, check.verdict.rawValue]) }
+        let advice = checks.all.filter { $0.verdict != .ok }.map { "\($0.name): \($0.advice)\n" }
+        Tools.printText(table.text + (advice.isEmpty ? "" : "\n" + advice.joined()))
+        return checks.all.contains { $0.verdict == .failed } ? 1 : 0
+    }
+}

@@ -1,0 +1,211 @@
+import Bytes
+import CommandLine
+import Cryptography
+import Glibc
+import Linux
+import Logging
+import Model
+import Node
+import NodeAgent
+import Platform
+import Runners
+
+/// The daemon in its real Linux environment.
+final class Running {
+    let environment = LinuxEnvironment()
+    private var options: DaemonOptions
+    /// The settings at the start, with which a reload compares.
+    private let parsed: Parsed<Work>
+    private var isStopping = false
+    private let logger: Logger
+    private var daemon: Daemon?
+    private let registry = DaemonRegistry()
+    private var registered: String?
+    private var crashes: CrashFile { CrashFile("\(options.runDirectory)/crashes") }
+
+    init(_ options: DaemonOptions, _ parsed: Parsed<Work>, _ logger: Logger) {
+        self.options = options
+        self.parsed = parsed
+        self.logger = logger
+    }
+
+    func startDaemon() throws(Failure) {
+        guard getuid() == 0 else {
+            throw Failure(
+                .denied, "conclaved must run as root",
+                why: "it mounts in-memory file systems and runs tasks as separate users")
+        }
+        guard let listen = SocketAddress(options.listen) else {
+            throw Failure(.invalid, "\(options.listen) is not a valid address", try: "--listen host:port")
+        }
+        let accounts = try Accounts(options, environment.files)
+        try makeFolders()
+        var settings = DaemonSettings(
+            listen: listen, advertise: options.advertise, socket: options.socket,
+            socketGroup: accounts.socketGroup,
+            stateDirectory: options.stateDirectory, name: options.name.isEmpty ? hostName() : options.name)
+        settings.peers = options.peers.map { ($0.manager, $0.address) }
+        settings.unlockFile = options.unlockFile.isEmpty ? unlockCredential : options.unlockFile
+        settings.monitorSocket = options.monitorSocket
+        settings.heldLevel = options.heldLevel
+        settings.monitorGroup = accounts.monitorGroup
+        let daemon = Daemon(
+            settings: settings, environment: environment, logger: logger, version: programVersion,
+            parts: { [self] in makeNodeParts(hookUser: accounts.hookUser) },
+            fatal: { [logger] failure in Main.exitWithFailure(failure, logger) })
+        self.daemon = daemon
+        try daemon.lockState()
+        daemon.checkOtherManagers { [self] refusal in
+            do throws(Failure) {
+                if let refusal { throw refusal }
+                try beginServing(daemon)
+            } catch {
+                Main.exitWithFailure(error, logger)
+            }
+        }
+    }
+
+    private func beginServing(_ daemon: Daemon) throws(Failure) {
+        do throws(SystemError) { environment.quarantine = try crashes.startRecording() } catch {
+            logger.warning("crashes can't be recorded: \(error)")
+        }
+        try registerDirectories()
+        try daemon.startDaemon()
+        do throws(SystemError) {
+            for signal in [SIGTERM, SIGINT, SIGUSR1] {
+                try environment.signals.onSignal(signal) { [self] in stopDaemon(endsTasks: signal == SIGUSR1) }
+            }
+            try environment.signals.onSignal(SIGHUP) { [self] in reloadSettings() }
+        } catch {
+            throw Failure(.unspecified, "signal handlers can't be installed", why: "\(error)")
+        }
+        ServiceManager.notify("READY=1", "STATUS=")
+        ServiceManager.feedWatchdog(on: environment.time)
+    }
+
+    private func reloadSettings() {
+        guard !isStopping else { return }
+        do throws(UsageError) {
+            guard
+                case .run(let new, let read) = try DaemonOptions.parse(
+                    programArguments(), environment: environmentVariable)
+            else { return }
+            options.logLevel = new.logLevel
+            options.logFormat = new.logFormat
+            logger.follow(options)
+            if new.backups != options.backups {
+                options.backups = new.backups
+                daemon?.scheduleBackups(new.backups)
+            }
+            let changed = DaemonOptions.settings.flags.map(\.name).filter { read.list($0) != parsed.list($0) }
+            let pending = changed.filter { !DaemonOptions.isReloadable($0) }.joined(separator: ", ")
+            let notice = pending.isEmpty ? "" : "these settings need a restart: \(pending)"
+            if notice.isEmpty { logger.info("the settings were reloaded") } else { logger.warning(notice) }
+            ServiceManager.notify("STATUS=\(notice)")
+        } catch {
+            logger.error("the settings were not reloaded", ["why": error.message, "try": error.advice])
+        }
+    }
+
+    private func stopDaemon(endsTasks: Bool) {
+        guard !isStopping else { return }
+        isStopping = true
+        ServiceManager.notify("STOPPING=1")
+        // Clients wait for a daemon that has stopped just now. Without the file they only fail sooner.
+        try? environment.files.replace(options.socket + StopMark.suffix, with: Bytes(), mode: 0o644)
+        logger.info(endsTasks ? "stopping, with all tasks" : "stopping; tasks keep running")
+        daemon?.stopDaemon(endsTasks: endsTasks) { [self] in
+            // The folder stays while one of our tasks still runs, for the next daemon to find.
+            TasksFolder.close("\(options.runDirectory)/tasks")
+            if let registered { registry.withdraw(registered) }
+            crashes.clear()
+            environment.loop.stop()
+        }
+    }
+
+    private func makeFolders() throws(Failure) {
+        do throws(SystemError) {
+            try makeFolderWithParents(options.runDirectory, mode: 0o711)
+            for socket in [options.socket, options.monitorSocket] {
+                let folder = String(socket[..<(socket.lastIndex(of: "/") ?? socket.startIndex)])
+                if !folder.isEmpty { try makeFolderWithParents(folder, mode: 0o711) }
+            }
+        } catch {
+            throw Failure(.unspecified, "the run directory can't be created", why: "\(error)", try: "--run-dir")
+        }
+    }
+
+    private func makeFolderWithParents(_ path: String, mode: UInt32) throws(SystemError) {
+        guard try environment.files.status(path) == nil else { return }
+        let parent = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
+        if !parent.isEmpty { try makeFolderWithParents(parent, mode: 0o755) }
+        try environment.files.makeDirectory(path, mode: mode)
+    }
+
+    /// Registers this daemon's directories, so that the host's other daemons hide them from their tasks.
+    private func registerDirectories() throws(Failure) {
+        // A hash works for a path of any length, and is unique to the directory.
+        let name = Hex.text(BLAKE2b.digest(Bytes(utf8: options.stateDirectory)).bytes)
+        do throws(RunnerError) {
+            try registry.announce(name, [options.stateDirectory, options.runDirectory] + socketFolder)
+            registered = name
+        } catch {
+            throw Failure(
+                .unspecified, "this daemon can't register with the other daemons on this host", why: "\(error)")
+        }
+    }
+
+    /// The control socket's folder, if it can be hidden: a task of user 0 that reached the socket would be an
+    /// administrator. A task has its own `/run` and `/tmp` anyway, and needs every other top-level folder.
+    private var socketFolder: [String] {
+        let parts = options.socket.split(separator: "/").dropLast()
+        let folder = "/" + parts.joined(separator: "/")
+        if parts.count > 1 { return [folder] }
+        let isHidden = ["/run", "/tmp", options.runDirectory, options.stateDirectory].contains(folder)
+        if options.taskUsers.allowsRoot, !isHidden {
+            logger.warning(
+                "tasks running as user 0 can reach the control socket in \(folder); give it a folder of its own")
+        }
+        return []
+    }
+
+    private func makeNodeParts(hookUser: (uid: UInt32, gid: UInt32)) -> NodeParts {
+        var runnerOptions = ProcessRunner.Options(stateDirectory: options.stateDirectory)
+        runnerOptions.allowsRoot = options.taskUsers.allowsRoot
+        let runner = ProcessRunner(host: environment, options: runnerOptions)
+        if let why = runner.unavailable { logger.warning("host programs can't run on this node: \(why)") }
+        var containers = ContainerRunner.Options(stateDirectory: options.stateDirectory)
+        if options.engine == "none" { containers.sockets = [] }
+        if let socket = SocketAddress(options.engine) { containers.sockets = [socket] }
+        let files: MemoryTaskFiles
+        do throws(RunnerError) {
+            files = try MemoryTaskFiles(time: environment.time, folder: "\(options.runDirectory)/tasks")
+        } catch {
+            Main.exitWithFailure(
+                Failure(.unspecified, "in-memory file systems can't be mounted", why: "\(error)"), logger)
+        }
+        var agent = AgentDriver.Options(stateDirectory: options.stateDirectory, runDirectory: options.runDirectory)
+        agent.maskedPaths = registry.paths()
+        agent.users = options.taskUsers
+        agent.boot = Boot.id
+        var parts = NodeParts(
+            environment: environment,
+            runners: [runner, ContainerRunner(host: environment, options: containers)], taskFiles: files,
+            logger: logger, agentOptions: agent, version: programVersion, backups: options.backups)
+        parts.hooks = HookRunner(host: environment, options: options.hooks, user: hookUser)
+        return parts
+    }
+
+    /// The path of systemd's credential for unlocking; empty: the unit has none.
+    private var unlockCredential: String {
+        guard let folder = environmentVariable("CREDENTIALS_DIRECTORY") else { return "" }
+        let path = "\(folder)/\(DaemonOptions.unlockCredential)"
+        return (try? environment.files.status(path)) == nil ? "" : path
+    }
+
+    private func hostName() -> String {
+        var name = [CChar](repeating: 0, count: 256)
+        guard unsafe gethostname(&name, name.count - 1) == 0 else { return "node" }
+        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    }
+}

@@ -1,0 +1,51 @@
+/// One of the two sets of files in a task's in-memory file system.
+package enum FileTree: String, Sendable, CaseIterable {
+    case secrets, configs
+
+    /// Where the task sees the set.
+    package var folder: String { "/run/\(rawValue)" }
+}
+
+/// The location of a target's file in its task's in-memory file system.
+package struct FileLocation: Equatable, Sendable {
+    package var tree: FileTree
+    /// Relative to the tree's folder.
+    package var path: String
+    /// The absolute path at which the file is mounted into a container; `nil`: the tree's folder shows it.
+    package var mountPoint: String?
+
+    /// The most path components in one target. Wiping descends recursively, so the depth is bounded.
+    package static let maxParts = 32
+    /// The folder of each tree that holds the files with a mount point.
+    package static let mountedFolder = ".root"
+
+    /// The places of the normalised `target` of a secret or a config, whose usual tree is `own`.
+    ///
+    /// A target below `/var/run/secrets` or `/var/run/configs` has two places. In most images `/var/run` is a link to
+    /// `/run`, so the mount point is in a read-only folder of ours, where the engine can't create it.
+    package static func all(of target: String, in own: FileTree) -> [FileLocation] {
+        guard target.utf8.starts(with: "/".utf8) else { return [FileLocation(tree: own, path: target)] }
+        func places(below root: String) -> [FileLocation] {
+            FileTree.allCases.compactMap { tree in
+                let prefix = "\(root)\(tree.folder)/".utf8
+                guard target.utf8.starts(with: prefix) else { return nil }
+                return FileLocation(
+                    tree: tree, path: String(decoding: target.utf8.dropFirst(prefix.count), as: UTF8.self))
+            }
+        }
+        if let shown = places(below: "").first { return [shown] }
+        return [FileLocation(tree: own, path: mountedFolder + target, mountPoint: target)] + places(below: "/var")
+    }
+}
+
+extension ConfigReference {
+    /// The reference as a person means it for a container: a relative target starts at `/`, as in Swarm.
+    ///
+    /// Clients apply this to what they read. In a stored spec a relative target is below `/run/configs`.
+    package var inContainer: ConfigReference {
+        guard let name = target?.name, !name.isEmpty, !name.hasPrefix("/") else { return self }
+        var reference = self
+        reference.target?.name = "/" + name
+        return reference
+    }
+}

@@ -1,0 +1,123 @@
+extension RolloutState {
+    public var hasEnded: Bool { self == .completed || self == .rolledBack || self == .superseded }
+
+    /// Whether the rollout still heads for its new versions, even if it waits.
+    package var isForward: Bool { self != .unspecified && self != .rollingBack && !hasEnded }
+
+    /// The state for people; empty: there is no rollout.
+    public var word: String {
+        switch self {
+        case .staged: "staged"
+        case .preparing: "preparing"
+        case .running: "running"
+        case .monitoring: "monitoring"
+        case .paused: "paused"
+        case .rollingBack: "rolling back"
+        case .completed: "completed"
+        case .rolledBack: "rolled back"
+        case .superseded: "superseded"
+        default: ""
+        }
+    }
+}
+
+extension Rollout {
+    /// The message of a rollout that is rolled back because a user asked for the old version.
+    package static let askedBack = "the completed version was asked for again"
+
+    /// How the reason of a trouble begins if the task failed to return to the completed version.
+    package static let failedBack = "while rolling back"
+
+    /// The names of the first secrets and configs, for people.
+    public var name: String {
+        steps.prefix(3).map(\.name).joined(separator: ",") + (steps.count > 3 ? ",…" : "")
+    }
+
+    package var pace: UpdateConfig { spec?.pace ?? UpdateConfig() }
+
+    /// Drops the lists that grow with the cluster.
+    package mutating func forgetBatches() {
+        batches = []
+        reached = []
+        for place in steps.indices { steps[place].deployed = [] }
+    }
+
+    /// The batch that has reached a position; `nil`: none has.
+    package func batch(of position: RolloutPosition) -> RolloutBatch? {
+        guard let listed = listed(position) ?? listed(RolloutPosition(allOf: position.serviceID)) else {
+            return reachesAll ? batches.last : nil
+        }
+        return Int(listed.batch) < batches.count ? batches[Int(listed.batch)] : nil
+    }
+
+    private func listed(_ position: RolloutPosition) -> RolloutPosition? {
+        let place = place(of: position)
+        return place < reached.count && !(position < reached[place]) ? reached[place] : nil
+    }
+
+    /// The place in `reached` that has or would have the position.
+    package func place(of position: RolloutPosition) -> Int {
+        var (low, high) = (0, reached.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if reached[middle] < position { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
+}
+
+extension RolloutStep {
+    package func version(deployedWith service: ServiceID) -> UInt64? {
+        deployed.first { $0.serviceID == service }?.version
+    }
+}
+
+extension RolloutPosition {
+    package init(_ task: StoredTask) {
+        self.init()
+        serviceID = task.serviceID
+        slot = task.slot
+        nodeID = task.boundNode
+    }
+
+    /// Stands for every position of a service, including those that it gets later.
+    package init(allOf service: ServiceID) {
+        self.init()
+        serviceID = service
+    }
+
+    /// Orders positions, whatever their batches.
+    package static func < (left: Self, right: Self) -> Bool {
+        (left.serviceID, left.slot, left.nodeID) < (right.serviceID, right.slot, right.nodeID)
+    }
+}
+
+extension DeliveryStage {
+    public var word: String {
+        switch self {
+        case .delivered: "delivered"
+        case .verified: "verified"
+        case .swapped: "swapped"
+        case .notified: "notified"
+        case .failed: "failed"
+        default: ""
+        }
+    }
+}
+
+extension HeldVersion {
+    /// The version in the task's file, and what has gone wrong: `v1, refused v2`.
+    package var holdingText: String {
+        guard shown != 0 else { return "none yet" }
+        if stage != .failed { return "v\(shown)" }
+        if shown != version {
+            return "v\(shown), \(error.hasPrefix("verify") ? "refused" : "could not take") v\(version)"
+        }
+        return "v\(shown), but its \(error.hasPrefix("verify") ? "verify" : "on-change") failed"
+    }
+
+    /// Whether `version` has come as far as `level`. A program that started with it needs no notice.
+    public func hasReached(_ level: DeliveryStage) -> Bool {
+        stage != .failed && (stage.rawValue >= level.rawValue || atStart)
+    }
+}

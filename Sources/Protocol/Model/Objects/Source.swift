@@ -1,0 +1,102 @@
+/// A secret or a config: the source of a task's file.
+public enum Source: Hashable, Comparable, Sendable {
+    case secret(SecretID)
+    case config(ConfigID)
+
+    /// `secret` or `config`.
+    public var kind: String { if case .secret = self { "secret" } else { "config" } }
+}
+
+/// A message that names a source by one of two IDs.
+public protocol NamesSource {
+    var secretID: SecretID { get set }
+    var configID: ConfigID { get set }
+}
+
+extension NamesSource {
+    public var source: Source {
+        get { configID == .none ? .secret(secretID) : .config(configID) }
+        set {
+            switch newValue {
+            case .secret(let id):
+                secretID = id
+                configID = .none
+            case .config(let id):
+                secretID = .none
+                configID = id
+            }
+        }
+    }
+}
+
+extension SourceVersion: NamesSource {}
+extension HeldVersion: NamesSource {}
+extension RolloutStep: NamesSource {}
+extension Release: NamesSource {}
+
+extension Array where Element: NamesSource {
+    /// The element for `source`.
+    public subscript(source: Source) -> Element? {
+        get { first { $0.source == source } }
+        set {
+            switch (firstIndex { $0.source == source }, newValue) {
+            case (let place?, let element?): self[place] = element
+            case (let place?, nil): remove(at: place)
+            case (nil, let element?): append(element)
+            case (nil, nil): break
+            }
+        }
+    }
+}
+
+extension SourceVersion {
+    package init(_ source: Source, _ version: UInt64) {
+        self.init()
+        self.source = source
+        self.version = version
+    }
+}
+
+/// A task's use of a secret or of a config.
+package struct SourceReference: Sendable {
+    package let source: Source
+    package let name: String
+    /// 0: the reference follows the rollouts.
+    package let pin: UInt64
+    package let target: FileTarget?
+    package fileprivate(set) var reaction: Reaction?
+
+    package init(_ secret: SecretReference) {
+        source = .secret(secret.secretID)
+        name = secret.secretName
+        pin = secret.version
+        target = secret.target
+        reaction = secret.reaction
+    }
+
+    package init(_ config: ConfigReference) {
+        source = .config(config.configID)
+        name = config.configName
+        pin = config.version
+        target = config.target
+        reaction = config.reaction
+    }
+}
+
+extension TaskSpec? {
+    /// The secrets, then the configs, that a task sees as files; one source may have several. Each has the reaction
+    /// that applies to it.
+    package var files: [SourceReference] {
+        var files =
+            (self?.program?.secrets ?? []).map(SourceReference.init)
+            + (self?.program?.configs ?? []).map(SourceReference.init)
+        guard let shared = self?.program?.reaction else { return files }
+        for place in files.indices { files[place].reaction = shared.overridden(by: files[place].reaction) }
+        return files
+    }
+
+    /// The files, then the credentials for the image's registry.
+    package var references: [SourceReference] {
+        files + (self?.container?.registry.map { [SourceReference($0)] } ?? [])
+    }
+}

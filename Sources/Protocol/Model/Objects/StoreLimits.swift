@@ -1,0 +1,103 @@
+/// The bounds of the store, each with its reason. The name and value bounds are Docker Swarm's.
+package enum StoreLimits {
+    /// Bytes of a secret's or config's name.
+    package static let nameBytes = 64
+    /// Bytes of a service's name: a DNS label.
+    package static let serviceNameBytes = 63
+    /// Bytes of a node's name, as for a DNS name: it is stored in the identity file and in each version written via the
+    /// node.
+    package static let nodeNameBytes = 253
+    /// Worker rows: more than the 10,000 sessions that a manager is built for, too few for a token to fill its memory.
+    package static let workers = 16_384
+    /// Manager rows: `status` and the answer to each heartbeat list them all.
+    package static let managers = 64
+    /// Roots that the cluster remembers: they all fit in a handshake message.
+    package static let roots = 16
+    /// Cluster keys that are named at once: they all fit in one sealed message.
+    package static let keys = 512
+    /// Limited tokens that are still valid; and tokens that have ended, kept so that their holders are told why.
+    package static let limitedTokens = 256
+    package static let endedTokens = 64
+    /// The life of a node's certificate.
+    package static let certificateSeconds: ClosedRange<UInt64> = 3600...366 * 86_400
+    /// A node's new claims in one event: thousands of events are remembered.
+    package static let claimsBytes = 512
+    /// A node's address: a node name and a port.
+    package static let addressBytes = nodeNameBytes + 6
+    /// A secret's value before it is sealed: less than this.
+    package static let secretBytes = 512_000
+    /// A secret's envelope: the padded value and the sealing overhead.
+    package static let envelopeBytes = 640_000
+    /// A config's data: less than this.
+    package static let configBytes = 1_024_000
+    /// Keys and values of an object's labels.
+    package static let labelBytes = 65_536
+    /// Versions kept of a secret by default, and the most that its spec may ask for.
+    package static let versionsKept = 10
+    package static let maxVersionsKept = 100
+    /// Versions of a secret, including those that services pin: their list must fit in one record.
+    package static let maxVersionsPinned = 1024
+    /// A version's note, and the reason why its hook failed: all versions of a secret must fit in one record.
+    package static let noteBytes = 256
+    /// Ended rollouts that are remembered, and the tasks that each names as failed or as unreachable.
+    package static let endedRollouts = 256
+    package static let troubles = 16
+    /// Positions that a rollout lists, which must fit in one record; all further ones form its last batch.
+    package static let rolloutPositions = 32_768
+    /// `DeployedVersion`s in the same record, shared evenly by the rollout's steps.
+    package static let deployedVersions = 16_384
+    /// Ranges of versions in an `Exposure`; and exposures beyond which those of a removed node are forgotten.
+    package static let exposedRanges = 16
+    package static let exposures = 1 << 20
+    /// The time limit of a reaction's commands: a rollback waits for a command that is running.
+    package static let reactionMilliseconds: UInt64 = 600_000
+    /// All values and configs, as `ReplicatedStore.weight` counts them.
+    package static let stateBytes = 1 << 30
+    /// All specs and tasks, as `Footprint` counts them. A separate bound, so that no service can block a secret's
+    /// update.
+    package static let footprintBytes: UInt64 = 1 << 30
+    /// A service's constraints and spread preferences, and the bytes of each: the leader checks all against every node.
+    package static let constraints = 64
+    package static let preferences = 8
+    package static let placementBytes = 1024
+    /// Mounts, and networks, of a task: each is work for its node's kernel or engine.
+    package static let attachments = 256
+    /// Requests remembered: at 5,000 a second the last 50 s, at 100 a second 43 min.
+    package static let requests = 262_144
+    /// Tasks of one service: a typing error must not fill the store.
+    package static let replicas: UInt64 = 100_000
+    /// Service users: the width of a node's range of user IDs.
+    package static let userOrdinals: UInt32 = 65_536
+    /// An image's name with its tag and digest.
+    package static let imageBytes = 512
+    /// A text with placeholders, and its result: neither may slow apply noticeably.
+    package static let templateBytes = 4096
+    package static let filledBytes = 16_384
+    /// The results of all of one task's texts, intermediate results included: the task must still fit in a message.
+    package static let filledTogetherBytes = 1 << 19
+    /// A node's description: all of it is kept in the log and in every manager's memory.
+    package static let descriptionBytes = 16_384
+
+    /// A service's spec: two specs and a status must fit in one record, and one filled-in spec in a message.
+    package static let specBytes = 1 << 20
+    /// References to secrets and configs in one service.
+    package static let references = 512
+    /// A target's path below its directory, and one component of it.
+    package static let targetBytes = 1024
+    package static let componentBytes = 255
+    /// Services, secrets and configs of one stack; deployments under way; and how long a deployment may take.
+    package static let pieces = 2048
+    package static let deployments = 16
+    package static let stagedNanoseconds: UInt64 = 600_000_000_000
+    /// The number of changes that a watcher may fall behind before it must list again.
+    package static let watchedChanges = 16_384
+    /// The audit trail, which is part of every snapshot: about 400,000 records. Beyond it the oldest are dropped early.
+    package static let auditBytes = 32 << 20
+    package static let auditDays: ClosedRange<UInt32> = 1...3660
+    /// One record of a saved store: twice the largest entry, and room to spare.
+    package static let recordBytes = 4 << 20
+    /// Small records are put together into pieces of about this size.
+    package static let pieceBytes = 1 << 16
+    /// No piece is larger, whatever its records: a snapshot takes each piece in one write.
+    package static let maxPieceBytes = 1 << 20
+}

@@ -1,0 +1,63 @@
+import Bytes
+
+/// The end of a program's output, which is shown to people once the values are taken out of it.
+///
+/// A program often quotes a part of its input, so every run of `window` bytes that occurs in a value is hidden. An
+/// encoded or shorter quotation is not recognised.
+package struct OutputTail {
+    private static let maxBytes = 512
+    private static let window = 6
+
+    private var bytes: [UInt8] = []
+    private var isCut = false
+
+    package init() { bytes.reserveCapacity(2 * Self.maxBytes) }
+
+    /// Keeps the end of `output`, which the caller wipes.
+    package mutating func appendOutput(_ output: Bytes) {
+        isCut = isCut || bytes.count + output.count > Self.maxBytes
+        bytes += output.suffix(Self.maxBytes)
+        bytes.removeFirst(max(0, bytes.count - Self.maxBytes))
+    }
+
+    /// The output as one line, with `***` for parts of `values`; the kept bytes are wiped.
+    package mutating func takeText(hiding values: [SecretBox]) -> String {
+        // The first bytes of a cut output may be the end of a value, too short to be recognised.
+        var isHidden = bytes.indices.map { isCut && $0 < Self.window }
+        for value in values where !bytes.isEmpty { unsafe value.borrow { unsafe markParts(of: $0, in: &isHidden) } }
+        var shown: [UInt8] = []
+        for place in bytes.indices where !isHidden[place] || place == 0 || !isHidden[place - 1] {
+            shown += isHidden[place] ? Array("***".utf8) : [bytes[place] < 0x20 ? 0x20 : bytes[place]]
+        }
+        bytes += repeatElement(0, count: bytes.capacity - bytes.count)
+        for place in bytes.indices { bytes[place] = 0 }
+        bytes.removeAll(keepingCapacity: true)
+        return String(decoding: shown, as: UTF8.self).split(separator: " ").joined(separator: " ")
+            .prefix(bytes: Self.maxBytes)
+    }
+
+    private func markParts(of value: UnsafeRawBufferPointer, in isHidden: inout [Bool]) {
+        var count = value.count
+        while count > 0, unsafe value[count - 1] <= 0x20 { count -= 1 }
+        let width = min(Self.window, count)
+        guard width > 0, width <= bytes.count else { return }
+        let mask = UInt64.max >> UInt64(64 - 8 * width)
+        func slot(_ run: UInt64) -> Int { Int((run &* 0x9e37_79b9_7f4a_7c15) >> 50) }
+        // The table spares a large value nearly all looks into the dictionary.
+        var (ends, isPossible) = ([UInt64: [Int]](), [Bool](repeating: false, count: 1 << 14))
+        var run: UInt64 = 0
+        for (end, byte) in bytes.enumerated() {
+            run = (run << 8 | UInt64(byte)) & mask
+            guard end + 1 >= width else { continue }
+            ends[run, default: []].append(end)
+            isPossible[slot(run)] = true
+        }
+        for offset in 0..<count {
+            run = unsafe (run << 8 | UInt64(value[offset])) & mask
+            guard offset + 1 >= width, isPossible[slot(run)], let found = ends.removeValue(forKey: run) else {
+                continue
+            }
+            for end in found { for place in end + 1 - width...end { isHidden[place] = true } }
+        }
+    }
+}

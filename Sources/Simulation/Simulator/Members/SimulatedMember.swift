@@ -1,0 +1,324 @@
+import Bytes
+import Managing
+import Model
+import Platform
+import Raft
+import RaftLog
+import SimulatedDisks
+import Store
+import Wire
+
+/// One manager's `Member` on its host, across stops and starts.
+final class SimulatedMember: SimulatedLife {
+    let id: MemberID
+    private(set) var member: Member?
+    private let founding: Configuration
+    unowned let simulation: MemberSimulation
+    private var channels: [Int: SimulatedChannel] = [:]
+    /// The keyring on disk.
+    var keys = LogKeys([SimulatedMember.logKey(1)])
+    /// Whether the running process is turning its log key.
+    var isRotating = false
+    // The state at the last check.
+    var steps: UInt64 = 0
+    var index = Index.zero
+    /// The last log position that was durable.
+    var durable = LogPosition()
+    /// The log position before a damage, until the member has caught up with it again.
+    var lost: LogPosition?
+    /// The last torn end of the log.
+    var tornEnd: (file: String, offset: Int)?
+    /// Whether the log was corrupted since the member stopped.
+    var isDamaged = false
+    /// The newest segment at the last corruption: any later segment continues after the damage.
+    private var newestWhenDamaged: String?
+
+    static let cluster = ClusterID(high: 1, low: 1)
+    /// Small, so that segments are started, covered and reused all the time.
+    static let segmentBytes = 65_536
+
+    init(_ simulation: MemberSimulation, _ host: SimulatedHost, _ founding: Configuration) {
+        self.simulation = simulation
+        self.founding = founding
+        id = MemberID(UInt64(host.place + 1))
+        super.init(host)
+        for folder in ["/var", "/var/lib", Self.state, "\(Self.state)/log", "\(Self.state)/snapshots"] {
+            do throws(SystemError) { try host.files.makeDirectory(folder, mode: 0o700) } catch {
+                preconditionFailure("\(error)")
+            }
+        }
+    }
+
+    private var world: SimulatedWorld { simulation.world }
+
+    func boot() {
+        guard process == nil else { return }
+        let process = startProcess()
+        let identity = LogIdentity(
+            cluster: Self.cluster, member: id, incarnation: Incarnation(high: 3, low: id.rawValue))
+        simulation.checkSegments(of: self)
+        let maySeeDamage = newestSegment == newestWhenDamaged
+        process.turn {
+            do throws(Model.Failure) {
+                let member = try Member.open(
+                    environment: process, logger: simulation.logger(host.name), identity: identity, keys: keys,
+                    stateDirectory: Self.state, founding: founding, segmentBytes: Self.segmentBytes)
+                self.member = member
+                simulation.checkStart(self, member.consensus)
+                if let file = member.damage?.file, file.hasPrefix("seg-"), !maySeeDamage {
+                    simulation.recordViolation(
+                        "L7: \(host.name) finds \(file) damaged, although the log already continues past every damage")
+                }
+                member.events = self
+                member.startTicking()
+            } catch {
+                haltProcess(error)
+            }
+        }
+        if hasOldKeys { rotateLogKey() }
+        for other in simulation.members where other !== self { reconnect(other) }
+    }
+
+    /// Boots repeatedly, killed at the first sync, then at the second, and so on, until a new segment continues after
+    /// the damage. The next boot succeeds, and reports what it found.
+    func bootThroughKills() {
+        var syncs = 0
+        while process == nil, newestSegment == newestWhenDamaged {
+            host.failDisk(after: syncs, .kill)
+            boot()
+            if hasVanished { forget() }
+            syncs += 1
+        }
+        host.cancelDiskFault()
+        boot()
+    }
+
+    private var newestSegment: String? {
+        try? host.files.list("\(Self.state)/log").filter { $0.hasPrefix("seg-") }.max()
+    }
+
+    /// Replaces a lost channel between two members; each then sends the other a reminder.
+    private func reconnect(_ other: SimulatedMember) {
+        for (one, two) in [(self, other), (other, self)] {
+            guard let process = one.process else { continue }
+            world.plan(after: 1000 + world.below(200_000), in: process) {
+                one.member?.memberUnreachable(two.id)
+                one.member?.memberReached(two.id)
+            }
+        }
+    }
+
+    func propose(_ proposal: Proposal, _ sealed: Bytes, done: @escaping (Applied) -> Void) {
+        guard let process, process.isAlive else { return }
+        world.plan(after: 10, in: process) { [self] in
+            member?.proposeEntry(proposal, sealed: sealed) { result in
+                if case .success(let applied) = result { done(applied) }
+            }
+        }
+    }
+
+    func changeMembers(_ wishes: [MemberChange]) {
+        guard let process, process.isAlive else { return }
+        world.plan(after: 10, in: process) { [self] in member?.changeMembers(wishes) { _ in } }
+    }
+
+    func requestRead(done: @escaping (Index) -> Void) {
+        guard let process, process.isAlive else { return }
+        world.plan(after: 10, in: process) { [self] in
+            member?.readIndex { result in
+                if case .success(let index) = result { done(index) }
+            }
+        }
+    }
+
+    // MARK: - Stops and damage
+
+    /// Stops the member cleanly.
+    func stop(_ done: @escaping () -> Void) { stop(by: { [member] in member?.stopMember($0) }, done) }
+
+    /// Corrupts the log while the member is down: often at a truncation record, since the records before and after it
+    /// contradict each other.
+    func damageCutOrLog() {
+        // Recorded afterwards, since the damage may remove the newest segment.
+        defer { noteDamage() }
+        let cuts = records.filter { $0.content?.truncateAfter != nil }
+        guard !cuts.isEmpty, world.below(2) == 0 else { return damageLog() }
+        let cut = world.pick(cuts)
+        flip(cut.file, at: cut.offset)
+    }
+
+    /// Corrupts the newest segment's header. The tail may be a second old, so only the records show the log's end.
+    func damageHeaderAfterPowerCut() {
+        losePower()
+        guard let newestSegment else { return }
+        noteDamage()
+        flip(newestSegment, at: 100)
+    }
+
+    /// Corrupts the last entries and every later record, so that only the tail shows how far the log went.
+    func damageEndAfterPowerCut() {
+        losePower()
+        let all = records
+        guard let last = all.lastIndex(where: { $0.content?.entries.isEmpty == false }) else { return }
+        noteDamage()
+        for record in all[last...] { flip(record.file, at: record.offset) }
+    }
+
+    private func noteDamage() {
+        isDamaged = true
+        newestWhenDamaged = newestSegment
+    }
+
+    private func flip(_ segment: String, at offset: Int) {
+        host.files.disk.flip("\(Self.state)/log/\(segment)", at: offset, mask: 1)
+    }
+
+    private var records: [LogSurvey.Record] {
+        var records: [LogSurvey.Record] = []
+        try? LogSurvey.walk(LogFolder(host.files, "\(Self.state)/log"), keys: keys) { item in
+            if case .record(let record) = item { records.append(record) }
+        }
+        return records
+    }
+
+    /// Changes a byte of each whole snapshot, and of each copy.
+    func damageSnapshots() {
+        let folder = "\(Self.state)/snapshots"
+        for name in (try? host.files.list(folder)) ?? [] where !name.hasSuffix(".tmp") {
+            host.files.disk.flip("\(folder)/\(name)", at: LogLimits.pageBytes + 50, mask: 1)
+        }
+    }
+
+    override func forget() {
+        super.forget()
+        member = nil
+        isRotating = false
+        for channel in channels.values { channel.close() }
+        channels = [:]
+        for other in simulation.members { other.channels.removeValue(forKey: host.place)?.close() }
+    }
+}
+
+// MARK: - The member's events
+
+extension SimulatedMember: MemberEvents {
+    func sendRaftMessage(_ message: RaftMessage) {
+        simulation.noteVote(message)
+        let target = simulation.members[Int(message.to.rawValue) - 1]
+        guard let process = target.process, process.isAlive, !world.isCut(host, target.host) else { return }
+        if !simulation.isHealed, world.below(100) == 0 { return }
+        world.plan(after: world.delay(message.encodedSize), in: process) { target.member?.receiveRaftMessage(message) }
+    }
+
+    func openSnapshotChannel(to id: MemberID, _ done: @escaping ((any SnapshotChannel)?) -> Void) {
+        let target = simulation.members[Int(id.rawValue) - 1]
+        guard let process else { return done(nil) }
+        // Occasionally dialling takes as long as many entries do.
+        world.plan(after: world.delay(0) * (world.below(4) == 0 ? 100 : 1), in: process) { [self] in
+            guard target.process?.isAlive == true, !world.isCut(host, target.host) else { return done(nil) }
+            done(channel(to: target))
+        }
+    }
+
+    private func channel(to target: SimulatedMember) -> SimulatedChannel {
+        if let open = channels[target.host.place], open.isOpen { return open }
+        let (near, far) = SimulatedChannel.pair(self, target)
+        channels[target.host.place] = near
+        target.channels[host.place] = far
+        return near
+    }
+
+    func entryApplied(_ applied: Applied) {}
+    func storeRestored() { simulation.installs += 1 }
+    func roleChanged(_ role: Consensus.Role, _ term: Term, leader: MemberID) {}
+
+    func haltProcess(_ failure: Model.Failure) {
+        // A failing or full disk is an expected fault: the service manager tries again.
+        if host.diskFault == nil, failure.code != .unavailable {
+            simulation.recordViolation("\(host.name) can't go on: \(failure.message): \(failure.why)")
+        }
+        let process = process
+        world.plan(after: 0) { [self] in
+            if self.process === process { simulation.handleFatalExit(self) }
+        }
+    }
+}
+
+/// One end of the connection that carries snapshots between two members.
+final class SimulatedChannel: SnapshotChannel {
+    let number: UInt64
+    private(set) var isOpen = true
+    private unowned let owner: SimulatedMember
+    private weak var other: SimulatedChannel?
+    private var nextStream: UInt32
+    /// Bytes that the other end was sent and has not consumed, by stream.
+    private var lent: [UInt32: Int] = [:]
+    /// When the last frame reaches the other end.
+    private var arrival: UInt64 = 0
+
+    private static nonisolated(unsafe) var last: UInt64 = 0
+
+    private init(_ owner: SimulatedMember, isFirst: Bool) {
+        // The simulation has one thread.
+        unsafe Self.last += 1
+        number = unsafe Self.last
+        self.owner = owner
+        nextStream = isFirst ? 1 : 2
+    }
+
+    static func pair(_ one: SimulatedMember, _ two: SimulatedMember) -> (SimulatedChannel, SimulatedChannel) {
+        let (near, far) = (SimulatedChannel(one, isFirst: true), SimulatedChannel(two, isFirst: false))
+        near.other = far
+        far.other = near
+        return (near, far)
+    }
+
+    var isFull: Bool { false }
+
+    func openStream() -> UInt32 {
+        defer { nextStream += 2 }
+        return nextStream
+    }
+
+    func heldBytes(of stream: UInt32) -> Int { max(0, (lent[stream] ?? 0) - 1 << 20) }
+    func closeStream(_ stream: UInt32) { lent[stream] = nil }
+
+    func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
+        guard isOpen, let other, let process = other.owner.process, process.isAlive else { return }
+        if type == .snapshotChunk { lent[stream, default: 0] += body.count }
+        let world = process.world
+        // In order, as over one connection.
+        arrival = max(arrival, world.now + world.delay(body.count))
+        world.plan(after: arrival - world.now, in: process) { [weak self, weak other] in
+            guard let self, let other, other.isOpen, let transfers = other.owner.member?.transfers else { return }
+            // A cut breaks the connection, as it eventually does on Linux.
+            if world.isCut(owner.host, other.owner.host) { return close() }
+            other.handleFrame(type, stream, body, transfers) { [weak self] in self?.lent[stream]? -= body.count }
+        }
+    }
+
+    private func handleFrame(
+        _ type: FrameType, _ stream: UInt32, _ body: Bytes, _ transfers: SnapshotTransfers,
+        consumed: @escaping () -> Void
+    ) {
+        if let offer = try? SnapshotOffer.decode(body), type == .snapshotOffer {
+            transfers.receiveOffer(offer, from: other?.owner.id ?? .none, self, stream)
+        } else if let chunk = try? SnapshotChunk.decode(body), type == .snapshotChunk {
+            transfers.receiveChunk(chunk, self, stream, consumed: consumed)
+        } else if let answer = try? SnapshotAnswer.decode(body), type == .snapshotAnswer {
+            transfers.receiveAnswer(answer, self, stream)
+        } else {
+            transfers.streamsClosed(self, stream: stream)
+        }
+    }
+
+    /// Closes both ends; each is notified in a turn of its own.
+    func close() {
+        guard isOpen else { return }
+        isOpen = false
+        if let process = owner.process, process.isAlive {
+            process.world.plan(after: 100, in: process) { [self] in owner.member?.transfers.streamsClosed(self) }
+        }
+        other?.close()
+    }
+}

@@ -1,0 +1,37 @@
+import Bytes
+import Model
+import Platform
+
+/// What the simulated programs do with their files, as a scenario defines it.
+protocol ProgramBehaviour: AnyObject {
+    /// The task's files have changed to these, by path.
+    func filesShown(_ files: [String: [UInt8]], to task: TaskID, on host: SimulatedHost)
+    /// The exit code of a command inside a task; `staged` are the files that wait for verification.
+    func runCommand(_ words: [String], in task: TaskID, staged: [String: [UInt8]]?, on host: SimulatedHost) -> Int32
+    /// The task's program has started, and reads its files.
+    func programStarted(_ program: SimulatedProgram, on host: SimulatedHost)
+    /// The task's program is sent a signal or a command to read its files again.
+    func programTold(_ task: TaskID, on host: SimulatedHost)
+    /// Carries out a hook; returns the reason for a failure.
+    func runHook(_ program: String, value: [UInt8]) -> String?
+}
+
+/// Hooks that take a moment, and may be killed before or after they have had their effect.
+final class SimulatedHooks: Hooks {
+    private let process: SimulatedProcess
+
+    init(_ process: SimulatedProcess) { self.process = process }
+
+    func runHook(_ launch: HookLaunch, done: @escaping (String?) -> Void) -> () -> Void {
+        let world = process.world
+        var failure: String? = "it was killed"
+        var isKilled = false
+        // A hook is a process of its own, and goes on while its daemon stands still.
+        world.plan(after: world.below(20_000), in: process, isTurn: false) {
+            guard !isKilled, let behaviour = world.behaviour else { return }
+            failure = behaviour.runHook(launch.program, value: unsafe launch.value.borrow { unsafe [UInt8]($0) })
+        }
+        world.plan(after: 20_000 + world.below(200_000), in: process) { done(failure) }
+        return { isKilled = true }
+    }
+}

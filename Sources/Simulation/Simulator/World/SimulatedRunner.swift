@@ -1,0 +1,163 @@
+import Bytes
+import Model
+import Platform
+
+/// A task's program on a simulated host: survives the agent, but not a power loss.
+package final class SimulatedProgram {
+    package let launch: TaskLaunch
+    /// How the program ended; `nil` while it runs.
+    package internal(set) var ended: (code: Int32, reason: String)?
+    /// Whether it has begun to run.
+    package internal(set) var isStarted = false
+    /// The start in world time, in microseconds.
+    package internal(set) var startedAt: UInt64 = 0
+    /// The event handler of the current agent's runner.
+    var events: ((TaskEvent) -> Void)?
+    /// Makes the program end by itself.
+    var exit: (_ code: Int32, _ afterMicroseconds: UInt64) -> Void = { _, _ in }
+    fileprivate weak var process: SimulatedProcess?
+
+    fileprivate init(_ launch: TaskLaunch) { self.launch = launch }
+
+    package var isAlive: Bool { ended == nil }
+}
+
+/// Runs tasks that do nothing, some of which fail by themselves or do not end when they are asked to.
+package final class SimulatedRunner: Runner {
+    package let name = "process"
+    package let unavailable: String? = nil
+    package let attributes: [(name: String, value: String)] = []
+    private let process: SimulatedProcess
+    private var host: SimulatedHost { process.host }
+    private var world: SimulatedWorld { process.world }
+
+    package init(_ process: SimulatedProcess) { self.process = process }
+
+    /// Does nothing: the host keeps track of its programs.
+    package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {}
+
+    package func prepareTask(
+        _ launch: TaskLaunch, credentials: SecretBox?, done: @escaping (Result<PreparedTask, SystemError>) -> Void
+    ) {
+        world.plan(after: 100 + world.below(1000), in: process) { [self] in
+            guard world.below(1000) >= host.failuresInThousand else {
+                return done(.failure(SystemError("prepare", launch.name, detail: "the host is not well")))
+            }
+            done(.success(PreparedTask()))
+        }
+    }
+
+    package func startTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+        let program = SimulatedProgram(launch)
+        program.events = events
+        program.process = process
+        host.programs[launch.task] = program
+        world.plan(after: 1000 + world.below(4000)) { [self] in runProgram(program) }
+    }
+
+    private func runProgram(_ program: SimulatedProgram) {
+        guard isHere(program), program.isAlive else { return }
+        program.isStarted = true
+        program.startedAt = world.now
+        world.started?(host, program)
+        program.exit = { [self, unowned program] code, microseconds in
+            endProgram(program, after: microseconds, code: code, reason: code == 0 ? "" : "it failed")
+        }
+        world.behaviour?.programStarted(program, on: host)
+        notifyAgent(program, .started(pid: 100))
+        guard world.below(1000) < host.failuresInThousand * 20 else { return }
+        endProgram(program, after: world.below(20_000_000), code: 1, reason: "it failed")
+    }
+
+    package func adoptTask(_ launch: TaskLaunch, events: @escaping (TaskEvent) -> Void) {
+        let program = host.programs[launch.task]
+        program?.events = events
+        program?.process = process
+        world.plan(after: 100 + world.below(1000), in: process) {
+            guard let program else { return events(.failed(reason: "there is no trace of it")) }
+            if let ended = program.ended { return events(.ended(code: ended.code, reason: ended.reason)) }
+            if program.isStarted { events(.started(pid: 100)) }
+        }
+    }
+
+    package func stopTask(_ task: TaskID, grace: Duration) {
+        guard let program = host.programs[task], program.isAlive else { return }
+        if world.below(5) == 0 {
+            endProgram(program, after: grace.milliseconds * 1000, code: 137, reason: "")
+        } else {
+            endProgram(program, after: 500 + world.below(50_000), code: 143, reason: "")
+        }
+    }
+
+    package func signalTask(_ task: TaskID, _ number: Int32) -> Bool {
+        guard let program = host.programs[task], program.isAlive, program.isStarted else { return false }
+        world.behaviour?.programTold(task, on: host)
+        return true
+    }
+
+    package func killTask(_ task: TaskID) {
+        if let program = host.programs[task], program.isAlive { endProgram(program, after: 200, code: 137, reason: "") }
+    }
+
+    package func exec(_ task: TaskID, _ launch: ExecLaunch, events: @escaping (ExecEvent) -> Void) -> any Execution {
+        world.plan(after: 500 + (world.behaviour == nil ? 0 : world.below(300_000)), in: process) { [self] in
+            guard let behaviour = world.behaviour, host.programs[task]?.isAlive == true else {
+                return events(.failed(code: 126, reason: "nothing runs in a simulation"))
+            }
+            events(.started)
+            events(.ended(code: behaviour.runCommand(launch.arguments, in: task, staged: host.staged[task], on: host)))
+        }
+        return NoExecution()
+    }
+
+    package func logs(_ launch: TaskLaunch, _ query: LogQuery, events: @escaping (LogEvent) -> Void) -> (
+        any LogReading
+    )? {
+        world.plan(after: 500, in: process) { events(.ended) }
+        return NoReading()
+    }
+
+    package func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void) {
+        world.plan(after: 100, in: process) { done(.success(TaskUsage())) }
+    }
+
+    package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
+        killTask(task)
+        world.plan(after: 1000 + world.below(2000), in: process) { [self] in
+            host.programs[task] = nil
+            done(.success(()))
+        }
+    }
+
+    private func isHere(_ program: SimulatedProgram) -> Bool { host.programs[program.launch.task] === program }
+
+    private func endProgram(_ program: SimulatedProgram, after microseconds: UInt64, code: Int32, reason: String) {
+        world.plan(after: microseconds) { [self] in
+            guard isHere(program), program.isAlive else { return }
+            program.ended = (code, reason)
+            notifyAgent(program, .ended(code: code, reason: reason))
+        }
+    }
+
+    /// Sends an event to the current agent, if there is one.
+    private func notifyAgent(_ program: SimulatedProgram, _ event: TaskEvent) {
+        guard let process = program.process, process.isAlive else { return }
+        world.plan(after: 50, in: process) { program.events?(event) }
+    }
+}
+
+private final class NoExecution: Execution {
+    func writeInput(_ bytes: Bytes) {}
+    func endInput() {}
+    func resize(_ size: WindowSize) {}
+    func signal(_ number: Int32) {}
+    func pauseOutput() {}
+    func resumeOutput() {}
+    func kill() {}
+}
+
+private final class NoReading: LogReading {
+    func pause() {}
+    func resume() {}
+    func stopReading() {}
+}

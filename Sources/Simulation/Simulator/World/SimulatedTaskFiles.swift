@@ -1,0 +1,72 @@
+import Bytes
+import Glibc
+import Model
+import Platform
+
+/// The tasks' in-memory file systems on a simulated host; the simulation inspects the files that each task sees.
+package final class SimulatedTaskFiles: TaskFiles {
+    package let protection = Protection.secure
+    private let host: SimulatedHost
+
+    package init(_ host: SimulatedHost) { self.host = host }
+
+    package func prepareFiles(
+        _ task: TaskID, _ files: [TaskFile], required: Bool
+    ) throws(SystemError) -> TaskFolders {
+        host.shown[task] = [:]
+        try publishFiles(task, files)
+        return folders(task)
+    }
+
+    package func protection(of task: TaskID) -> Protection { host.shown[task] == nil ? .unspecified : protection }
+
+    package func adoptFiles(_ task: TaskID) -> TaskFolders? { host.shown[task] == nil ? nil : folders(task) }
+
+    package func publishFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) {
+        guard host.shown[task] != nil else {
+            return recordViolation("files of \(task) are published and it has no file system")
+        }
+        if host.world.below(1000) < host.failuresInThousand {
+            throw SystemError("publish", "\(task)", code: ENOSPC, detail: "no room beside the older ones")
+        }
+        let contents = Self.contents(of: files)
+        host.shown[task] = contents
+        host.staged[task] = nil
+        host.world.behaviour?.filesShown(contents, to: task, on: host)
+    }
+
+    package func stageFiles(_ task: TaskID, _ files: [TaskFile]) throws(SystemError) -> [FileTree: String] {
+        guard host.shown[task] != nil else { throw SystemError("stage", "\(task)", detail: "it has no file system") }
+        host.staged[task] = Self.contents(of: files)
+        return [.secrets: "..staged", .configs: "..staged"]
+    }
+
+    package func discardStagedFiles(_ task: TaskID) { host.staged[task] = nil }
+
+    private static func contents(of files: [TaskFile]) -> [String: [UInt8]] {
+        files.reduce(into: [:]) { contents, file in
+            switch file.content {
+            case .secret(let value): contents[file.path] = unsafe value.borrow { unsafe [UInt8]($0) }
+            case .config(let data): contents[file.path] = data.array
+            }
+        }
+    }
+
+    package func wipeFiles(_ task: TaskID) {
+        if let program = host.programs[task], program.isAlive {
+            recordViolation("W2: the files of \(task) are wiped and it runs on \(host.name)")
+        }
+        host.shown[task] = nil
+        host.staged[task] = nil
+    }
+
+    package func wipeOrphanedFiles(keeping tasks: [TaskID]) {
+        for task in host.shown.keys.sorted() where !tasks.contains(task) { wipeFiles(task) }
+    }
+
+    private func recordViolation(_ what: String) { host.world.wrong = host.world.wrong ?? what }
+
+    private func folders(_ task: TaskID) -> TaskFolders {
+        TaskFolders(secrets: "/m/\(task)/secrets", configs: "/m/\(task)/configs")
+    }
+}

@@ -1,0 +1,44 @@
+import HostChecks
+import Testing
+
+struct ChecksTests {
+    private static let sound = """
+        kernel=6.1.0-18-amd64
+        memory=ramfs
+        bubblewrap=works
+        synchronised=yes
+        listening=0
+        free=50000000000
+        sync=1200000
+        swap=0
+
+        """
+
+    private func troubles(_ facts: String, _ change: (inout Checks) -> Void = { _ in }) -> [String] {
+        var checks = Checks(HostFacts(Self.sound + facts))
+        change(&checks)
+        return checks.all.filter { $0.verdict != .ok }.map { "\($0.name) \($0.verdict)" }
+    }
+
+    @Test(arguments: [
+        ("", ""), ("kernel=5.10.0", "kernel failed"), ("kernel=5.12", ""), ("memory=", "noswap failed"),
+        ("bubblewrap=", "bubblewrap warning"),
+        ("bubblewrap=no permission", "bubblewrap warning"), ("synchronised=no", "clock warning"),
+        ("listening=1", "ports failed"),
+        ("sync=", "sync failed"), ("sync=80000000", "sync warning"), ("free=1000", "space failed"),
+        ("free=1000000000", "space warning"),
+        ("free=-9223372036854775808", "space failed"), ("swap=1024", "swap warning"), ("swap=9223372036854775807", ""),
+    ])
+    func `each fact is judged by itself`(fact: String, trouble: String) { #expect(troubles(fact).joined() == trouble) }
+
+    @Test func `the circumstances change the verdict`() {
+        #expect(troubles("listening=1") { $0.hasDaemon = true } == [])
+        #expect(troubles("bubblewrap=") { $0.awaitsPackage = true } == [])
+        #expect(troubles("sync=80000000\nfree=1000000000") { $0.isManager = false } == [])
+        #expect(troubles("") { $0.clockOffset = -3_000_000_000 } == ["clock warning"])
+        #expect(troubles("") { $0.clockOffset = 60_000_000_000 } == ["clock failed"])
+        #expect(troubles("") { $0.dials = [("a:1", "open"), ("b:1", "")] } == ["ports failed"])
+    }
+
+    @Test func `a quoted word survives a shell`() { #expect("a'b $c".shellQuoted == #"'a'\''b $c'"#) }
+}

@@ -1,0 +1,211 @@
+import Glibc
+import Linux
+import Model
+import Platform
+
+/// Measures a cluster of real daemons on this machine. No figure here is right or wrong: nothing is asserted.
+@main
+struct Bench {
+    static let help = """
+        Usage: Tools/bench [WHAT] [OPTIONS]
+
+        Measures a cluster of real daemons on this machine; needs root. All in one run without WHAT.
+
+          secrets     secrets created a second, by 1, 16 and 64 clients, at leader and follower
+          rotate      from secret update to its reading by the last task: in processes, in containers beside Docker
+                      Swarm and its rotators, on thousands of light workers, and on simulated sessions
+          services    from service create to running, and from a changed secret to its reading, beside Docker Swarm
+          raft        what consensus alone costs an entry
+          log         what a batch of the log and a snapshot cost on this disk
+          size        what a large state costs clients, and how long a start takes
+          planner     what a plan costs with 10000 tasks
+          failover    from the loss of the leader, killed, stopped or cut off, to the next write
+          reconnect   thousands of workers find a new leader: the time, its loop's stalls, the handshakes' share
+          age         stack, heap, descriptors, mounts and CPU of daemons that grow old; only when it is named
+          codec       the codec alone against libprotobuf; has options of its own
+
+          --seconds N     of each row of secrets (default 3)
+          --clients N     in each row of secrets (default 1, 16 and 64 in turn)
+          --rotations N   updates of rotate's processes, and at most 20 of its light workers (default 100)
+          --tasks N       process tasks of rotate (default 100; 0 skips them)
+          --daemons N     workers that run those tasks (default 10)
+          --containers N  of each way in rotate (default 10; 0 skips them)
+          --starts N      of a single task in services (default 20)
+          --swaps N       changes of each way with containers, in rotate and services (default 10)
+          --entries N     of raft (default 500000)
+          --losses N      of each kind in failover (default 20)
+          --megabytes N   of state in size (default 1000)
+          --workers N     light workers of rotate and reconnect (default 10000, at most 16384; 0 skips them);
+                          rotate takes no more than 1500 for each processor
+          --sessions N    simulated sessions of rotate (default 10000, at most 16384; 0 skips them)
+          --divide N      age does an Nth of its million or ten thousand of each operation (default 1)
+          --dir PATH      where the daemons' directories are made (default /tmp)
+          --help          this text
+
+        """
+
+    private static let all = [
+        "secrets", "rotate", "services", "raft", "log", "size", "planner", "failover", "reconnect",
+    ]
+    private(set) var seconds = 3
+    private(set) var clients = [1, 16, 64]
+    private(set) var rotations = 100
+    private(set) var tasks = 100
+    private(set) var daemons = 10
+    private(set) var containers = 10
+    private(set) var losses = 20
+    private(set) var starts = 20
+    private(set) var swaps = 10
+    private(set) var megabytes = 1000
+    private(set) var divisor = 1
+    var workers = 10_000
+    private(set) var sessions = 10_000
+    private var entries = 500_000
+    private var parent = "/tmp"
+    private var wanted: [String] = []
+    let loop = Loop()
+    /// This program's own path.
+    let program: String
+    private let current = Current()
+
+    /// The current cluster, so that an interrupted run can tear it down.
+    private final class Current {
+        var cluster: Cluster?
+    }
+
+    static func main() {
+        let words = Array(CommandLine.arguments.dropFirst())
+        if words.count == 2, words[0] == "watch" { return Rotate.watchFolder(of: words[1]) }
+        if words.count == 2, words[0] == "watch-signal" { return Rotate.watchSignal(for: words[1]) }
+        guard let bench = Bench(words) else {
+            Show.note(help)
+            exit(words.contains("--help") || words.contains("-h") ? 0 : 2)
+        }
+        guard getuid() == 0 else {
+            Show.note("bench: daemons need to be root")
+            exit(4)
+        }
+        do throws(Failure) {
+            try bench.run()
+        } catch {
+            Show.note("bench: \(error.message)\(error.why.isEmpty ? "" : "\n    why: \(error.why)")")
+            exit(1)
+        }
+    }
+
+    /// Returns `nil` if the arguments are invalid, or ask for help.
+    private init?(_ words: [String]) {
+        var path = [CChar](repeating: 0, count: 4096)
+        let count = unsafe readlink("/proc/self/exe", &path, path.count)
+        program = String(decoding: path.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        var rest = words[...]
+        while let word = rest.popFirst() {
+            switch word {
+            case let name where Self.all.contains(name) || name == "age": wanted.append(word)
+            case "--seconds", "--clients", "--rotations", "--tasks", "--losses", "--entries", "--starts", "--swaps",
+                "--megabytes", "--workers", "--daemons", "--containers", "--sessions", "--divide":
+                let least = ["--tasks", "--containers", "--workers", "--sessions"].contains(word) ? 0 : 1
+                guard let number = rest.popFirst().flatMap({ Int($0) }), (least...100_000_000).contains(number) else {
+                    return nil
+                }
+                if word == "--seconds" { seconds = number }
+                if word == "--clients" { clients = [number] }
+                if word == "--rotations" { rotations = number }
+                if word == "--tasks" { tasks = number }
+                if word == "--daemons" { daemons = number }
+                if word == "--containers" { containers = number }
+                if word == "--losses" { losses = number }
+                if word == "--starts" { starts = number }
+                if word == "--divide" { divisor = number }
+                if word == "--swaps" { swaps = number }
+                if word == "--megabytes" { megabytes = number }
+                if word == "--workers" { workers = min(number, StoreLimits.workers) }
+                if word == "--sessions" { sessions = min(number, StoreLimits.workers) }
+                if word == "--entries" { entries = max(number, 5000) }
+            case "--dir":
+                guard let path = rest.popFirst(), path.hasPrefix("/") else { return nil }
+                parent = path
+            default: return nil
+            }
+        }
+        if wanted.isEmpty { wanted = Self.all }
+    }
+
+    private func run() throws(Failure) {
+        do throws(SystemError) {
+            for signal in [SIGINT, SIGTERM] {
+                try loop.onSignal(signal) { [current] in
+                    let cluster = current.cluster
+                    current.cluster = nil
+                    cluster?.tearDown()
+                    exit(130)
+                }
+            }
+        } catch {
+            throw Failure(.unspecified, "signals can't be watched", why: "\(error)")
+        }
+        Show.print("load \(Clock.load); \(sysconf(Int32(_SC_NPROCESSORS_ONLN))) processors; \(syncTime())")
+        for name in wanted {
+            switch name {
+            case "secrets": try Secrets(bench: self).run()
+            case "rotate": try Rotate(bench: self).run()
+            case "services": try Services(bench: self).run()
+            case "age": try Age.run(self)
+            case "planner": PlannerRate.run()
+            case "size": try Size(bench: self).run()
+            case "log": try LogRate.run(in: parent)
+            case "raft": CoreRate.run(entries: entries)
+            case "reconnect": if workers > 0 { try Reconnect(bench: self).run() }
+            default: try Failover(bench: self).run()
+            }
+        }
+        Show.print("")
+        Show.print("load \(Clock.load) at the end")
+    }
+
+    /// Gives `body` a cluster in a new folder, and removes the folder and its processes however `body` ends.
+    func withCluster(_ body: (Cluster) throws(Failure) -> Void) throws(Failure) {
+        let folder = program[..<(program.lastIndex(of: "/") ?? program.startIndex)]
+        let cluster = try Cluster(loop, in: parent, program: "\(folder)/conclaved")
+        current.cluster = cluster
+        defer {
+            current.cluster?.tearDown()
+            current.cluster = nil
+        }
+        try body(cluster)
+    }
+
+    /// Gives `body` a cluster of three managers and one worker, and that worker's container engine.
+    func withEngine(_ body: (Cluster, EngineHost) throws(Failure) -> Void) throws(Failure) {
+        try withCluster { (cluster) throws(Failure) in
+            let engine = try EngineHost(loop, folder: "\(cluster.base)/engine")
+            cluster.engine = engine
+            try cluster.form(managers: 3, workers: 1)
+            try cluster.eventually("the worker has no container runner") {
+                guard case .nodes(let list)? = try cluster.ask(cluster.nodes[0], .listNodes(ListObjects())).result
+                else { return false }
+                return list.nodes.contains { $0.node?.description?.runners.contains("container") == true }
+            }
+            try body(cluster, engine)
+        }
+    }
+
+    /// The speed of the disk under test: the median of 50 small synced appends.
+    private func syncTime() -> String {
+        var path = Array("\(parent)/conclave-bench-XXXXXX".utf8CString)
+        let file = unsafe mkstemp(&path)
+        guard file >= 0 else { return "no file can be made in \(parent)" }
+        defer {
+            close(file)
+            unsafe unlink(path)
+        }
+        let block = [UInt8](repeating: 1, count: 4096)
+        var times = Sample()
+        for _ in 0..<50 {
+            let begin = Clock.nanoseconds
+            guard unsafe write(file, block, block.count) == block.count, fdatasync(file) == 0 else { break }
+            times.add(Clock.nanoseconds - begin)
+        }
+        return "4 KiB synced in \(parent) in \(Show.milliseconds(times.quantile(0.5))) ms"
+    }
+}

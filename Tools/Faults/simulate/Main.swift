@@ -1,0 +1,197 @@
+import Glibc
+import Model
+import Simulator
+
+/// Runs simulations: of consensus alone, of managers with their disks, or of whole daemons.
+///
+///     simulate [--seed N] [--seeds N] [--steps N] [--trace]    consensus, for N events each
+///     simulate explore [--states N]                            every state of three members, up to N states
+///     simulate --members [--seed N] [--seeds N] [--seconds N]  managers and their disks, for N seconds of faults
+///     simulate --cluster [--seed N] [--seeds N] [--seconds N]  daemons, for N seconds of faults each
+///     simulate --lost-node [--seed N] [--seeds N]              daemons, of which one is lost and returns
+///     simulate --absence [--seed N] [--seeds N]                a manager is away while all others are replaced
+///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
+///     simulate --refusals [--seed N] [--seeds N] [--managers N] a node dies or arrives while all disks are full
+///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys turn, roles change
+///     simulate --rollouts [--seed N] [--seeds N] [--seconds N] secrets are rotated in stages, for N seconds of faults
+///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
+///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of duty, 1 to 6
+@main
+struct Main {
+    static let usage = """
+        usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
+               simulate (--greed [--requests N] | --fault KIND | --slow-disks) [--seed N] [--seeds N] [--trace]
+               simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
+               simulate --years [--episodes N] [--seed N] [--seeds N] [--trace]
+               simulate explore [--states N | --search N --path N]
+        """
+
+    static func main() {
+        var options: [String: UInt64] = [
+            "--seed": 1, "--seeds": 1, "--steps": 20_000, "--seconds": 60, "--states": 10_000_000, "--path": 0,
+            "--search": 0, "--requests": 100, "--fault": 0, "--managers": 3, "--episodes": 6,
+        ]
+        var kind = ""
+        var arguments = CommandLine.arguments.dropFirst()
+        var isTraced = false
+        while let name = arguments.popFirst() {
+            if name == "--trace" {
+                isTraced = true
+                continue
+            }
+            if [
+                "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
+                "--refusals", "--years", "--rollouts",
+            ]
+            .contains(name) {
+                kind = name
+                continue
+            }
+            guard options[name] != nil, let value = arguments.popFirst().flatMap({ UInt64($0) }) else {
+                print(usage)
+                exit(2)
+            }
+            options[name] = value
+            if name == "--fault" { kind = name }
+        }
+        let seeds = options["--seed"]!..<(options["--seed"]! + options["--seeds"]!)
+        switch kind {
+        case "--members": runMembers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
+        case "explore":
+            if options["--path"]! > 0 {
+                Explore.showPath(to: Int(options["--path"]!), search: Int(options["--search"]!))
+            } else {
+                Explore.run(states: Int(options["--states"]!))
+            }
+        case "--cluster":
+            let seconds = options["--seconds"]!
+            runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.run(seconds: seconds)
+            }
+        case "--rollouts":
+            let seconds = options["--seconds"]!
+            runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.rotateSecrets(seconds: seconds)
+            }
+        case "--lost-node":
+            runCluster(seeds, kind, "", isTraced: isTraced) { simulation throws(ClusterSimulation.Failure) in
+                try simulation.loseNode()
+            }
+        case "--absence":
+            runCluster(seeds, kind, "", managers: 5, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.replaceOthers()
+            }
+        case "--slow-disks":
+            runCluster(seeds, kind, "", managers: 3, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.electOnSlowDisks()
+            }
+        case "--refusals":
+            let managers = Int(min(max(options["--managers"]!, 1), 7))
+            runCluster(seeds, kind, "--managers \(managers)", managers: managers, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.refuseNews()
+            }
+        case "--years":
+            let episodes = options["--episodes"]!
+            runCluster(seeds, kind, "--episodes \(episodes)", isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.liveForYears(episodes: Int(episodes))
+            }
+        case "--greed":
+            let requests = options["--requests"]!
+            runCluster(seeds, kind, "--requests \(requests)", managers: 3, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.runGreedScenario(requests: Int(requests))
+            }
+        case "--fault":
+            guard let workItem = WorkItem.Kind(rawValue: options[kind]!) else {
+                print(usage)
+                exit(2)
+            }
+            runCluster(seeds, "\(kind) \(workItem.rawValue)", "", managers: 3, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.survive(faultIn: workItem)
+            }
+        default: runConsensus(seeds, steps: Int(options["--steps"]!), isTraced: isTraced)
+        }
+    }
+
+    private static func runConsensus(_ seeds: Range<UInt64>, steps: Int, isTraced: Bool) {
+        var pace = Pace()
+        var entries = 0
+        var counts = ConsensusSimulation.Counts()
+        for seed in seeds {
+            LastWords.set("repeat: Tools/simulate --seed \(seed) --steps \(steps)")
+            var simulation = ConsensusSimulation(seed: seed)
+            simulation.isTraced = isTraced
+            do throws(ConsensusSimulation.Failure) {
+                try simulation.run(steps: steps)
+            } catch {
+                pace.failed(error)
+            }
+            pace.add(events: simulation.steps, milliseconds: simulation.milliseconds)
+            entries += simulation.committed.count - 1
+            counts += simulation.counts
+        }
+        print("\(entries) entries, \(counts)")
+        pace.finish()
+    }
+
+    private static func runMembers(_ seeds: Range<UInt64>, seconds: UInt64, isTraced: Bool) {
+        var pace = Pace()
+        var totals = (acknowledged: 0, crashes: 0, torn: 0, damages: 0, installs: 0, turns: 0)
+        for seed in seeds {
+            LastWords.set("repeat: Tools/simulate --members --seed \(seed) --seconds \(seconds)")
+            let simulation = MemberSimulation(seed: seed)
+            simulation.isTraced = isTraced
+            do throws(ClusterSimulation.Failure) { try simulation.run(seconds: seconds) } catch { pace.failed(error) }
+            pace.add(events: simulation.events, milliseconds: simulation.milliseconds)
+            totals.acknowledged += simulation.acknowledged
+            totals.crashes += simulation.crashes
+            totals.torn += simulation.torn
+            totals.damages += simulation.damages
+            totals.installs += simulation.installs
+            totals.turns += simulation.turns
+        }
+        print(totals)
+        pace.finish()
+    }
+
+    private static func runCluster(
+        _ seeds: Range<UInt64>, _ kind: String, _ length: String, managers: Int? = nil, isTraced: Bool,
+        _ run: (ClusterSimulation) throws(ClusterSimulation.Failure) -> Void
+    ) {
+        var pace = Pace()
+        var totals = (requests: 0, crashes: 0, damages: 0, replaced: 0, deliveries: 0, tasks: 0, days: 0)
+        var rollouts: [String: Int] = [:]
+        var cases: [String: Int] = [:]
+        for seed in seeds {
+            LastWords.set("repeat: Tools/simulate \(kind) --seed \(seed) \(length)")
+            let simulation = ClusterSimulation(seed: seed, managers: managers)
+            simulation.isTraced = isTraced
+            do throws(ClusterSimulation.Failure) {
+                try run(simulation)
+            } catch {
+                pace.failed(error)
+            }
+            pace.add(events: simulation.events, milliseconds: simulation.milliseconds)
+            totals.requests += simulation.acknowledged
+            totals.crashes += simulation.crashes
+            totals.damages += simulation.damages
+            totals.replaced += simulation.replaced
+            totals.deliveries += simulation.delivered
+            totals.tasks += simulation.started
+            totals.days += simulation.passedDays
+            rollouts.merge(simulation.rolloutEnds, uniquingKeysWith: +)
+            cases.merge(simulation.rolloutCases, uniquingKeysWith: +)
+        }
+        for (state, count) in rollouts.sorted(by: <) { print("\(count) rollouts \(state)") }
+        for (name, count) in cases.sorted(by: <) { print("\(count) \(name)") }
+        print(totals)
+        pace.finish()
+    }
+}
