@@ -4,17 +4,17 @@ import Foundation
 struct Imports {
     private(set) var count = 0
 
-    /// Checks every import under `Sources/<module>` against the page.
-    mutating func check(_ module: String, _ page: Page, root: URL, _ report: inout Report) throws {
-        for path in try Self.files(under: "Sources/\(module)", root: root) {
+    /// Checks every import of a module against the page.
+    mutating func check(_ row: Page.Row, _ page: Page, root: URL, _ report: inout Report) throws {
+        for path in try Self.files(under: row.folder, root: root) {
             let text = try String(contentsOf: root.appending(path: path), encoding: .utf8)
             for (offset, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
                 // Most lines lack this word, and searching for it is much faster than the regular expression.
                 guard line.contains("import"), let name = Self.imported(line) else { continue }
                 count += 1
                 if Page.toolchain.contains(name) { continue }
-                if let why = page.refusal(module, name) {
-                    report.wrong(path, offset + 1, "\(module) imports \(name): \(why)")
+                if let why = page.refusal(row.name, name) {
+                    report.wrong(path, offset + 1, "\(row.name) imports \(name): \(why)")
                 }
             }
         }

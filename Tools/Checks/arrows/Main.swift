@@ -11,7 +11,7 @@ struct Main {
         let text = try String(contentsOf: root.appending(path: Page.path), encoding: .utf8)
         let page = Page(text, &report)
         var imports = Imports()
-        for row in page.rows { try imports.check(row.name, page, root: root, &report) }
+        for row in page.rows { try imports.check(row, page, root: root, &report) }
         try Manifest.read(root: root).check(page, root: root, &report)
         guard report.count == 0 else {
             print("arrows: \(report.count) wrong")

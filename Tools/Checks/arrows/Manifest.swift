@@ -9,7 +9,7 @@ struct Manifest: Decodable {
         var path: String?
         var dependencies: [Dependency]
 
-        var isModule: Bool { path == nil && ["regular", "executable"].contains(type) }
+        var isModule: Bool { path?.hasPrefix("Sources/") != false && ["regular", "executable"].contains(type) }
     }
 
     /// `{"byName": ["Bytes", null]}`, and the like with another key for products and plugins.
@@ -62,9 +62,9 @@ struct Manifest: Decodable {
             .split(separator: "\n", omittingEmptySubsequences: false)
         let modules = targets.filter { $0.isModule && Page.owners[$0.name] == nil }
         for module in modules {
-            let line = (lines.firstIndex { $0.firstMatch(of: Self.declaration)?.1 == module.name[...] } ?? 0) + 1
-            guard page.row(module.name) != nil else {
-                report.wrong(Self.path, line, "\(module.name) is not in the tree of \(Page.path)")
+            let line = (lines.firstIndex { $0.contains("/\(module.name)\"") } ?? 0) + 1
+            guard let row = page.row(module.name), row.folder == module.path else {
+                report.wrong(Self.path, line, "\(module.path ?? module.name) is not in the tree of \(Page.path)")
                 continue
             }
             for edge in module.dependencies {
@@ -76,11 +76,6 @@ struct Manifest: Decodable {
         for row in page.rows where !modules.contains(where: { $0.name == row.name }) {
             report.wrong(Page.path, row.line, "\(row.name) is not a module of \(Self.path)")
         }
-    }
-
-    /// Matches `module("Wire", …`, or a name on the next line. Used only for the line number in a message.
-    private static var declaration: Regex<(Substring, Substring)> {
-        /^\s+(?:(?:module|program)\(|\.target\(name: )?"(\w+)"/
     }
 }
 

@@ -5,8 +5,12 @@ struct Page {
     /// One line of the tree.
     struct Row {
         var name: String
+        /// `Sources/Group/Name`.
+        var folder: String
         var arrows: [String]
         var line: Int
+
+        var isSimulation: Bool { folder.hasPrefix("Sources/Simulation/") }
     }
 
     static let path = "Sources/README.md"
@@ -16,25 +20,34 @@ struct Page {
 
     /// Reads the first fenced block whose first line is `Sources/`.
     ///
-    /// A row is `  Name/  what it is  → A, B`, where `–` is no arrow at all; the row of the C modules has no arrows
-    /// and is not one of these.
+    /// Below a group's `  Group/`, a row is `    Name/  what it is  → A, B`, where `–` is no arrow at all; the row of
+    /// the C modules has no arrows and is not one of these.
     init(_ text: String, _ report: inout Report) {
         var isInside = false
+        var group: Substring = ""
         for (offset, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
             if line == "Sources/" { isInside = true }
             if isInside, line.hasPrefix("```") { break }
-            guard isInside, let row = line.wholeMatch(of: #/\x20{2}([\w-]+)/.* → (.+)/#) else { continue }
+            if let heading = line.prefixMatch(of: #/\x20{2}(\w+)\//#) { group = heading.1 }
+            guard isInside, let row = line.wholeMatch(of: #/\x20{4}([\w-]+)/.* → (.+)/#) else { continue }
             let arrows = row.2 == "–" ? [] : row.2.split(separator: ", ").map(String.init)
-            add(Row(name: String(row.1), arrows: arrows, line: offset + 1), &report)
+            add(Row(name: String(row.1), folder: "Sources/\(group)/\(row.1)", arrows: arrows, line: offset + 1), &report)
         }
         if rows.isEmpty { report.wrong(Self.path, 1, "there is no fenced tree that begins with Sources/") }
+        for row in rows {
+            for arrow in row.arrows where places[arrow] == nil {
+                report.wrong(Self.path, row.line, "\(row.name) → \(arrow) points to no module")
+            }
+            let reached = closure(of: row.name)
+            if reached.contains(row.name) { report.wrong(Self.path, row.line, "\(row.name) is part of a cycle") }
+            for other in rows where reached.contains(other.name) && other.isSimulation && !row.isSimulation {
+                report.wrong(Self.path, row.line, "\(row.name) reaches \(other.name), which is only for tests")
+            }
+        }
     }
 
     private mutating func add(_ row: Row, _ report: inout Report) {
         if places[row.name] != nil { report.wrong(Self.path, row.line, "\(row.name) is listed twice") }
-        for arrow in row.arrows where places[arrow] == nil {
-            report.wrong(Self.path, row.line, "\(row.name) → \(arrow) points down the list, or to no module")
-        }
         places[row.name] = rows.count
         rows.append(row)
     }
@@ -43,17 +56,17 @@ struct Page {
 
     /// The modules that `name` may import: its arrows and, transitively, theirs.
     func closure(of name: String) -> Set<String> {
-        guard let row = row(name) else { return [] }
-        return row.arrows.reduce(into: []) { reached, arrow in
-            reached.insert(arrow)
-            // Arrows that point up the list can't form a cycle; the others were reported and are not followed.
-            if let next = places[arrow], rows[next].line < row.line { reached.formUnion(closure(of: arrow)) }
+        var reached: Set<String> = []
+        var pending = row(name)?.arrows ?? []
+        while let next = pending.popLast() {
+            if reached.insert(next).inserted { pending += row(next)?.arrows ?? [] }
         }
+        return reached
     }
 
     /// The one owner of each system library and of the C shim.
     static let owners = [
-        "CSodium": "Primitives", "CLZ4": "Compression", "CZlib": "Compression", "CUV": "Linux", "CLinux": "Linux",
+        "CSodium": "Cryptography", "CLZ4": "Compression", "CZlib": "Compression", "CUV": "Linux", "CLinux": "Linux",
         "CYAML": "Compose", "CMicroHTTP": "conclave-web",
     ]
 
