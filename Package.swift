@@ -239,7 +239,7 @@ let targets: [Target] = [
         "Transport", "Bytes", "Cryptography", "Identity", "KeyManagement", "Link", "Linux", "Logging", "Membership",
         "Model", "Platform", "Sealing", "TestSupport", "Transport", "Wire"),
     tests("Wire", "Bytes", "Conformance", "TestSupport", "Wire", "conformance-testee"),
-    tests("WireTools", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
+    tests("WireTools", "wire", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
     tests("Worker", "Bytes", "Model", "TestSupport", "Wire", "Worker"),
     tests("conclave-web", "Metrics", "Model", "Text", "Wire", "conclave-web"),
     tests(
@@ -278,4 +278,13 @@ if let wanted = Context.environment["CONCLAVE_TARGETS"], !wanted.isEmpty {
     }
     package.targets.removeAll { !kept.contains($0.name) }
     package.products.removeAll { !kept.contains($0.name) }
+}
+
+// `CONCLAVE_OPTIMISE=1` optimises, in a debug build, the small modules in which tests spend much of their time. It is off
+// by default, since a package with unsafe flags can't be another's dependency.
+if Context.environment["CONCLAVE_OPTIMISE"] == "1" {
+    let hot: Set = ["Bytes", "Cryptography", "Wire", "Raft", "RaftLog", "SimulatedDisks", "Linearizability"]
+    for target in package.targets where hot.contains(target.name) {
+        target.swiftSettings = strict + [.unsafeFlags(["-O", "-assert-config", "Debug"])]
+    }
 }

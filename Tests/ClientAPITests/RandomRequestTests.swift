@@ -120,7 +120,7 @@ private final class RandomDriver {
 }
 
 /// `RequestBench` checks that no reply follows a stream's last one.
-@Test(arguments: 1...40 as ClosedRange<UInt64>)
+@Test(arguments: Effort.seeds(1...40 as ClosedRange<UInt64>))
 func `every request on an open channel gets exactly one last reply, and the book ends empty`(seed: UInt64) {
     let driver = RandomDriver(seed: seed)
     let bench = driver.bench

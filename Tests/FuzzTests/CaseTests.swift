@@ -11,7 +11,7 @@ import Wire
         let target = try Self.target(name)
         let seeds = target.seeds()
         #expect(!seeds.isEmpty)
-        for seed in seeds { try Self.run(target, seed) }
+        for seed in Effort.cases(seeds) { try Self.run(target, seed) }
     }
 
     /// `Cases/<target>/<bug>` holds the inputs that broke a target before the bug was fixed.

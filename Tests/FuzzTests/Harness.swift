@@ -15,6 +15,13 @@ enum Harness {
         return target
     }()
 
+    // Variants pay only where decoding is cheaper than libFuzzer's own work for an input.
+    #if DEBUG
+        static let hasVariants = false
+    #else
+        static let hasVariants = true
+    #endif
+
     static func variable(_ name: String) -> String? { unsafe getenv(name).map { unsafe String(cString: $0) } }
 
     /// Writes each seed to its own file, `<folder>/<target>/seed-<number>`.
@@ -36,7 +43,7 @@ func initialize(_ count: UnsafeMutableRawPointer, _ arguments: UnsafeMutableRawP
         Harness.writeSeeds(folder)
         exit(0)
     }
-    print("\(Harness.target.name): each input stands for \(Harness.target.variants + 1)")
+    print("\(Harness.target.name): each input stands for \(Harness.hasVariants ? Harness.target.variants + 1 : 1)")
     return 0
 }
 
@@ -49,7 +56,8 @@ func use(_ describe: Oracle.Describe, _ compare: Oracle.Compare) {
 @_cdecl("LLVMFuzzerTestOneInput")
 func testOneInput(_ start: UnsafeRawPointer?, _ count: Int) -> Int32 {
     do throws(Broken) {
-        try unsafe Harness.target.runAll(UnsafeRawBufferPointer(start: start, count: count))
+        let input = unsafe UnsafeRawBufferPointer(start: start, count: count)
+        if Harness.hasVariants { try unsafe Harness.target.runAll(input) } else { try unsafe Harness.target.run(input) }
     } catch {
         fatalError("\(Harness.target.name): \(error)")
     }

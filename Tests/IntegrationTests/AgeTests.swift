@@ -1,3 +1,4 @@
+import TestSupport
 import Foundation
 import Testing
 
@@ -11,7 +12,7 @@ struct AgeTests {
         let pid = try #require(cluster.daemons["m1"]).pid
         // Each SIGHUP is answered with a line. `VmStk` is the deepest that the stack has ever been.
         func stackKiB(afterLines count: Int) throws -> Int {
-            let end = ContinuousClock.now + .seconds(120)
+            let end = ContinuousClock.now + scaled(.seconds(120))
             while cluster.log("m1").utf8.count(where: { $0 == UInt8(ascii: "\n") }) < count {
                 try #require(cluster.isAlive("m1") && .now < end, "\(cluster.log("m1").suffix(500))")
                 for _ in 0..<200 {

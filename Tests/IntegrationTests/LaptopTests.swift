@@ -1,3 +1,4 @@
+import TestSupport
 import Foundation
 import Testing
 
@@ -41,7 +42,7 @@ struct LaptopTests {
             "mkdir -p theirs/below open used/state; chown 1234 theirs; chmod 1777 open; ln -s theirs link"
                 + "; mkdir empty; ln -s empty lure; chown -h 1234 lure")
         let codes = try ["theirs", "theirs/below", "link", "lure", "open", "used"].map {
-            try run("/usr/bin/timeout", ["20", program, "dev", "--dir", cluster.folder($0).path]).code
+            try run("/usr/bin/timeout", ["\(scaled(20))", program, "dev", "--dir", cluster.folder($0).path]).code
         }
         #expect(codes == [4, 4, 4, 4, 4, 5])
     }

@@ -1,3 +1,4 @@
+import TestSupport
 import Foundation
 import Linux
 import Model
@@ -89,7 +90,7 @@ struct SizesTests {
                 // On a separate thread, as when a snapshot is written.
                 let thread = loop.makeSerial("snapshots", bound: 1)
                 thread.submit({ quarantine.during(workItem) { _ = words[words.count] } }, done: {})
-                _ = loop.run(until: { thread.pending == 0 }, limit: .seconds(20))
+                _ = loop.run(until: { thread.pending == 0 }, limit: scaled(.seconds(20)))
             }
         }
         try cluster.start("m1")

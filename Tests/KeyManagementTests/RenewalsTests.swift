@@ -242,7 +242,7 @@ struct RenewalsTests {
 }
 
 /// Renewal with lost, repeated and late messages, failed writes, crashes and changes of leader, role and keys.
-@Test(arguments: UInt64(1)...12)
+@Test(arguments: Effort.seeds(UInt64(1)...12))
 func `under any faults a node's stored credential is in its row, and renewal finishes afterwards`(seed: UInt64) throws {
     let bench = try KeysBench()
     let node = try bench.join()

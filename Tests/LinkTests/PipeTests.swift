@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import TestSupport
 import Testing
 import Wire
 
@@ -28,7 +29,7 @@ import Wire
         #expect(try whole.run(rounds: rounds))
         for (toAcceptor, total) in [(true, whole.dialler.left), (false, whole.acceptor.left)] {
             #expect(total > 800)
-            for place in 0..<total {
+            for place in Effort.cases(0..<total) {
                 var pipe = PipeSimulation(seed: 7, cut: .init(toAcceptor: toAcceptor, after: place))
                 let isTrue = try pipe.run(rounds: rounds)
                 try #require(isTrue && pipe.isCut, "cut at \(place), to the acceptor: \(toAcceptor)")

@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Linux
 import Model
@@ -77,7 +78,7 @@ import Testing
             server = Echo($0, echoes: true)
             $0.startEvents(server!)
         }
-        loop.connect(listener.address, timeout: .seconds(5)) { result in
+        loop.connect(listener.address, timeout: scaled(.seconds(5))) { result in
             guard case .success(let connection) = result else { return }
             client = Echo(connection, echoes: false)
             connection.startEvents(client!)

@@ -15,7 +15,7 @@ import Testing
         var server: (any Connection)?
         var client: (any Connection)?
         let listener = try loop.listen(address, options) { server = $0 }
-        loop.connect(listener.address, timeout: .seconds(5)) { client = try? $0.get() }
+        loop.connect(listener.address, timeout: scaled(.seconds(5))) { client = try? $0.get() }
         try #require(loop.run { server != nil && client != nil })
         return (listener, server!, client!)
     }
@@ -226,7 +226,7 @@ import Testing
         let loop = Loop()
         let scratch = TemporaryFolder()
         var code: Int32?
-        loop.connect(.unix(path: scratch["none"]), timeout: .seconds(5)) { result in
+        loop.connect(.unix(path: scratch["none"]), timeout: scaled(.seconds(5))) { result in
             if case .failure(let error) = result { code = error.code }
         }
         #expect(loop.run { code == ENOENT })

@@ -83,7 +83,7 @@ private struct Terminal {
         unsafe tcsetattr(terminal.theirs, TCSANOW, &shell)
         kill(getpid(), SIGCONT)
         // Some thread of the process takes the signal.
-        let end = ContinuousClock.now + .seconds(10)
+        let end = ContinuousClock.now + scaled(.seconds(10))
         repeat {
             unsafe tcgetattr(terminal.theirs, &after)
         } while after.c_lflag & tcflag_t(ECHO) != 0 && ContinuousClock.now < end

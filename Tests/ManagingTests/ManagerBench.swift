@@ -96,10 +96,10 @@ final class ManagerBench {
     deinit {
         var isStopped = false
         manager.stopManager { isStopped = true }
-        _ = linux.loop.run(until: { isStopped }, limit: .seconds(20))
+        _ = linux.loop.run(until: { isStopped }, limit: scaled(.seconds(20)))
     }
 
-    func wait(_ condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: .seconds(20)) }
+    func wait(_ condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: scaled(.seconds(20))) }
 
     /// Commits a command that sets up the test.
     func commit(_ command: Command, at time: Timestamp? = nil) throws {

@@ -118,7 +118,7 @@ private final class FailingCluster {
     }
 }
 
-@Test(arguments: UInt64(1)...20)
+@Test(arguments: Effort.seeds(UInt64(1)...20))
 func `when the faults end, the state converges and a tick asks for nothing`(seed: UInt64) {
     let cluster = FailingCluster(seed: seed)
     cluster.runWithFaults(steps: 600)

@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Testing
 import Wire
@@ -6,7 +7,7 @@ import WireTools
 /// The canonical encoding of `proto/README.md`, for every message: `encode(decode(b))` is a fixed point.
 @Suite struct CanonicalTests {
     @Test func `fields in any order are re-encoded in canonical order`() throws {
-        for type in AllMessages.types {
+        for type in Effort.cases(AllMessages.types) {
             var valid = 0
             for seed in UInt64(0)..<4000 where try valid < 40 && shuffle(type, seed) { valid += 1 }
             #expect(valid > 0, "no random \(type) is valid")
@@ -28,7 +29,7 @@ import WireTools
 
     @Test func `every accepted input has one canonical form`() throws {
         var accepted = 0
-        for type in AllMessages.types {
+        for type in Effort.cases(AllMessages.types) {
             for seed in UInt64(0)..<6 {
                 var generator = Generator(seed: seed)
                 let whole = generator.message(type).encoded().array
@@ -50,7 +51,7 @@ import WireTools
     }
 
     @Test func `every message declares a policy for unknown fields, and follows it`() throws {
-        for type in AllMessages.types { try meetNewer(type) }
+        for type in Effort.cases(AllMessages.types) { try meetNewer(type) }
     }
 
     /// Decodes a message with a field of a newer version in it.

@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Testing
 import Wire
@@ -6,7 +7,7 @@ import WireTools
 /// Properties of every message, tested on random ones; a failure names the seed that reproduces it.
 @Suite struct RoundTripTests {
     @Test func `an encoded message decodes to itself and re-encodes to the same bytes`() throws {
-        for type in AllMessages.types {
+        for type in Effort.cases(AllMessages.types) {
             var taken = 0
             // For strictly checked types, few random messages are valid.
             for seed in UInt64(0)..<4000 where try taken < 60 && roundTrip(type, seed) { taken += 1 }
@@ -33,7 +34,7 @@ import WireTools
 
     @Test func `truncation and flipped bits never trap, and accepted input has a canonical form`() throws {
         var accepted = 0
-        for type in AllMessages.types {
+        for type in Effort.cases(AllMessages.types) {
             for seed in UInt64(0)..<2 { accepted += damage(type, seed) }
         }
         #expect(accepted > 0, "no damaged message was accepted")

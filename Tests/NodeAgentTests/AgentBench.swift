@@ -286,7 +286,7 @@ final class AgentBench {
 
     func wait(_ condition: () -> Bool) -> Bool {
         environment.time.after(.zero) {}
-        return loop.run(until: condition, limit: .seconds(20))
+        return loop.run(until: condition, limit: scaled(.seconds(20)))
     }
 
     /// Starts the agent and opens its session.

@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Model
 import Store
@@ -7,7 +8,7 @@ import Wire
 @testable import Planning
 
 @Suite struct PlannerTests {
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(arguments: Effort.seeds(1...5 as ClosedRange<UInt64>))
     func `replicas converge, spread over the nodes, and follow the scale`(seed: UInt64) {
         var world = World(seed: seed, nodes: 3)
         world.create(World.spec(replicas: 6))
@@ -29,7 +30,7 @@ import Wire
         #expect(world.store.allTasks.isEmpty)
     }
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(arguments: Effort.seeds(1...5 as ClosedRange<UInt64>))
     func `a dead node's tasks are replaced elsewhere and marked orphaned`(seed: UInt64) {
         var world = World(seed: seed, nodes: 3)
         world.create(World.spec(replicas: 6))
@@ -52,7 +53,7 @@ import Wire
         #expect(world.running.filter { $0.nodeID == World.node(2) }.isEmpty)
     }
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(arguments: Effort.seeds(1...5 as ClosedRange<UInt64>))
     func `an update replaces one task after the other`(seed: UInt64) {
         var world = World(seed: seed, nodes: 2)
         world.create(World.spec(replicas: 4))

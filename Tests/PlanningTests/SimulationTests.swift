@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Foundation
 import Model
@@ -125,7 +126,7 @@ private struct Storm {
 }
 
 @Suite struct PlanningSimulationTests {
-    @Test(arguments: seeds)
+    @Test(arguments: Effort.seeds(1...24 as ClosedRange<UInt64>))
     func `replicas converge, a position never has more tasks than its order allows, and no plan breaks a rule`(
         seed: UInt64
     ) {
@@ -143,13 +144,5 @@ private struct Storm {
         #expect(
             Set(world.processes.values.joined()) == Set(world.running.map(\.id)), "seed \(seed)")
         #expect(world.isComplete, "seed \(seed)")
-    }
-
-    /// The seeds to run; `CONCLAVE_SEEDS=FIRST-LAST` selects others.
-    private static var seeds: ClosedRange<UInt64> {
-        let told = (ProcessInfo.processInfo.environment["CONCLAVE_SEEDS"] ?? "").split(separator: "-").compactMap {
-            UInt64($0)
-        }
-        return told.count == 2 && told[0] <= told[1] ? told[0]...told[1] : 1...24
     }
 }

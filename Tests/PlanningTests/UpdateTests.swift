@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Model
 import Store
@@ -26,7 +27,7 @@ import Wire
         return spec
     }
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(arguments: Effort.seeds(1...5 as ClosedRange<UInt64>))
     func `an update goes from no state through updating to completed, with Swarm's messages`(seed: UInt64) {
         var world = settled(World.spec(replicas: 4), seed: seed)
         #expect(world.status == nil)
@@ -85,7 +86,7 @@ import Wire
         }
     }
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(arguments: Effort.seeds(1...5 as ClosedRange<UInt64>))
     func `start first: the new task runs before the old one is stopped`(seed: UInt64) {
         let spec = World.spec(replicas: 3, update: World.config(order: .startFirst))
         var world = settled(spec, seed: seed)
@@ -128,7 +129,7 @@ import Wire
         #expect(world.running.count == 4)
     }
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(arguments: Effort.seeds(1...5 as ClosedRange<UInt64>))
     func `an update that fails is rolled back when its config says so`(seed: UInt64) {
         let spec = World.spec(replicas: 4, update: World.config(action: .rollback))
         var world = settled(spec, seed: seed)
@@ -381,7 +382,7 @@ import Wire
         #expect(world.running.allSatisfy { $0.spec?.forceUpdate == 2 })
     }
 
-    @Test(arguments: 1...5 as ClosedRange<UInt64>)
+    @Test(arguments: Effort.seeds(1...5 as ClosedRange<UInt64>))
     func `a new leader carries on with an update and its failures`(seed: UInt64) {
         let spec = World.spec(replicas: 4, update: World.config(action: .rollback))
         var world = settled(spec, seed: seed)

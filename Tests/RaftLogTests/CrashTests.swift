@@ -2,6 +2,7 @@ import Bytes
 import Cryptography
 import Model
 import SimulatedDisks
+import TestSupport
 import Testing
 
 @testable import RaftLog
@@ -28,7 +29,7 @@ struct CrashTests {
     }
 
     @Test func `after any crash every acknowledged batch is found, and no batch is partial`() throws {
-        for seed in 0..<80 as Range<UInt64> {
+        for seed in Effort.seeds(UInt64(0)..<80) {
             var generator = SplitMix(seed: seed)
             var bench = Bench()
             bench.seed = seed

@@ -81,7 +81,7 @@ private final class RandomPeers {
 }
 
 /// `RelayBench` checks that nothing follows an asker's last message.
-@Test(arguments: 1...30 as ClosedRange<UInt64>)
+@Test(arguments: Effort.seeds(1...30 as ClosedRange<UInt64>))
 func `whatever peers do, an asker's stream ends once, and closed channels leave nothing behind`(seed: UInt64) {
     let peers = RandomPeers(seed: seed)
     let bench = peers.bench

@@ -1,5 +1,5 @@
-/// The factor of all deadlines: `$CONCLAVE_TIME_SCALE`, or 3, since suites run side by side.
-private let timeScale: Int = setting("CONCLAVE_TIME_SCALE") { Int($0).flatMap { $0 > 0 ? $0 : nil } } ?? 3
+/// The factor of all deadlines: `$CONCLAVE_TIME_SCALE`. `Tools/test` sets it, since its suites run side by side.
+private let timeScale: Int = setting("CONCLAVE_TIME_SCALE") { Int($0).flatMap { $0 > 0 ? $0 : nil } } ?? 1
 
 /// How long a test waits for something that takes at most `seconds` on an idle machine.
 ///

@@ -40,7 +40,7 @@ package final class ScratchDisk: Sendable {
     /// Retries `call` while the disk is busy: a child that another test is starting holds our open files until it
     /// execs.
     private func whileBusy(_ what: String, _ call: () -> Int32) throws {
-        let end = Date(timeIntervalSinceNow: 20)
+        let end = Date(timeIntervalSinceNow: scaled(20))
         while call() != 0 {
             let code = errno
             guard code == EBUSY, end > Date() else {

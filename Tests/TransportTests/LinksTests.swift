@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Cryptography
 import Identity
@@ -116,7 +117,7 @@ private struct World {
         return (links, theirs, row.id)
     }
 
-    func wait(_ condition: () -> Bool) -> Bool { host.loop.run(until: condition, limit: .seconds(20)) }
+    func wait(_ condition: () -> Bool) -> Bool { host.loop.run(until: condition, limit: scaled(.seconds(20))) }
 
     /// Lets the manager accept connections on a free port.
     func listen() throws -> any Listener {

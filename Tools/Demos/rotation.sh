@@ -105,8 +105,8 @@ for version in $(seq 2 $((rotations + 1))); do
     wait_for 200 only_prepared "$version" || { on m1 secret history db; die "version $old was not retired"; }
     answer=$(log_in "${values[old]}") && die "version $old is retired, but PostgreSQL accepts it"
     [[ $answer == *"password authentication failed"* ]] || die "version $old fails for another reason: $answer"
-    printf 'v%-2d rolled out in %4d ms; every task logs in as app_%s; v%d is retired, and refused\n' \
-        "$version" $took "${values[version]:0:8}" $old
+    printf 'v%-2d rolled out in %4d ms%s; every task logs in as app_%s; v%d is retired, and refused\n' \
+        "$version" $took "$unoptimised" "${values[version]:0:8}" $old
 done
 show secret history db
 show secret usage db

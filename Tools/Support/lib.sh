@@ -1,4 +1,4 @@
-# Shared by the scripts of this folder; sourced, not run.
+# Shared by the scripts of Tools; sourced, not run.
 
 say() { printf '%s\n' "$*" >&2; }
 fail() { say "$(basename "$0"): $*"; exit 1; }
@@ -33,36 +33,15 @@ need_packages() {
     [ $code -eq 0 ] || fail "apt-get could not install:$missing"
 }
 
+# Tells the step of Tools/test that this script runs in, if any, to call `Tools/$1 stop $2` should the folder $2 be left.
+stop_with_step() { [ -z "${CONCLAVE_STEP_FIXTURES:-}" ] || printf '%s %s\n' "$1" "$2" >>"$CONCLAVE_STEP_FIXTURES"; }
+
 need_swift() {
     command -v swift >/dev/null || fail "swift is not on the PATH; Conclave needs Swift 6.3 (https://swift.org/install)"
     case "$(swift --version 2>&1)" in
     *"Swift version 6."[3-9]*) ;;
     *) fail "Conclave needs Swift 6.3 or later; here is: $(swift --version 2>&1 | head -n 1)" ;;
     esac
-}
-
-# Builds the named programs for release, with Swift's runtime inside. Says which module is being compiled, and at least
-# every 20 seconds that the build goes on: one module may take minutes.
-build_release() {
-    local product line code module='' begun=$SECONDS done=0 seen=' ' modules
-    modules=$(sed -n 's|^  \([A-Za-z-]*\)/ .* → .*|\1|p' Sources/README.md | grep -cvxE 'Disks|Histories|Adversaries|Simulator')
-    say "building; the first time takes about ten minutes on two cores"
-    for product in "$@"; do
-        while IFS= read -r -t 20 line || { code=$? line=tick; [ $code -gt 128 ]; }; do
-            case $line in
-            "exit "[1-9]*) fail "the build failed" ;;
-            *error:* | *warning:*) say "$line"; continue ;;
-            \[*"] Compiling "*.swift)
-                module=${line#*Compiling } module=${module%% *}
-                case $seen in *" $module "*) continue ;; esac
-                seen="$seen$module " done=$((done + 1))
-                ;;
-            tick) ;;
-            *) continue ;;
-            esac
-            printf '  %d:%02d  %2d of %d modules  %s\n' $(((SECONDS - begun) / 60)) $(((SECONDS - begun) % 60)) $done "$modules" "$module" >&2
-        done < <(swift build -c release --static-swift-stdlib --product "$product" 2>&1 || echo "exit $?")
-    done
 }
 
 # g++ is needed for its library: a program with Swift's runtime built in links against it.

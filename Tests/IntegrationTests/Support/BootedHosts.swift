@@ -59,7 +59,7 @@ final class BootedHosts: Hosts {
     func start(_ host: Int, _ line: String, input: String? = nil) throws -> Running {
         let path = host == 0 ? "PATH=\(productsFolder.path):$PATH; " : ""
         return try Running(
-            Self.tool, ["on", base, "\(host)", "timeout", "600", "bash", "-c", "exec 2>&1; \(path)\(line)"],
+            Self.tool, ["on", base, "\(host)", "timeout", "\(scaled(300))", "bash", "-c", "exec 2>&1; \(path)\(line)"],
             input: input.map { Data($0.utf8) })
     }
 
@@ -75,12 +75,7 @@ enum Packages {
     /// Packs once for each build, whichever process asks first.
     static func folder() throws -> String {
         let folder = productsFolder.appending(path: "packages").path
-        let script = """
-            exec 9>"$0.lock"; flock 9
-            [ -e "$0/done" ] && [ -z "$(find "$0"/../conclave{,d,-web} Tools -maxdepth 2 -type f -newer "$0/done")" ] && exit
-            rm -rf "$0" && Tools/package --debug --out "$0" && Tools/package --debug --revision 2 --deb-only --out "$0" && touch "$0/done"
-            """
-        let finished = try run("/usr/bin/env", ["-C", Repository.root.path, "bash", "-c", script, folder])
+        let finished = try run(Repository.root.appending(path: "Tools/Testing/pack").path, [])
         guard finished.code == 0 else { throw TestFailure("the packages can't be made: \(finished.all)") }
         return folder
     }

@@ -100,12 +100,12 @@ func run(
     try Running(program, arguments, environment: environment, input: input).wait()
 }
 
-/// Polls until `condition` holds; `false` when it still does not after `seconds`.
+/// Polls until `condition` holds; `false` when it still does not after `seconds`, which are `scaled`.
 ///
 /// The pause between two polls is three times the cost of one, to leave the CPU to the work being waited for.
 func eventually(within seconds: Double = 20, _ condition: () throws -> Bool) rethrows -> Bool {
     let clock = ContinuousClock()
-    let end = clock.now + .seconds(seconds)
+    let end = clock.now + .seconds(scaled(seconds))
     while clock.now < end {
         let begin = clock.now
         if try condition() { return true }

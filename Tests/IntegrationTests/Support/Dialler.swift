@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Cryptography
 import Foundation
@@ -69,7 +70,7 @@ final class WaitingSocket {
     deinit { close(descriptor) }
 
     private func limit() {
-        var timeout = timeval(tv_sec: 20, tv_usec: 0)
+        var timeout = timeval(tv_sec: Int(scaled(20)), tv_usec: 0)
         unsafe setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
     }
 

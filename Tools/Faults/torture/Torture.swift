@@ -115,7 +115,7 @@ final class Torture {
     func waitFor(
         _ complaint: @autoclosure () -> String, _ limit: Duration = .seconds(60), _ condition: () -> Bool
     ) throws(Failure) {
-        let end = loop.now + limit
+        let end = loop.now + scaled(limit)
         while !condition() {
             guard loop.now < end else { throw Failure(.timedOut, complaint()) }
             try pass(.milliseconds(50))
@@ -126,7 +126,7 @@ final class Torture {
     func persist(
         _ complaint: String, for limit: Duration = Torture.timeout, _ body: () throws(Failure) -> Void
     ) throws(Failure) {
-        let end = loop.now + limit
+        let end = loop.now + scaled(limit)
         while true {
             do throws(Failure) { return try body() } catch {
                 guard loop.now < end else { throw Failure(.timedOut, complaint, why: "\(error.message) \(error.why)") }
@@ -197,9 +197,12 @@ final class Torture {
 
     private func weather(_ minutes: Int) throws(Failure) {
         let end = loop.now + .seconds(Int64(minutes * 60))
-        while loop.now < end {
+        // The first round has every kind of fault, however short the run is.
+        var untried = options.harms
+        while loop.now < end || !untried.isEmpty {
             try pass(.milliseconds(Int64(200 + chance.below(4000))))
-            let harm = chance.pick(options.harms)
+            let harm = chance.pick(untried.isEmpty ? options.harms : untried)
+            untried.removeAll { $0 == harm }
             // A loss waits until the previous one is repaired, and no other fault happens meanwhile.
             if harm.isLoss, managers.count > 1 {
                 let start = loop.now

@@ -1,0 +1,48 @@
+"""The program behind `Tools/test`, which documents its command line."""
+
+import contextlib
+import os
+import re
+import shutil
+import signal
+import sys
+import time
+from pathlib import Path
+
+from plan import Plan, UsageError
+from report import say, show_end, summarise
+from steps import run_steps
+
+LOGS = Path(".build/test-logs")
+
+
+def main(arguments: list[str]) -> int:
+    begun = time.monotonic()
+    words = [word for word in arguments if word != "--quick"]
+    if "--quick" in arguments:
+        os.environ["CONCLAVE_EFFORT"] = "quick"
+    scale = os.environ["CONCLAVE_TIME_SCALE"]
+    if not re.fullmatch("[1-9][0-9]*", scale):
+        raise UsageError(f'CONCLAVE_TIME_SCALE is "{scale}"; it must be a whole number from 1 on')
+    plan = Plan(words, is_quick="--quick" in arguments)
+    shutil.rmtree(LOGS, ignore_errors=True)
+    LOGS.mkdir(parents=True)
+    waiting, ended = plan.first_steps(), []
+    with contextlib.closing(run_steps(waiting, int(scale))) as ends:
+        for step in ends:
+            ended.append(step)
+            (LOGS / re.sub(r"[^\w.]+", "-", step.name)).write_text("\n".join(step.lines) + "\n", encoding="utf-8")
+            show_end(step)
+            if step is plan.build and step.code == 0:
+                waiting += plan.steps_after_build()
+    return 0 if summarise(ended, waiting, time.monotonic() - begun) else 1
+
+
+if __name__ == "__main__":
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: sys.exit(130))
+    try:
+        sys.exit(main(sys.argv[1:]))
+    except UsageError as error:
+        say(f"test: {error}")
+        sys.exit(2)
