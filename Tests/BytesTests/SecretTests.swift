@@ -13,7 +13,7 @@ private func hostLocksMemory() -> Bool {
 
     private static func secret(_ count: Int) -> SecretBytes {
         unsafe SecretBytes(count: count) { buffer in
-            for place in 0..<count { unsafe buffer[place] = UInt8(truncatingIfNeeded: place &* 7 &+ 1) }
+            for offset in 0..<count { unsafe buffer[offset] = UInt8(truncatingIfNeeded: offset &* 7 &+ 1) }
         }
     }
 

@@ -43,17 +43,17 @@ import Testing
     }
 
     @Test(arguments: ["site.der", "site.keyder", "chain.p7der"])
-    func `DER with any flipped bit is judged without a trap, and refused if it is cut`(name: String) {
+    func `DER with any flipped bit is checked without a trap, and refused if it is cut`(name: String) {
         let whole = Samples.value(name).array
-        func judge(_ bytes: [UInt8]) -> String? {
+        func evaluate(_ bytes: [UInt8]) -> String? {
             reason(File(name: "f", scope: .own, changingFrom: nil, to: KeyMaterial(Bytes(bytes))))
         }
-        for place in whole.indices {
-            #expect(judge(Array(whole[..<place])) != nil, "\(place) bytes")
+        for offset in whole.indices {
+            #expect(evaluate(Array(whole[..<offset])) != nil, "\(offset) bytes")
             for bit in 0..<8 {
                 var flipped = whole
-                flipped[place] ^= 1 << bit
-                _ = judge(flipped)
+                flipped[offset] ^= 1 << bit
+                _ = evaluate(flipped)
             }
         }
     }
@@ -100,7 +100,7 @@ import Testing
         #expect(reason(file("c", "site.crt > next.crt", .none), file("k", "site.key", .none), ended) == nil)
     }
 
-    @Test func `a service's check judges only files that have or had PEM`() {
+    @Test func `a service's check examines only files that have or had PEM`() {
         #expect(reason(file("conf", "a > b", .inherited)) == nil)
         let mention = KeyMaterial(Bytes(utf8: "# -----BEGIN CERTIFICATE-----\n# ...\n# -----END CERTIFICATE-----\n"))
         #expect(reason(File(name: "conf", scope: .inherited, changingFrom: nil, to: mention)) == nil)

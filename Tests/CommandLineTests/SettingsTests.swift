@@ -48,7 +48,7 @@ struct SettingsTests {
         #expect(#expect(throws: UsageError.self) { try settings.read(text, path: "f") }?.message == message)
     }
 
-    @Test func `a value that its program refuses is named with its place`() throws {
+    @Test func `a value that its program refuses is named with its location`() throws {
         #expect(
             try parse(file: "peer = a\npeer = b").failure("b", of: "peer", "no").message.hasSuffix(
                 ":2:8: invalid value \"b\" for peer: no"))

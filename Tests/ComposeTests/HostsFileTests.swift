@@ -35,7 +35,7 @@ struct HostsFileTests {
         ("manager: {m1: a}", "f:2:1: the file has an unknown key 'manager'"),
         ("workers: {w: a}", "f:1:1: the file must name at least one manager"),
     ])
-    func `a mistake is named with its place`(text: String, message: String) {
+    func `a mistake is named with its location`(text: String, message: String) {
         #expect(
             #expect(throws: ComposeError.self) { try read("package: conclave_1_amd64.deb\n" + text) }?.description
                 == message)

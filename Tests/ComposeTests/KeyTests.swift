@@ -2,7 +2,7 @@ import Compose
 import Testing
 
 /// The keys of the compose specification, by path; `[]` is an item of a list.
-private let specification: [(place: String, keys: String)] = [
+private let specification: [(location: String, keys: String)] = [
     ("", "version name include models networks volumes secrets configs services"),
     (
         "services.web",
@@ -55,10 +55,10 @@ private struct OneKey {
     private var line = 1
     private var column = 1
 
-    init(_ key: String, at place: String) {
+    init(_ key: String, at location: String) {
         var dash = ""
         var indent = 0
-        for part in place.split(separator: ".") {
+        for part in location.split(separator: ".") {
             let isList = part.hasSuffix("[]")
             text += String(repeating: " ", count: indent) + dash + part.dropLast(isList ? 2 : 0) + ":\n"
             indent += dash.count + 2
@@ -83,19 +83,19 @@ private struct OneKey {
     }
 
     /// The beginning and end of the expected error for an unknown key.
-    func unknown(_ key: String) -> (place: String, end: String) {
+    func unknown(_ key: String) -> (location: String, end: String) {
         ("f:\(line):\(column): ", "has an unknown key '\(key)'")
     }
 }
 
-@Test(arguments: specification.map(\.place))
-func `every key of the specification is known, and any other is reported with its position`(place: String) throws {
-    let keys = try #require(specification.first { $0.place == place }?.keys)
+@Test(arguments: specification.map(\.location))
+func `every key of the specification is known, and any other is reported with its position`(location: String) throws {
+    let keys = try #require(specification.first { $0.location == location }?.keys)
     for key in keys.split(separator: " ").map(String.init) {
-        let said = OneKey(key, at: place).said
-        #expect(!said.contains { $0.hasSuffix("has an unknown key '\(key)'") }, "\(place): \(key): \(said)")
+        let said = OneKey(key, at: location).said
+        #expect(!said.contains { $0.hasSuffix("has an unknown key '\(key)'") }, "\(location): \(key): \(said)")
     }
-    let file = OneKey("nonsense", at: place)
+    let file = OneKey("nonsense", at: location)
     let (start, end) = file.unknown("nonsense")
-    #expect(file.said.contains { $0.hasPrefix(start) && $0.hasSuffix(end) }, "\(place): \(file.said)")
+    #expect(file.said.contains { $0.hasPrefix(start) && $0.hasSuffix(end) }, "\(location): \(file.said)")
 }

@@ -27,7 +27,7 @@ func `a plain command needs no shell`(line: String) throws {
     ("cat f|wc", "'|' within a word"), ("echo a>f", "'>' within a word"), ("a;b", "';' within a word"),
     ("echo 'a", "not closed"), ("builtin:cert", "builtin:certificate"), ("builtin:certificate a", "no arguments"),
 ])
-func `a command with two readings is refused with the cause`(line: String, cause: String) {
+func `a command with two interpretations is refused with the cause`(line: String, cause: String) {
     let failure = #expect(throws: Failure.self) { try ReactionCommand.words(of: line) }
     #expect(failure?.why.contains(cause) == true)
 }

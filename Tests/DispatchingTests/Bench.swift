@@ -10,7 +10,7 @@ import Wire
 struct Bench {
     /// Changed by hand, object by object: the effects of commands are covered by the store's tests.
     var store = ReplicatedStore()
-    private let place = ApplyContext(index: Index(1), time: Timestamp(seconds: 1), sealed: Bytes())
+    private let context = ApplyContext(index: Index(1), time: Timestamp(seconds: 1), sealed: Bytes())
     var dispatcher: Dispatcher
     var now = Moment(milliseconds: 0)
     var time = Timestamp(seconds: 1)
@@ -25,7 +25,7 @@ struct Bench {
             var status = NodeStatus()
             status.state = ready ? .ready : .unspecified
             node.status = status
-            store.put(node, place, spec: true)
+            store.put(node, context, spec: true)
         }
         var secret = Secret()
         secret.id = self.secret
@@ -33,7 +33,7 @@ struct Bench {
         version.number = 1
         version.sealed = [9, 9]
         secret.versions = [version]
-        store.put(secret, place, spec: true)
+        store.put(secret, context, spec: true)
         dispatcher = Dispatcher(lease: .seconds(3), store: store, at: now, generator: SplitMix(seed: 3))
     }
 
@@ -63,14 +63,14 @@ struct Bench {
         var spec = TaskSpec()
         spec.program = program
         task.spec = spec
-        store.put(task, place)
+        store.put(task, context)
         return task.id
     }
 
     mutating func change(_ task: TaskID, _ edit: (inout StoredTask) -> Void) {
         guard var changed = store.task(task) else { preconditionFailure("no such task") }
         edit(&changed)
-        store.put(changed, place)
+        store.put(changed, context)
     }
 
     mutating func makeManager(_ node: NodeID) {
@@ -79,33 +79,33 @@ struct Bench {
         row.member = MemberID(1)
         row.address = "192.0.2.1:7377"
         store.index = store.index.next
-        store.put(row, place, spec: true)
+        store.put(row, context, spec: true)
     }
 
     mutating func demote(_ node: NodeID) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }
         (row.role, row.roleSince) = (.worker, Index(1))
-        store.put(row, place, spec: true)
+        store.put(row, context, spec: true)
     }
 
     mutating func copyNode(_ node: NodeID, as id: NodeID) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }
         row.id = id
-        store.put(row, place, spec: true)
+        store.put(row, context, spec: true)
     }
 
     /// Applies a node's state, as the commit of its correction would.
     mutating func mark(_ node: NodeID, _ state: NodeState) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }
         row.status?.state = state
-        store.put(row, place, spec: false)
+        store.put(row, context, spec: false)
     }
 
     mutating func addConfig() -> ConfigID {
         var config = Config()
         config.id = ConfigID(high: 4, low: 1)
         config.versions = [StoredVersion { ($0.number, $0.data) = (1, [7]) }]
-        store.put(config, place)
+        store.put(config, context)
         return config.id
     }
 
@@ -116,14 +116,14 @@ struct Bench {
         }
     }
 
-    mutating func remove(_ task: TaskID) { store.removeObject(.task(task), place) }
+    mutating func remove(_ task: TaskID) { store.removeObject(.task(task), context) }
 
     mutating func describe(_ node: NodeID, memoryBytes: UInt64, runners: [String] = []) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }
         row.description = NodeDescription()
         row.description?.memoryBytes = memoryBytes
         row.description?.runners = runners
-        store.put(row, place, spec: false)
+        store.put(row, context, spec: false)
     }
 
     /// Adds a second version of the secret.
@@ -133,7 +133,7 @@ struct Bench {
         version.number = 2
         version.sealed = Bytes([UInt8](repeating: 9, count: bytes))
         changed.versions.append(version)
-        store.put(changed, place, spec: false)
+        store.put(changed, context, spec: false)
     }
 
     mutating func step(_ event: Dispatcher.Event) -> [Dispatcher.Effect] {

@@ -21,7 +21,7 @@ import Wire
             (#"{"cpu_stats":[],"pids_stats":{"current":-1},"memory_stats":{"usage":"much"}}"#, [nil, nil, nil]),
             ("null", [nil, nil, nil]),
         ] as [(String, [UInt64?])])
-    func `an engine's usage figures are read, and zero counts as unknown`(_ said: String, _ told: [UInt64?])
+    func `an engine's usage metrics are read, and zero counts as unknown`(_ said: String, _ told: [UInt64?])
         throws
     {
         let usage = TaskUsage(dockerJSON: try JSON.read(Array(said.utf8)))

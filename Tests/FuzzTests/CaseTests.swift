@@ -45,11 +45,11 @@ import Wire
 
     @Test func `variants edit every quarter of their input`() {
         let input = [UInt8](20..<120)
-        let places = (0..<31).map { number in
+        let positions = (0..<31).map { number in
             let variant = unsafe input.withUnsafeBytes { unsafe Variants.variant(number, of: $0) }
             return zip(input, variant).prefix { $0 == $1 }.count
         }
-        #expect(Set(places.map { $0 / 25 }).isSuperset(of: 0..<4))
+        #expect(Set(positions.map { $0 / 25 }).isSuperset(of: 0..<4))
     }
 
     private static func target(_ name: String) throws -> FuzzTarget {

@@ -11,18 +11,18 @@ struct Variants {
     /// Variant `number` of `input`, in a buffer of exactly its size.
     static func variant(_ number: Int, of input: UnsafeRawBufferPointer) -> [UInt8] {
         var generator = Generator(seed: UInt64(number))
-        let place = generator.below(input.count)
-        let before = unsafe input[..<place]
-        let behind = unsafe input[min(place + 1, input.count)...]
+        let offset = generator.below(input.count)
+        let before = unsafe input[..<offset]
+        let behind = unsafe input[min(offset + 1, input.count)...]
         switch number % 4 {
         case 0:
-            return unsafe joined(before, [(input.isEmpty ? 0 : input[place]) ^ 1 << UInt8(generator.below(8))], behind)
+            return unsafe joined(before, [(input.isEmpty ? 0 : input[offset]) ^ 1 << UInt8(generator.below(8))], behind)
         case 1: return unsafe joined(before, [edges[generator.below(edges.count)]], behind)
         case 2: return unsafe joined(before, [], behind)
         default:
-            let length = min(1 + generator.below(8), input.count - place)
+            let length = min(1 + generator.below(8), input.count - offset)
             return unsafe joined(
-                input[..<(place + length)], [UInt8](input[place..<place + length]), input[(place + length)...])
+                input[..<(offset + length)], [UInt8](input[offset..<offset + length]), input[(offset + length)...])
         }
     }
 

@@ -14,7 +14,7 @@ struct ChecksTests {
 
         """
 
-    private func troubles(_ facts: String, _ change: (inout Checks) -> Void = { _ in }) -> [String] {
+    private func problems(_ facts: String, _ change: (inout Checks) -> Void = { _ in }) -> [String] {
         var checks = Checks(HostFacts(Self.sound + facts))
         change(&checks)
         return checks.all.filter { $0.verdict != .ok }.map { "\($0.name) \($0.verdict)" }
@@ -29,15 +29,15 @@ struct ChecksTests {
         ("free=1000000000", "space warning"),
         ("free=-9223372036854775808", "space failed"), ("swap=1024", "swap warning"), ("swap=9223372036854775807", ""),
     ])
-    func `each fact is judged by itself`(fact: String, trouble: String) { #expect(troubles(fact).joined() == trouble) }
+    func `each fact is checked by itself`(fact: String, problem: String) { #expect(problems(fact).joined() == problem) }
 
     @Test func `the circumstances change the verdict`() {
-        #expect(troubles("listening=1") { $0.hasDaemon = true } == [])
-        #expect(troubles("bubblewrap=") { $0.awaitsPackage = true } == [])
-        #expect(troubles("sync=80000000\nfree=1000000000") { $0.isManager = false } == [])
-        #expect(troubles("") { $0.clockOffset = -3_000_000_000 } == ["clock warning"])
-        #expect(troubles("") { $0.clockOffset = 60_000_000_000 } == ["clock failed"])
-        #expect(troubles("") { $0.dials = [("a:1", "open"), ("b:1", "")] } == ["ports failed"])
+        #expect(problems("listening=1") { $0.hasDaemon = true } == [])
+        #expect(problems("bubblewrap=") { $0.awaitsPackage = true } == [])
+        #expect(problems("sync=80000000\nfree=1000000000") { $0.isManager = false } == [])
+        #expect(problems("") { $0.clockOffset = -3_000_000_000 } == ["clock warning"])
+        #expect(problems("") { $0.clockOffset = 60_000_000_000 } == ["clock failed"])
+        #expect(problems("") { $0.dials = [("a:1", "open"), ("b:1", "")] } == ["ports failed"])
     }
 
     @Test func `a quoted word survives a shell`() { #expect("a'b $c".shellQuoted == #"'a'\''b $c'"#) }

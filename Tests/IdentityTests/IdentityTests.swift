@@ -73,15 +73,15 @@ private struct Fixture {
     let it = Fixture()
     for which in 0..<2 {
         let original = which == 0 ? it.certificate : it.issuer
-        for place in 0..<original.count {
+        for offset in 0..<original.count {
             var array = original.array
-            array[place] ^= 1 << UInt8(place % 8)
+            array[offset] ^= 1 << UInt8(offset % 8)
             let changed = Bytes(array)
-            let cut = original.slice(0..<place)
-            #expect(throws: IdentityError.self, "byte \(place)") {
+            let cut = original.slice(0..<offset)
+            #expect(throws: IdentityError.self, "byte \(offset)") {
                 which == 0 ? try it.check(changed, it.issuer) : try it.check(it.certificate, changed)
             }
-            #expect(throws: IdentityError.self, "cut at \(place)") {
+            #expect(throws: IdentityError.self, "cut at \(offset)") {
                 which == 0 ? try it.check(cut, it.issuer) : try it.check(it.certificate, cut)
             }
         }
@@ -145,10 +145,10 @@ private struct Fixture {
         #expect(read.secret == token.secret && read.sharedKey == token.sharedKey)
     }
     #expect(token.description == "CNCLT-1-m-…\(token.handle.short)")
-    for place in 0..<text.count {
+    for offset in 0..<text.count {
         var wrong = text
-        wrong[place] = wrong[place] == UInt8(ascii: "7") ? UInt8(ascii: "8") : UInt8(ascii: "7")
-        #expect(throws: IdentityError.self, "character \(place)") {
+        wrong[offset] = wrong[offset] == UInt8(ascii: "7") ? UInt8(ascii: "8") : UInt8(ascii: "7")
+        #expect(throws: IdentityError.self, "character \(offset)") {
             try unsafe Bytes(wrong).withUnsafeBytes { _ = try unsafe JoinSecret(parsing: $0) }
         }
     }

@@ -49,10 +49,10 @@ struct RootTests {
             { $0.signature = genuine.signature.slice(0..<63) }, { $0 = transition(from: 2, to: 2) },
             { $0 = transition(from: 2, to: 3) }, { $0 = transition(from: 1, to: 2, in: ClusterID(high: 2, low: 2)) },
         ]
-        for (place, change) in changes.enumerated() {
+        for (index, change) in changes.enumerated() {
             var forged = genuine
             change(&forged)
-            #expect(anchor.extended(by: [forged]) == anchor, "change \(place)")
+            #expect(anchor.extended(by: [forged]) == anchor, "change \(index)")
         }
     }
 

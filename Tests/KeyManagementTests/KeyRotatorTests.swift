@@ -64,13 +64,13 @@ struct KeyRotatorTests {
     @Test func `a key is not used before a majority has stored it, and waits a while for the rest`() throws {
         let others = [try bench.join(.manager), try bench.join(.manager)]
         bench.change { $0.rotate = [.payload] }
-        bench.turnKeys(ticks: 100)
+        bench.runKeyRotator(ticks: 100)
         #expect(bench.cluster.payloadEpoch == 1)
         bench.beginTerm()
         bench.holders = [others[0].id]
-        bench.turnKeys(ticks: 49)
+        bench.runKeyRotator(ticks: 49)
         #expect(bench.cluster.payloadEpoch == 1)
-        bench.turnKeys(ticks: 2)
+        bench.runKeyRotator(ticks: 2)
         #expect(bench.cluster.payloadEpoch == 2)
     }
 
@@ -81,10 +81,10 @@ struct KeyRotatorTests {
         (manager.members.outgoing, manager.members.learners) = ([MemberID(1), members[0]], [members[1]])
         bench.holders = [others[1].id]
         bench.change { $0.rotate = [.link] }
-        bench.turnKeys(ticks: 100)
+        bench.runKeyRotator(ticks: 100)
         #expect(bench.cluster.linkEpoch == 1)
         bench.holders = [others[0].id]
-        bench.turnKeys()
+        bench.runKeyRotator()
         #expect(bench.cluster.linkEpoch == 2)
     }
 
@@ -92,7 +92,7 @@ struct KeyRotatorTests {
         bench.change { $0.rotate = [.link] }
         #expect(bench.carryOut(bench.stepKeyRotator(.tick)) != nil && bench.cluster.keyState?.stagedEpoch == 2)
         bench.beginTerm()
-        bench.turnKeys()
+        bench.runKeyRotator()
         #expect(bench.cluster.linkEpoch == 3 && bench.cluster.neededKeys.allSatisfy { $0.epoch != 2 })
     }
 
@@ -100,19 +100,19 @@ struct KeyRotatorTests {
         bench.change { $0.rotate = [.link] }
         #expect(bench.stepKeyRotator(.tick) != nil && bench.stepKeyRotator(.tick) == nil)
         #expect(bench.stepKeyRotator(.concluded(isDone: false)) == nil && bench.stepKeyRotator(.tick) == nil)
-        bench.turnKeys()
+        bench.runKeyRotator()
         #expect(bench.cluster.linkEpoch == 2)
     }
 
     @Test(arguments: 0..<8)
-    func `a turn survives a change of leader after any step`(steps: Int) throws {
+    func `a rotation survives a change of leader after any step`(steps: Int) throws {
         try addSecret(1)
         bench.change { $0.rotate = [.payload, .root] }
         var effect = bench.stepKeyRotator(.tick)
         for _ in 0..<steps { effect = bench.carryOut(effect) }
         #expect(isEveryValueReadable)
         bench.beginTerm()
-        bench.turnKeys()
+        bench.runKeyRotator()
         let cluster = bench.cluster
         #expect(cluster.payloadEpoch > 1 && cluster.rootEpoch > 1 && cluster.oldKeys.isEmpty && isEveryValueReadable)
     }
@@ -124,7 +124,7 @@ struct KeyRotatorTests {
         #expect(bench.cluster.oldKeys.map(\.epoch) == [1])
         bench.renew(node)
         bench.renew(JoinedNode(bench.keys.holder, at: manager.wallClock))
-        bench.turnKeys()
+        bench.runKeyRotator()
         #expect(bench.cluster.oldKeys.isEmpty)
     }
 
@@ -138,7 +138,7 @@ struct KeyRotatorTests {
 
     @Test func `the unlock key that an operator saw works through any number of rotations`() throws {
         bench.change { $0.autolock = true }
-        bench.turnKeys()
+        bench.runKeyRotator()
         let seen = try #require(bench.keys.unlockKey(2)).slotKey.publicKey.bytes
         #expect(bench.cluster.lock?.epoch == 2 && bench.cluster.lock?.previousKey.isEmpty == true)
         #expect(bench.cluster.lock?.unseen == true)
@@ -154,23 +154,23 @@ struct KeyRotatorTests {
 
     @Test func `an old unlock key stays until every manager has confirmed the new one`() throws {
         bench.change { $0.autolock = true }
-        bench.turnKeys()
+        bench.runKeyRotator()
         let others = [try bench.join(.manager), try bench.join(.manager)]
         (bench.holders, manager.links[others[1].id]) = ([others[0].id], nil)
         bench.rotate(.unlock)
         #expect(bench.cluster.oldKeys.map(\.kind) == [.unlock])
         bench.holders.insert(others[1].id)
-        bench.turnKeys()
+        bench.runKeyRotator()
         #expect(bench.cluster.oldKeys.isEmpty)
     }
 
-    @Test func `a manager that leaves during a turn causes another one`() throws {
+    @Test func `a manager that leaves during a rotation causes another one`() throws {
         let second = try bench.join(.manager)
         bench.rotate(.payload)
         #expect(bench.cluster.keyState?.stagedEpoch == 2)
         manager.members.voters = [MemberID(1)]
         bench.setRole(.worker, of: second)
-        bench.turnKeys()
+        bench.runKeyRotator()
         #expect(bench.cluster.payloadEpoch == 3 && bench.cluster.linkEpoch == 3)
     }
 

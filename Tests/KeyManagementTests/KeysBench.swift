@@ -67,7 +67,7 @@ extension KeyHolder {
     }
 }
 
-/// A leader with real keys that renews certificates and turns keys. The test is the driver.
+/// A leader with real keys that renews certificates and rotates keys. The test is the driver.
 final class KeysBench {
     let door: EnrolmentBench
     /// The other managers that have confirmed the cluster's keys.
@@ -182,7 +182,7 @@ extension KeysBench {
         keyRotator.step(event, keys: keys, hasKeys: holders.contains, manager)
     }
 
-    /// Carries out an effect of the turner, and returns its next one.
+    /// Carries out an effect of the key rotator, and returns its next one.
     func carryOut(_ effect: KeyRotator.Effect?) -> KeyRotator.Effect? {
         switch effect {
         case .propose(let command, let sealed)?:
@@ -194,8 +194,8 @@ extension KeysBench {
         }
     }
 
-    /// Lets the turner do all that it can in some ticks.
-    func turnKeys(ticks: Int = 10) {
+    /// Lets the key rotator do all that it can in some ticks.
+    func runKeyRotator(ticks: Int = 10) {
         for _ in 0..<ticks {
             manager.advance(by: .milliseconds(100))
             var effect = stepKeyRotator(.tick)
@@ -205,6 +205,6 @@ extension KeysBench {
 
     func rotate(_ kinds: KeyKind...) {
         change { $0.rotate = kinds }
-        turnKeys()
+        runKeyRotator()
     }
 }

@@ -49,7 +49,7 @@ private final class PurgeBench {
 
     func restart() { purge = Purge(generator: SecureGenerator()) }
 
-    /// Takes a purge up to the turn of the log.
+    /// Takes a purge up to the rotation of the log key.
     func begin() { #expect(step(.tick) == .store && finishWrite() == .rotateLog) }
     func finish() { #expect(step(.logRotated) == .store && finishWrite() == .report) }
 }
@@ -57,14 +57,14 @@ private final class PurgeBench {
 struct PurgeTests {
     private let bench = PurgeBench()
 
-    @Test func `a turn that the log does not finish is reported after 15 seconds, until it ends`() {
+    @Test func `a rotation that the log does not finish is reported after 15 seconds, until it ends`() {
         #expect(bench.step(.tick) == .store && bench.finishWrite() == .rotateLog)
         #expect(bench.step(.tick, after: .seconds(14)) == nil && bench.delay == nil)
         #expect(bench.step(.tick, after: .seconds(1)) == nil && bench.delay?.contains("lacks the space") == true)
         #expect(bench.step(.logRotated) == .store && bench.delay == nil)
     }
 
-    @Test func `old keys are destroyed only after the log has turned, and keys of later epochs stay`() {
+    @Test func `old keys are destroyed only after the log key has rotated, and keys of later epochs stay`() {
         bench.begin()
         #expect(bench.step(.tick, after: .seconds(100)) == nil)
         #expect(bench.keyring.logKeys.count == 2 && bench.epochs(.payload) == [1, 2, 3])
@@ -101,7 +101,7 @@ struct PurgeTests {
         #expect(bench.keyring.logKeys.map(\.epoch) == [3] && bench.keyring.purged == Index(5))
     }
 
-    @Test func `a failed write is repeated after a second, and the log turns only once`() {
+    @Test func `a failed write is repeated after a second, and the log key rotates only once`() {
         #expect(bench.step(.tick) == .store && bench.finishWrite(isDone: false) == nil && bench.step(.tick) == nil)
         #expect(bench.step(.tick, after: .seconds(1)) == .store && bench.finishWrite() == .rotateLog)
         #expect(

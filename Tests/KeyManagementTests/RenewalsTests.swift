@@ -49,10 +49,10 @@ struct RenewalsTests {
             { $0.certificateStart = $0.certificateStart.adding(milliseconds: 301_000) },
         ]
         #expect(!Renewals.isDue(bench.row(node), bench.cluster, at: manager.wallClock))
-        for (place, change) in changes.enumerated() {
+        for (index, change) in changes.enumerated() {
             var row = bench.row(node)
             change(&row)
-            #expect(Renewals.isDue(row, bench.cluster, at: manager.wallClock), "change \(place)")
+            #expect(Renewals.isDue(row, bench.cluster, at: manager.wallClock), "change \(index)")
         }
     }
 
@@ -265,8 +265,8 @@ func `under any faults a node's stored credential is in its row, and renewal fin
             case .ask, .answer, .warn, .handOver: break
             }
         case 11...14 where !requests.isEmpty:
-            let place = below(requests.count)
-            effects += bench.send(below(4) == 0 ? requests[place] : requests.remove(at: place), from: node)
+            let index = below(requests.count)
+            effects += bench.send(below(4) == 0 ? requests[index] : requests.remove(at: index), from: node)
         case 15...18: requests += node.finishWrite(error: below(5) == 0 ? "full" : nil).map { [$0] } ?? []
         case 19: node.crash(keepingWrite: below(2) == 0)
         case 20:

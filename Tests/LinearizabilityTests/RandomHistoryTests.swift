@@ -77,13 +77,13 @@ import Testing
     /// Whether any order explains the answers, by trying every order.
     private static func isExplained(_ left: [History.Operation], _ register: Register) -> Bool {
         guard let first = left.map(\.end).min(), first != .max else { return true }
-        return left.indices.contains { place in
-            guard left[place].begin < first, let next = register.applying(left[place].request, left[place].answer)
+        return left.indices.contains { index in
+            guard left[index].begin < first, let next = register.applying(left[index].request, left[index].answer)
             else {
                 return false
             }
             var rest = left
-            rest.remove(at: place)
+            rest.remove(at: index)
             return isExplained(rest, next)
         }
     }

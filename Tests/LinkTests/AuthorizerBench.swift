@@ -18,7 +18,7 @@ struct Guest {
     var address: ManagerAddress { ManagerAddress { ($0.nodeID, $0.key, $0.name) = (row.id, row.key, "guest") } }
 }
 
-/// A cluster's founder that judges its peers by a table that the test fills. The table has reached entry 10.
+/// A cluster's founder that authorizes its peers by a table that the test fills. The table has reached entry 10.
 final class AuthorizerBench: NodeTable {
     let now = Timestamp(seconds: 1_800_000_000)
     var identity: NodeIdentity
@@ -46,7 +46,7 @@ final class AuthorizerBench: NodeTable {
 
     func row(of node: NodeID) -> Node? { isManager ? rows[node] : nil }
 
-    /// Later guests are certified under a new root, which the judge has not heard of.
+    /// Later guests are certified under a new root, which the authorizer has not heard of.
     func rotateRoot() {
         var generator = SecureGenerator()
         let next = SigningKey(random: &generator)

@@ -19,15 +19,15 @@ func `two ends that share a key open a link, even byte by byte`(isDropwise: Bool
 @Test func `a handshake with any byte changed opens no link`() throws {
     let clean = try #require(try Opening().run())
     for (toAcceptor, total) in [(true, clean.toAcceptor.count), (false, clean.toDialler.count)] {
-        for place in 0..<total {
+        for position in 0..<total {
             var opening = Opening()
             opening.spoil = { direction, offset, bytes in
-                guard direction == toAcceptor, (offset..<offset + bytes.count).contains(place) else { return }
-                bytes[place - offset] ^= 1 << UInt8(place % 8)
+                guard direction == toAcceptor, (offset..<offset + bytes.count).contains(position) else { return }
+                bytes[position - offset] ^= 1 << UInt8(position % 8)
             }
             // An increased length leaves the receiver waiting, which opens no link either.
             let outcome = Result { () throws(LinkError) in try opening.run() }
-            if case .success(.some) = outcome { Issue.record("byte \(place), to the acceptor: \(toAcceptor)") }
+            if case .success(.some) = outcome { Issue.record("byte \(position), to the acceptor: \(toAcceptor)") }
         }
     }
 }
@@ -35,13 +35,13 @@ func `two ends that share a key open a link, even byte by byte`(isDropwise: Bool
 @Test func `a handshake cut off at any byte opens no link`() throws {
     let clean = try #require(try Opening().run())
     for (toAcceptor, total) in [(true, clean.toAcceptor.count), (false, clean.toDialler.count)] {
-        for place in 0..<total {
+        for position in 0..<total {
             var opening = Opening()
             opening.spoil = { direction, offset, bytes in
-                guard direction == toAcceptor, offset + bytes.count > place else { return }
-                bytes = Array(bytes.prefix(max(0, place - offset)))
+                guard direction == toAcceptor, offset + bytes.count > position else { return }
+                bytes = Array(bytes.prefix(max(0, position - offset)))
             }
-            #expect(try opening.run() == nil, "cut at \(place), to the acceptor: \(toAcceptor)")
+            #expect(try opening.run() == nil, "cut at \(position), to the acceptor: \(toAcceptor)")
         }
     }
 }
@@ -64,10 +64,10 @@ extension Ends: Equatable {
     thief.acceptorsKey = SecretBox(Opening.random32())
     #expect(throws: LinkError.refused) { try thief.run() }
     // The hello is the prologue: a changed epoch, purpose, flag or handle that names the same key is detected.
-    for (place, bit): (Int, UInt8) in [(6, 3), (7, 1), (11, 1), (16, 1), (31, 128)] {
+    for (position, bit): (Int, UInt8) in [(6, 3), (7, 1), (11, 1), (16, 1), (31, 128)] {
         var opening = Opening()
         opening.spoil = { toAcceptor, offset, bytes in
-            if toAcceptor, offset == 0 { bytes[place] ^= bit }
+            if toAcceptor, offset == 0 { bytes[position] ^= bit }
         }
         #expect(throws: LinkError.refused) { try opening.run() }
     }
@@ -123,11 +123,11 @@ extension Ends: Equatable {
     #expect(bytes.count == LinkHello.byteCount)
     #expect(try LinkHello(Bytes(bytes)) == hello)
     // Magic, version, suite, purpose, flags and the zeros; epoch and handle may be anything.
-    for place in Array(0..<8) + Array(12..<16) {
-        for bit in 0..<8 where !(place == 6 && bit < 2 || place == 7 && bit == 0) {
+    for position in Array(0..<8) + Array(12..<16) {
+        for bit in 0..<8 where !(position == 6 && bit < 2 || position == 7 && bit == 0) {
             var changed = bytes
-            changed[place] ^= 1 << UInt8(bit)
-            #expect(throws: LinkError.self, "byte \(place), bit \(bit)") { try LinkHello(Bytes(changed)) }
+            changed[position] ^= 1 << UInt8(bit)
+            #expect(throws: LinkError.self, "byte \(position), bit \(bit)") { try LinkHello(Bytes(changed)) }
         }
     }
     hello.purpose = .join

@@ -141,8 +141,8 @@ private struct Pair {
     let stream = pair.dialler.openStream()
     pair.dialler.queueMessage(.execStart, stream: stream, filled(1))
     _ = try pair.forth()
-    let most = Limits.initialCredit / 65_536
-    for _ in 0..<most {
+    let limit = Limits.initialCredit / 65_536
+    for _ in 0..<limit {
         _ = try pair.acceptor.receiveBytes(frame(.execInput, stream: stream, body: filled(65_536)), at: .zero)
     }
     #expect(throws: LinkError.self) {
@@ -182,9 +182,11 @@ private struct Pair {
 
 @Test func `one request too many is answered busy, and an answer makes room`() throws {
     var pair = Pair()
-    let most = Multiplexer.requestsOfOne
-    for _ in 0..<most { pair.dialler.queueMessage(.request, stream: pair.dialler.openStream(), flags: .end, filled(1)) }
-    #expect(try pair.forth().count == most)
+    let limit = Multiplexer.requestsOfOne
+    for _ in 0..<limit {
+        pair.dialler.queueMessage(.request, stream: pair.dialler.openStream(), flags: .end, filled(1))
+    }
+    #expect(try pair.forth().count == limit)
     // A request in several parts counts once.
     pair.dialler.sentFrameBytes = 4
     pair.dialler.queueMessage(.request, stream: pair.dialler.openStream(), flags: .end, filled(9))

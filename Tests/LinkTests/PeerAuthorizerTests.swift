@@ -86,13 +86,13 @@ struct PeerAuthorizerTests {
     @Test func `a certificate that is changed or truncated at any byte is refused`() {
         var guest = bench.guest()
         let bytes = guest.payload.certificate.array
-        for place in bytes.indices {
+        for offset in bytes.indices {
             var changed = bytes
-            changed[place] ^= 1 << UInt8(place % 8)
+            changed[offset] ^= 1 << UInt8(offset % 8)
             guest.payload.certificate = Bytes(changed)
-            #expect(bench.accept(guest).isStranger, "byte \(place)")
-            guest.payload.certificate = Bytes(bytes[..<place])
-            #expect(bench.accept(guest).isStranger, "cut at \(place)")
+            #expect(bench.accept(guest).isStranger, "byte \(offset)")
+            guest.payload.certificate = Bytes(bytes[..<offset])
+            #expect(bench.accept(guest).isStranger, "cut at \(offset)")
         }
     }
 

@@ -59,8 +59,8 @@ struct PipeSimulation {
     /// A message's body: its number, and bytes derived from the number.
     static func body(_ number: UInt64, _ size: Int) -> Bytes {
         Bytes(
-            (0..<size).map { place in
-                UInt8(truncatingIfNeeded: place < 8 ? number >> UInt64(place * 8) : number &+ UInt64(place))
+            (0..<size).map { index in
+                UInt8(truncatingIfNeeded: index < 8 ? number >> UInt64(index * 8) : number &+ UInt64(index))
             })
     }
 
@@ -155,11 +155,11 @@ struct PipeSimulation {
     private mutating func take(_ message: FramedMessage, at end: WritableKeyPath<Self, End>) -> Bool {
         let other: KeyPath<Self, End> = end == \.acceptor ? \.dialler : \.acceptor
         let type = message.type.rawValue
-        let place = self[keyPath: end].got[type]?.count ?? 0
-        guard let sent = self[keyPath: other].sent[type], place < sent.count,
-            message.body == Self.body(sent[place].number, sent[place].size)
+        let index = self[keyPath: end].got[type]?.count ?? 0
+        guard let sent = self[keyPath: other].sent[type], index < sent.count,
+            message.body == Self.body(sent[index].number, sent[index].size)
         else { return false }
-        self[keyPath: end].got[type, default: []].append(sent[place].number)
+        self[keyPath: end].got[type, default: []].append(sent[index].number)
         switch message.type {
         case .request: asked.append(message.stream)
         case .reply: unanswered.remove(message.stream)

@@ -29,13 +29,13 @@ import Wire
         #expect(try whole.run(rounds: rounds))
         for (toAcceptor, total) in [(true, whole.dialler.left), (false, whole.acceptor.left)] {
             #expect(total > 800)
-            for place in Effort.cases(0..<total) {
-                var pipe = PipeSimulation(seed: 7, cut: .init(toAcceptor: toAcceptor, after: place))
+            for offset in Effort.cases(0..<total) {
+                var pipe = PipeSimulation(seed: 7, cut: .init(toAcceptor: toAcceptor, after: offset))
                 let isTrue = try pipe.run(rounds: rounds)
-                try #require(isTrue && pipe.isCut, "cut at \(place), to the acceptor: \(toAcceptor)")
+                try #require(isTrue && pipe.isCut, "cut at \(offset), to the acceptor: \(toAcceptor)")
                 var (from, to) = toAcceptor ? (pipe.dialler, pipe.acceptor) : (pipe.acceptor, pipe.dialler)
                 for (type, count) in from.carried where from.sent[type] != nil {
-                    try #require(to.got[type]?.count ?? 0 == count, "type \(type), cut at \(place)")
+                    try #require(to.got[type]?.count ?? 0 == count, "type \(type), cut at \(offset)")
                 }
                 // No goodbye was sent, so no stream ended: every unanswered request is still open.
                 #expect(pipe.unanswered.allSatisfy { pipe.dialler.multiplexer.streams.isOpen($0) })

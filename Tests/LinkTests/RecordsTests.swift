@@ -16,11 +16,11 @@ private func pair() throws -> Ends { try #require(try Opening().run()) }
         let records = (count + 16_383) / 16_384
         #expect(sealed.count == count + records * 18)
         var got: [UInt8] = []
-        var place = 0
-        for step in [1, 1, 7, 1000, 16_400, 100_000] where place < sealed.count {
-            let end = min(sealed.count, place + step)
-            got += try ends.acceptor.open(sealed.slice(place..<end)).array
-            place = end
+        var offset = 0
+        for step in [1, 1, 7, 1000, 16_400, 100_000] where offset < sealed.count {
+            let end = min(sealed.count, offset + step)
+            got += try ends.acceptor.open(sealed.slice(offset..<end)).array
+            offset = end
         }
         #expect(Bytes(got) == plain)
     }
@@ -31,13 +31,13 @@ private func pair() throws -> Ends { try #require(try Opening().run()) }
     var sender = clean.dialler
     let one = try sender.seal([Bytes(utf8: "one")])
     let two = try sender.seal([Bytes(utf8: "two")])
-    for place in 0..<one.count {
+    for offset in 0..<one.count {
         var receiver = clean.acceptor
         var bytes = one.array
-        bytes[place] ^= 1 << UInt8(place % 8)
+        bytes[offset] ^= 1 << UInt8(offset % 8)
         let opened = Result { () throws(LinkError) in try receiver.open(Bytes(bytes)) }
         // An increased length waits for more bytes, and would fail when they arrive.
-        if case .success(let plain) = opened { #expect(plain.isEmpty && place < 2) }
+        if case .success(let plain) = opened { #expect(plain.isEmpty && offset < 2) }
     }
     var dropped = clean.acceptor
     #expect(throws: LinkError.damaged) { try dropped.open(two) }

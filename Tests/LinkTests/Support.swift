@@ -9,7 +9,7 @@ import Wire
 @testable import Link
 
 /// Expects `truth`; for mutating calls, which can't appear inside `#expect`.
-func must(_ truth: Bool, at place: SourceLocation = #_sourceLocation) { #expect(truth, sourceLocation: place) }
+func must(_ truth: Bool, at location: SourceLocation = #_sourceLocation) { #expect(truth, sourceLocation: location) }
 
 /// Both ends of a link, and the bytes that they exchanged in the handshake.
 struct Ends {

@@ -35,7 +35,7 @@ import Testing
         #expect(!directories.contains(where: exists))
     }
 
-    @Test func `a group's usage is counted, and figures that the host does not count are nil`() throws {
+    @Test func `a group's usage is counted, and metrics that the host does not count are nil`() throws {
         let loop = Loop()
         let group = try cgroups.makeCgroup(name, TaskLimits())
         defer {

@@ -129,9 +129,9 @@ import Testing
         let there = Recorder()
         server.startEvents(there)
         client.startEvents(here)
-        for turn in 1...3 {
+        for round in 1...3 {
             client.write([Bytes([1, 2, 3])])
-            #expect(loop.run { here.drains == turn && there.content.count == 3 * turn })
+            #expect(loop.run { here.drains == round && there.content.count == 3 * round })
         }
         client.close()
         server.close()

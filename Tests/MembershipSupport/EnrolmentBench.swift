@@ -53,9 +53,9 @@ package final class EnrolmentBench {
     ) -> Enrolment.Effect {
         var enrol = joiner.enrol
         change(&enrol)
-        let arrival = Enrolment.Request(
+        let request = Enrolment.Request(
             enrol, token: joiner.token.handle, source: .tcp(host: source, port: 50_000), ownAddresses: ["192.0.2.1"])
-        return step(.arrived(arrival), on: channel)
+        return step(.arrived(request), on: channel)
     }
 
     /// Lets every probe succeed and commits every proposal, until the joiner is answered.

@@ -184,15 +184,15 @@ struct EnrolmentTests {
         #expect(bench.join(joiner).failure == nil)
     }
 
-    // MARK: The applicant
+    // MARK: The joiner
 
-    @Test func `an applicant shows its request only to a current manager of its token's cluster`() throws {
+    @Test func `a joiner shows its request only to a current manager of its token's cluster`() throws {
         let joiner = try bench.joiner(.worker)
         let (key, time) = (bench.keys.holder.nodeKey.publicKey, manager.wallClock)
-        #expect(try joiner.judgeManager(bench.greeting, key: key, at: time).enrol == joiner.enrol)
+        #expect(try joiner.authorizeManager(bench.greeting, key: key, at: time).enrol == joiner.enrol)
 
         func isRefused(_ greeting: ResponderPayload, _ key: PublicKey, at time: Timestamp) -> Bool {
-            (try? joiner.judgeManager(greeting, key: key, at: time)) == nil
+            (try? joiner.authorizeManager(greeting, key: key, at: time)) == nil
         }
         let (foreign, worker) = (try EnrolmentBench(), try bench.joiner(.worker))
         var ofWorker = bench.greeting
@@ -235,10 +235,10 @@ extension EnrolmentTests {
         let joiner = try bench.joiner(try limitedToken { $0.expires = before.adding(milliseconds: 3_600_000) })
         manager.advance(by: .seconds(3600))
         #expect(bench.join(joiner).failure?.message == "the join token has expired")
-        var arrival = Enrolment.Request(
+        var request = Enrolment.Request(
             joiner.enrol, token: joiner.token.handle, source: .tcp(host: bench.source, port: 1), ownAddresses: [])
-        arrival.time = before
-        #expect(bench.step(.arrived(arrival)).answered?.failure?.why.contains("60 minutes behind") == true)
+        request.time = before
+        #expect(bench.step(.arrived(request)).answered?.failure?.why.contains("60 minutes behind") == true)
     }
 
     @Test(arguments: [Role.worker, .manager])

@@ -3,10 +3,10 @@ import Model
 import Testing
 
 @Suite struct JoinWaitTests {
-    private let arrival = JoinWait(since: .zero, deadline: .zero + .seconds(30))
+    private let joinWait = JoinWait(since: .zero, deadline: .zero + .seconds(30))
 
     @Test func `a contact counts even after the deadline`() {
-        #expect(arrival.judgeContact(.made, at: .zero + .seconds(31)) == .joined)
+        #expect(joinWait.evaluateContact(.made, at: .zero + .seconds(31)) == .joined)
     }
 
     @Test(arguments: [(false, 30, FailureCode.timedOut), (true, 10, .unavailable)])
@@ -17,9 +17,10 @@ import Testing
             JoinWait.Contact.missing(why: "silence", isCutOff: isCutOff), Moment.zero + .seconds(seconds)
         )
         #expect(
-            arrival.judgeContact(contact, at: .zero + .milliseconds(seconds * 1000 - 1)) == .waiting(.milliseconds(10)))
+            joinWait.evaluateContact(contact, at: .zero + .milliseconds(seconds * 1000 - 1))
+                == .waiting(.milliseconds(10)))
         var failure: Failure?
-        if case .failed(let found) = arrival.judgeContact(contact, at: end) { failure = found }
+        if case .failed(let found) = joinWait.evaluateContact(contact, at: end) { failure = found }
         #expect(failure?.code == code && failure?.why == "silence")
     }
 }

@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 import Wire
 
-/// Duties that must not read every row at once.
+/// Periodic work that must not read every row at once.
 struct LargeTableTests {
     private static func row(_ number: Int, _ role: Role = .worker) -> Node {
         Node {
@@ -29,7 +29,7 @@ struct LargeTableTests {
         #expect(countReady() == rows.count)
     }
 
-    @Test func `the indexes judge a joiner as the whole table does`() {
+    @Test func `the indexes check a joiner as the whole table does`() {
         let manager = TestManager()
         for number in 2...StoreLimits.managers {
             manager.commit(.addNode(AddNode { $0.node = Self.row(number, .manager) }))

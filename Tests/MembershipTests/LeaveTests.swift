@@ -11,25 +11,25 @@ import Testing
     }
 
     @Test func `a worker leaves at once, and the last manager only by force`() {
-        var leaveProcedure = Leave(recovery: "recover")
-        #expect(leaveProcedure.step(.asked(.worker, force: false)) == [.stopNode])
-        #expect(refusal(leaveProcedure.step(.asked(.lastManager, force: false)))?.message.contains("--force") == true)
-        #expect(leaveProcedure.step(.asked(.lastManager, force: true)) == [.stopNode])
+        var leave = Leave(recovery: "recover")
+        #expect(leave.step(.asked(.worker, force: false)) == [.stopNode])
+        #expect(refusal(leave.step(.asked(.lastManager, force: false)))?.message.contains("--force") == true)
+        #expect(leave.step(.asked(.lastManager, force: true)) == [.stopNode])
     }
 
     @Test func `a manager stops once the others have removed it, and meanwhile refuses a second request`() {
-        var leaveProcedure = Leave(recovery: "recover")
-        #expect(leaveProcedure.step(.asked(.manager, force: false)) == [.resign(within: .seconds(10))])
-        #expect(refusal(leaveProcedure.step(.asked(.manager, force: true)))?.code == .conflict)
-        #expect(leaveProcedure.step(.resigned(nil)) == [.stopNode])
+        var leave = Leave(recovery: "recover")
+        #expect(leave.step(.asked(.manager, force: false)) == [.resign(within: .seconds(10))])
+        #expect(refusal(leave.step(.asked(.manager, force: true)))?.code == .conflict)
+        #expect(leave.step(.resigned(nil)) == [.stopNode])
     }
 
     @Test func `a manager without a quorum stays and explains recovery, unless it is forced`() throws {
-        var leaveProcedure = Leave(recovery: "recover")
-        _ = leaveProcedure.step(.asked(.manager, force: false))
-        let failure = try #require(refusal(leaveProcedure.step(.resigned(noQuorum))))
+        var leave = Leave(recovery: "recover")
+        _ = leave.step(.asked(.manager, force: false))
+        let failure = try #require(refusal(leave.step(.resigned(noQuorum))))
         #expect(failure.code == .conflict && failure.advice.contains("state: recover."))
-        #expect(leaveProcedure.step(.asked(.manager, force: true)) == [.resign(within: .seconds(3))])
-        #expect(leaveProcedure.step(.resigned(noQuorum)) == [.warnOfQuorum("no quorum"), .stopNode])
+        #expect(leave.step(.asked(.manager, force: true)) == [.resign(within: .seconds(3))])
+        #expect(leave.step(.resigned(noQuorum)) == [.warnOfQuorum("no quorum"), .stopNode])
     }
 }

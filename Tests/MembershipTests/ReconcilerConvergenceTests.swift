@@ -78,8 +78,8 @@ private final class FailingCluster {
     }
 
     private func concludeOne(succeeds: Bool) {
-        guard let place = pending.indices.randomElement(using: &generator) else { return }
-        let effect = pending.remove(at: place)
+        guard let index = pending.indices.randomElement(using: &generator) else { return }
+        let effect = pending.remove(at: index)
         guard case .sendKeys(let node) = effect else {
             return take(succeeds ? bench.grant([effect]) : bench.refuse([effect]))
         }

@@ -21,7 +21,7 @@ import WireTools
         guard let decoded = try? M.decode(canonical) else { return false }
         let known = Set(MessageSchema(type).fields.map(\.number))
         var groups = WireField.all(of: canonical.array, known: known)
-        for place in groups.indices.reversed() { groups.swapAt(place, generator.below(place + 1)) }
+        for index in groups.indices.reversed() { groups.swapAt(index, generator.below(index + 1)) }
         let shuffled = Bytes(groups.flatMap { $0 })
         #expect(try M.decode(shuffled).encoded() == decoded.encoded(), "\(type) of seed \(seed)")
         return true
@@ -80,8 +80,8 @@ private enum WireField {
         var groups: [(number: UInt32, bytes: [UInt8])] = []
         for field in split(message) {
             let number = known.contains(field.number) ? field.number : 0
-            if let place = groups.firstIndex(where: { $0.number == number }) {
-                groups[place].bytes += message[field.range]
+            if let index = groups.firstIndex(where: { $0.number == number }) {
+                groups[index].bytes += message[field.range]
             } else {
                 groups.append((number, Array(message[field.range])))
             }
@@ -91,8 +91,8 @@ private enum WireField {
 
     /// The message with `field` inserted before the first field numbered `number` or higher.
     static func inserting(_ field: [UInt8], before number: UInt32, into message: [UInt8]) -> [UInt8] {
-        let place = split(message).first { $0.number >= number }?.range.lowerBound ?? message.count
-        return message[..<place] + field + message[place...]
+        let offset = split(message).first { $0.number >= number }?.range.lowerBound ?? message.count
+        return message[..<offset] + field + message[offset...]
     }
 
     /// The message with one mutation that decoders must tolerate.
@@ -119,30 +119,30 @@ private enum WireField {
 
     private static func split(_ message: [UInt8]) -> [(number: UInt32, range: Range<Int>)] {
         var fields: [(number: UInt32, range: Range<Int>)] = []
-        var place = 0
+        var offset = 0
         func varint() -> Int {
             var value = 0
             var shift = 0
             while true {
-                let byte = message[place]
-                place += 1
+                let byte = message[offset]
+                offset += 1
                 value |= Int(byte & 0x7f) << shift
                 shift += 7
                 if byte < 0x80 { return value }
             }
         }
-        while place < message.count {
-            let start = place
+        while offset < message.count {
+            let start = offset
             let tag = varint()
             switch tag & 7 {
-            case 0: while message[place] >= 0x80 { place += 1 }; place += 1
-            case 1: place += 8
-            case 5: place += 4
+            case 0: while message[offset] >= 0x80 { offset += 1 }; offset += 1
+            case 1: offset += 8
+            case 5: offset += 4
             default:
                 let count = varint()
-                place += count
+                offset += count
             }
-            fields.append((UInt32(tag >> 3), start..<place))
+            fields.append((UInt32(tag >> 3), start..<offset))
         }
         return fields
     }

@@ -12,11 +12,11 @@ struct CrashQuarantineTests {
         ).omitted
     }
 
-    @Test func `a duty is skipped after three crashes within ten minutes, even with other crashes between`() {
+    @Test func `a work item is skipped after three crashes within ten minutes, even with other crashes between`() {
         #expect(omitted([(1, 0), (2, 1), (1, 2), (2, 3), (1, 600), (1, 601)]) == [workItem(1)])
     }
 
-    @Test func `crashes that are far apart, or from an earlier boot, cause no duty to be skipped`() {
+    @Test func `crashes that are far apart, or from an earlier boot, cause no work item to be skipped`() {
         #expect(omitted([(1, 0), (1, 300), (1, 601)]).isEmpty)
         #expect(omitted([(1, 9000), (1, 9001), (1, 5)]).isEmpty)
     }

@@ -308,9 +308,10 @@ final class AgentBench {
 
     /// Routes a frame from the manager of the agent's session, as the daemon does.
     func receive(_ type: FrameType, stream: UInt32 = 1, flags: FrameFlags = [], body: Bytes) {
-        let (port, _) = LocalChannelEnd.pair(environment, node: Self.manager().nodeID, address: Self.manager().address)
+        let (channel, _) = LocalChannelEnd.pair(
+            environment, node: Self.manager().nodeID, address: Self.manager().address)
         let router = FrameRouter(agent: { [driver] _, _ in driver })
-        router.routeFrame(FramedMessage(type: type, stream: stream, flags: flags, body: body), from: port)
+        router.routeFrame(FramedMessage(type: type, stream: stream, flags: flags, body: body), from: channel)
     }
 
     static func task(_ number: UInt64, desired: TaskState = .running) -> StoredTask {

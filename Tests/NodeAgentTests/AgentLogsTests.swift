@@ -62,14 +62,14 @@ import Wire
 
     @Test func `a reader that already knows a task resumes by position or by time`() throws {
         let (bench, task) = try AgentBench.running()
-        var place = LogsPosition()
-        place.taskID = task.id
-        place.next = 40
-        #expect(try read(bench, task, 2) { $0.known = [place] }.query.position == 40)
-        place.next = nil
-        place.time = Timestamp(rawValue: 99)
+        var position = LogsPosition()
+        position.taskID = task.id
+        position.next = 40
+        #expect(try read(bench, task, 2) { $0.known = [position] }.query.position == 40)
+        position.next = nil
+        position.time = Timestamp(rawValue: 99)
         let query = try read(bench, task, 4) {
-            $0.known = [place]
+            $0.known = [position]
             $0.tail = 5
         }.query
         #expect(query.position == nil && query.since == Timestamp(rawValue: 100) && query.tail == nil)

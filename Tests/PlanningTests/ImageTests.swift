@@ -152,8 +152,8 @@ import Wire
         spec.update = World.config(delay: 2000, order: order)
         world.create(spec)
         world.settle(20)
-        for (place, task) in world.running.enumerated() {
-            tell(&world, task, place == 0 ? Self.first : Self.second)
+        for (index, task) in world.running.enumerated() {
+            tell(&world, task, index == 0 ? Self.first : Self.second)
         }
         for _ in 0..<150 {
             world.step()

@@ -106,20 +106,20 @@ import Wire
     }
 
     @Test func `attempts and conditions are respected`() {
-        for (condition, most) in [(RestartCondition.none, UInt32(0)), (.any, 1)] {
+        for (condition, maxAttempts) in [(RestartCondition.none, UInt32(0)), (.any, 1)] {
             var world = World(seed: 4, nodes: 1)
             world.fails = true
             var spec = World.spec(replicas: 1)
             spec.task?.restart = RestartPolicy {
                 $0.condition = condition
-                $0.maxAttempts = most
+                $0.maxAttempts = maxAttempts
                 $0.delayMilliseconds = 100
             }
             world.create(spec)
             world.settle(100)
-            #expect(world.store.allTasks.count == Int(most) + 1)
+            #expect(world.store.allTasks.count == Int(maxAttempts) + 1)
             let ended = world.store.allTasks.filter(\.hasEnded)
-            #expect(ended.count == Int(most) + 1)
+            #expect(ended.count == Int(maxAttempts) + 1)
             #expect(ended.allSatisfy { $0.desired == .shutdown })
         }
     }

@@ -7,9 +7,9 @@ import Wire
 
 /// Behaviours of SwarmKit's `task_reaper_test.go`.
 @Suite struct ReaperTests {
-    private func place(_ tasks: [(state: TaskState, desired: TaskState)]) -> Occupied {
-        var place = Occupied(Position(slot: 1))
-        place.tasks = tasks.enumerated().map { number, told in
+    private func occupied(_ tasks: [(state: TaskState, desired: TaskState)]) -> Occupied {
+        var occupied = Occupied(Position(slot: 1))
+        occupied.tasks = tasks.enumerated().map { number, told in
             StoredTask {
                 $0.id = TaskID(high: 1, low: UInt64(number))
                 $0.slot = 1
@@ -19,30 +19,32 @@ import Wire
                 $0.status?.state = told.state
             }
         }
-        return place
+        return occupied
     }
 
-    private func surplus(_ place: Occupied, keeping history: Int) -> [UInt64] {
-        TaskReaper.tasksToRemove(place, keeping: history) { _ in true }.map(\.id.low)
+    private func surplus(_ occupied: Occupied, keeping history: Int) -> [UInt64] {
+        TaskReaper.tasksToRemove(occupied, keeping: history) { _ in true }.map(\.id.low)
     }
 
     @Test func `a position keeps the configured number of ended tasks, the newest ones`() {
-        let place = place([
+        let occupied = occupied([
             (.failed, .shutdown), (.shutdown, .shutdown), (.complete, .shutdown), (.running, .running),
         ])
-        #expect(surplus(place, keeping: 5) == [])
-        #expect(surplus(place, keeping: 2) == [0])
-        #expect(surplus(place, keeping: 0) == [0, 1, 2])
+        #expect(surplus(occupied, keeping: 5) == [])
+        #expect(surplus(occupied, keeping: 2) == [0])
+        #expect(surplus(occupied, keeping: 0) == [0, 1, 2])
         #expect(
-            TaskReaper.tasksToRemove(place, keeping: 0, and: place.tasks[0].id) { _ in true }.map(\.id.low) == [1, 2])
+            TaskReaper.tasksToRemove(occupied, keeping: 0, and: occupied.tasks[0].id) { _ in true }.map(\.id.low) == [
+                1, 2,
+            ])
     }
 
     @Test func `a task that still runs is never forgotten`() {
-        #expect(surplus(place([(.running, .shutdown), (.running, .remove)]), keeping: 0) == [])
+        #expect(surplus(occupied([(.running, .shutdown), (.running, .remove)]), keeping: 0) == [])
     }
 
     @Test func `an ended task marked for removal is forgotten regardless of the history limit`() {
-        #expect(surplus(place([(.shutdown, .remove), (.failed, .shutdown)]), keeping: 5) == [0])
+        #expect(surplus(occupied([(.shutdown, .remove), (.failed, .shutdown)]), keeping: 5) == [0])
     }
 
     @Test func `the cluster's spec sets the history limit, which defaults to five`() {

@@ -124,16 +124,16 @@ import Testing
     }
 
     @Test func `a clock that is set back makes no task older than its predecessor`() {
-        var place = Occupied(Position(slot: 1))
+        var occupied = Occupied(Position(slot: 1))
         for (index, seconds) in [(7, 900), (5, 1000), (6, 1100)] as [(UInt64, UInt64)] {
             var task = task(.failed)
             task.id = TaskID(high: 1, low: 100 - index)
             task.meta = Meta()
             task.meta?.created = Timestamp(seconds: seconds)
             task.meta?.specRevision = Index(index)
-            place.addTask(task)
+            occupied.addTask(task)
         }
-        #expect(place.tasks.map(\.meta?.specRevision) == [Index(5), Index(6), Index(7)])
+        #expect(occupied.tasks.map(\.meta?.specRevision) == [Index(5), Index(6), Index(7)])
     }
 
     @Test func `a new leader keeps a waiting task's delay and the count of attempts`() {

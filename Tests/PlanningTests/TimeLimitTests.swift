@@ -7,7 +7,7 @@ import Wire
 
 @Suite struct TimeLimitTests {
     /// The time limits' verdict on a task that entered `state` at second 100; the leader took over at `begun`.
-    private func judge(
+    private func evaluate(
         _ state: TaskState, after seconds: UInt64, _ health: HealthCheck? = nil, begun: UInt64 = 0
     ) -> TimeLimits.Verdict? {
         var task = StoredTask()
@@ -27,8 +27,9 @@ import Wire
     }
 
     @Test func `a new leader gives a task its full time, since its start may not have been reported yet`() {
-        #expect(judge(.assigned, after: 1000, begun: 1099) == .inTime(until: Timestamp(seconds: 1159)))
-        #expect(judge(.assigned, after: 1000, begun: 1040) == .overrun("task was stopped: assigned for more than 60 s"))
+        #expect(evaluate(.assigned, after: 1000, begun: 1099) == .inTime(until: Timestamp(seconds: 1159)))
+        #expect(
+            evaluate(.assigned, after: 1000, begun: 1040) == .overrun("task was stopped: assigned for more than 60 s"))
     }
 
     @Test func `long-running tasks keep running under a new leader`() {
@@ -43,13 +44,13 @@ import Wire
     }
 
     @Test func `each state on the way to running has its own time limit`() {
-        #expect(judge(.assigned, after: 59) == .inTime(until: Timestamp(seconds: 160)))
-        #expect(judge(.assigned, after: 60) == .overrun("task was stopped: assigned for more than 60 s"))
-        #expect(judge(.preparing, after: 599) == .inTime(until: Timestamp(seconds: 700)))
-        #expect(judge(.preparing, after: 600) == .overrun("task was stopped: preparing for more than 600 s"))
-        #expect(judge(.starting, after: 60) == .overrun("task was stopped: starting for more than 60 s"))
-        #expect(judge(.running, after: 1_000_000) == nil)
-        #expect(judge(.pending, after: 1_000_000) == nil)
+        #expect(evaluate(.assigned, after: 59) == .inTime(until: Timestamp(seconds: 160)))
+        #expect(evaluate(.assigned, after: 60) == .overrun("task was stopped: assigned for more than 60 s"))
+        #expect(evaluate(.preparing, after: 599) == .inTime(until: Timestamp(seconds: 700)))
+        #expect(evaluate(.preparing, after: 600) == .overrun("task was stopped: preparing for more than 600 s"))
+        #expect(evaluate(.starting, after: 60) == .overrun("task was stopped: starting for more than 60 s"))
+        #expect(evaluate(.running, after: 1_000_000) == nil)
+        #expect(evaluate(.pending, after: 1_000_000) == nil)
     }
 
     @Test func `a health check extends the time limit for starting`() {
@@ -59,9 +60,9 @@ import Wire
         health.intervalMilliseconds = 10_000
         health.timeoutMilliseconds = 5000
         health.startPeriodMilliseconds = 30_000
-        #expect(judge(.starting, after: 0, health) == .inTime(until: Timestamp(seconds: 100 + 60 + 30 + 4 * 15)))
+        #expect(evaluate(.starting, after: 0, health) == .inTime(until: Timestamp(seconds: 100 + 60 + 30 + 4 * 15)))
         health.intervalMilliseconds = .max
-        #expect(judge(.starting, after: 1_000_000, health) == .inTime(until: Timestamp(rawValue: .max)))
+        #expect(evaluate(.starting, after: 1_000_000, health) == .inTime(until: Timestamp(rawValue: .max)))
     }
 
     @Test func `a task that hangs while preparing is stopped, and its successor counts the failure`() {

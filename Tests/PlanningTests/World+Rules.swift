@@ -10,10 +10,10 @@ import Testing
 extension World {
     /// Checks a plan's changes against the rules.
     mutating func check(since earlier: World) {
-        guard store.allTasks.count < Self.most else { return }
+        guard store.allTasks.count < Self.maxCheckedTasks else { return }
         for task in store.allTasks {
             let before = earlier.store.task(task.id)
-            if task.nodeID != .none, (before?.nodeID ?? NodeID.none) == NodeID.none { checkPlace(of: task) }
+            if task.nodeID != .none, (before?.nodeID ?? NodeID.none) == NodeID.none { checkPlacement(of: task) }
             if let before, before.desired <= .running, task.desired > .running { checkStop(of: before, earlier) }
         }
         checkProgress(earlier.status, status)
@@ -39,7 +39,7 @@ extension World {
     }
 
     /// Checks that a task was assigned to a node that is available, suits it and has room.
-    private mutating func checkPlace(of task: StoredTask) {
+    private mutating func checkPlacement(of task: StoredTask) {
         guard let node = store.node(task.nodeID), let spec = task.spec else { return fault("P2: no such node") }
         let others = store.tasks(on: node.id).filter { !$0.hasEnded }
         if node.status?.state != .ready || node.spec?.availability != .active {
@@ -51,7 +51,9 @@ extension World {
             fault("P2: \(memory) bytes are reserved on \(node.name)")
         }
         let count = others.count { $0.serviceID == task.serviceID }
-        if let most = spec.placement?.maxReplicas, most > 0, count > most { fault("P2: \(count) on \(node.name)") }
+        if let maxReplicas = spec.placement?.maxReplicas, maxReplicas > 0, count > maxReplicas {
+            fault("P2: \(count) on \(node.name)")
+        }
     }
 
     /// Checks that a running task is not stopped for a time limit, and that a paused update replaces nothing: a task

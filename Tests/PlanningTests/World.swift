@@ -44,7 +44,7 @@ struct World {
     private var unheard: [NodeID: Timestamp] = [:]
     /// Programs that really run, by node.
     var processes: [NodeID: Set<TaskID>] = [:]
-    /// The most tasks of a position that ever had a node at the same time.
+    /// The maximum number of tasks of a position that ever had a node at the same time.
     var maxInOnePosition = 0
     /// The service's update states, in the order in which they were committed.
     var states: [UpdateState] = []
@@ -58,7 +58,7 @@ struct World {
     private var steps = 0
 
     /// With this many tasks or more, the per-step checks are skipped.
-    static let most = 200
+    static let maxCheckedTasks = 200
 
     static func node(_ number: UInt64) -> NodeID { NodeID(high: number, low: 0) }
     static let service = ServiceID(high: 50, low: 50)
@@ -125,7 +125,7 @@ struct World {
             let outcome = try store.apply(
                 Entry(term: Term(1), index: store.index.next, body: proposal.encoded())
             ).outcome
-            if store.allTasks.count < Self.most { store.checkInvariants() }
+            if store.allTasks.count < Self.maxCheckedTasks { store.checkInvariants() }
             if let state = store.service(Self.service)?.updateStatus?.state, state != states.last {
                 states.append(state)
             }
@@ -358,7 +358,7 @@ extension World {
         register()
         if isPlanDue { plan() }
         steps += 1
-        if steps % 10 == 0, store.allTasks.count < Self.most { checkRest() }
+        if steps % 10 == 0, store.allTasks.count < Self.maxCheckedTasks { checkRest() }
         act()
         var positions: [String: Int] = [:]
         for task in store.allTasks where task.nodeID != .none && !task.hasEnded {

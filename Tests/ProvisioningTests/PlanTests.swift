@@ -55,10 +55,10 @@ private struct World {
         return HostState(HostFacts(facts))
     }
 
-    /// The steps until the plan ends, or `most` steps are taken.
-    mutating func run(_ goal: Plan.Goal, most: Int = 20) -> [String] {
+    /// The steps until the plan ends, or `maxSteps` steps are taken.
+    mutating func run(_ goal: Plan.Goal, maxSteps: Int = 20) -> [String] {
         var steps: [String] = []
-        while steps.count < most {
+        while steps.count < maxSteps {
             let states = Dictionary(
                 uniqueKeysWithValues: file.hosts.filter { self[$0.name].isReachable && goal.needsState(of: $0) }.map {
                     ($0, state($0.name))
@@ -126,7 +126,7 @@ struct PlanTests {
         throws
     {
         var world = try World()
-        #expect(world.run(.up, most: steps) + world.run(.up) == building)
+        #expect(world.run(.up, maxSteps: steps) + world.run(.up) == building)
         #expect(world.run(.up) == [])
     }
 
@@ -159,7 +159,7 @@ struct PlanTests {
         #expect(world.run(.up) == ["install m1", "rm m1", "join m1"])
     }
 
-    @Test func `no second cluster is founded beside hosts that have one`() throws {
+    @Test func `no second cluster is bootstrapped beside hosts that have one`() throws {
         var world = try built()
         for name in ["m1", "m2", "m3"] { world.machines[name] = nil }
         #expect(world.run(.up).last == "refuse none of the file's managers is a manager of the hosts' cluster")

@@ -14,12 +14,12 @@ struct Bench {
     var keys = LogKeys([key(1)])
     var seed: UInt64 = 1
     var segmentBytes = 65_536
-    /// The founding configuration, if this member founded the cluster.
+    /// The initial configuration, if this member bootstrapped the cluster.
     var founding: Configuration?
 
     static func key(_ id: UInt32, fill: UInt8 = 7) -> LogKey {
         let secret = unsafe SecretBytes(count: 32) { buffer in
-            for place in 0..<32 { unsafe buffer[place] = fill ^ UInt8(truncatingIfNeeded: id) }
+            for offset in 0..<32 { unsafe buffer[offset] = fill ^ UInt8(truncatingIfNeeded: id) }
         }
         return LogKey(id: id, secret: SecretBox(secret))
     }

@@ -191,8 +191,8 @@ struct SnapshotTests {
             9, pieces: [.init(Bytes(utf8: "a raw one"), isRaw: true), .init(Bytes(utf8: "another"), isRaw: false)])
         let name = SnapshotFile.name(mark)
         let content = try #require(bench.snapshots.content(name))
-        let places = Array(0..<200) + Array(stride(from: 200, to: 4096, by: 31)) + Array(4096..<content.count)
-        for offset in places {
+        let offsets = Array(0..<200) + Array(stride(from: 200, to: 4096, by: 31)) + Array(4096..<content.count)
+        for offset in offsets {
             var bad = content
             bad[offset] ^= 1
             bench.snapshots.replace(name, with: bad)

@@ -23,19 +23,20 @@ struct DamageTests {
     }
 
     /// Checks that the damaged `disk` opens with all entries, or with fewer and a doubt that says how many there were.
-    private func check(_ bench: Bench, _ disk: SimulatedDisk, _ entries: [Entry], _ place: String) throws {
+    private func check(_ bench: Bench, _ disk: SimulatedDisk, _ entries: [Entry], _ location: String) throws {
         let (bare, keyed) = (try survey(disk, nil), try survey(disk, bench.keys))
         let log = try bench.open(disk).log
-        #expect(bare.damage == log.damage && keyed.damage == log.damage, "\(place)")
+        #expect(bare.damage == log.damage && keyed.damage == log.damage, "\(location)")
         if log.damage == nil {
             #expect(keyed.entries == entries.map(\.index))
-            #expect(log.entries == entries && log.hardState.doubt == nil && log.cut == nil, "\(place)")
+            #expect(log.entries == entries && log.hardState.doubt == nil && log.cut == nil, "\(location)")
         } else {
-            #expect(log.entries == Array(entries.prefix(log.entries.count)) && log.entries.count < 5, "\(place)")
-            #expect(log.hardState.doubt == LogPosition(term: Term(1), index: Index(5)), "\(place)")
-            #expect(log.hardState.vote == MemberID(3) && log.configuration == Bench.three, "\(place)")
+            #expect(log.entries == Array(entries.prefix(log.entries.count)) && log.entries.count < 5, "\(location)")
+            #expect(log.hardState.doubt == LogPosition(term: Term(1), index: Index(5)), "\(location)")
+            #expect(log.hardState.vote == MemberID(3) && log.configuration == Bench.three, "\(location)")
             let again = try bench.open(disk).log
-            #expect(again.damage == nil && again.hardState == log.hardState && again.entries == log.entries, "\(place)")
+            #expect(
+                again.damage == nil && again.hardState == log.hardState && again.entries == log.entries, "\(location)")
         }
     }
 
@@ -55,12 +56,12 @@ struct DamageTests {
         return (damage, entries)
     }
 
-    private var places: [Int] { Array(stride(from: 0, to: 200, by: 3)) + [1000, 4000] }
+    private var offsets: [Int] { Array(stride(from: 0, to: 200, by: 3)) + [1000, 4000] }
 
     @Test func `whichever byte is damaged, a member with peers knows how far its log went`() throws {
         let (bench, names, entries, end) = try written()
         for name in names {
-            for offset in places + Array(stride(from: 4090, to: end, by: 3)) {
+            for offset in offsets + Array(stride(from: 4090, to: end, by: 3)) {
                 let disk = bench.disk.copy()
                 disk.flip(name, at: offset, mask: 1 << UInt8(offset % 8))
                 try check(bench, disk, entries, "\(name) \(offset)")
@@ -73,15 +74,15 @@ struct DamageTests {
         let (bench, names, entries, _) = try written()
         let name = names[names.count - 1]
         var content = try #require(bench.disk.content(name))
-        var place = LogLimits.pageBytes
+        var offset = LogLimits.pageBytes
         // Two neighbours, so that one seems to follow the other.
         for _ in 0..<2 {
-            let length = Bytes(content[place...]).number(at: 0, as: UInt32.self)
-            let end = place + RecordHead.recordBytes(Int(length))
-            content.put(UInt64.max, at: place + field)
-            let sum = unsafe Array(content[place..<end]).withUnsafeBytes { unsafe RecordHead.checksum($0) }
-            content.put(sum, at: place + 4)
-            place = end
+            let length = Bytes(content[offset...]).number(at: 0, as: UInt32.self)
+            let end = offset + RecordHead.recordBytes(Int(length))
+            content.put(UInt64.max, at: offset + field)
+            let sum = unsafe Array(content[offset..<end]).withUnsafeBytes { unsafe RecordHead.checksum($0) }
+            content.put(sum, at: offset + 4)
+            offset = end
         }
         bench.disk.replace(name, with: content)
         try check(bench, bench.disk, entries, "\(field)")
@@ -91,7 +92,7 @@ struct DamageTests {
         let (bench, names, entries, end) = try written(Bench.one)
         var losses = 0
         for name in names {
-            for offset in places + Array(stride(from: 4090, to: end, by: 3)) {
+            for offset in offsets + Array(stride(from: 4090, to: end, by: 3)) {
                 let disk = bench.disk.copy()
                 disk.flip(name, at: offset, mask: 1 << UInt8(offset % 8))
                 do throws(LogError) {
@@ -202,7 +203,7 @@ struct DamageTests {
         let (bench, names, entries, end) = try written()
         // The tail is as it was before the last entries.
         let tail = try #require(try TailFile.readNewestPage(bench.disk, bench.keys, bench.identity))
-        bench.disk.flip(TailFile.name, at: tail.place * LogLimits.pageBytes, mask: 1)
+        bench.disk.flip(TailFile.name, at: tail.pageIndex * LogLimits.pageBytes, mask: 1)
         bench.disk.flip(names[1], at: end - 20, mask: 4)
         let (writer, log) = try bench.open()
         #expect(log.cut?.file == names[1] && log.entries == Array(entries.dropLast()))

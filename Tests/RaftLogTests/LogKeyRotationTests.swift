@@ -21,8 +21,8 @@ struct LogKeyRotationTests {
         return writer
     }
 
-    /// Turns to the newest key as a member does, with a snapshot where the log asks for one.
-    private func turn(_ writer: LogWriter, _ bench: Bench) throws(LogError) {
+    /// Rotates to the newest key as a member does, with a snapshot where the log asks for one.
+    private func rotate(_ writer: LogWriter, _ bench: Bench) throws(LogError) {
         while case .needsSnapshot(let index) = try writer.rotateKey(to: bench.keys.current) {
             try writer.append(LogBatch(snapshot: try bench.snapshot(index.rawValue)))
         }
@@ -30,7 +30,9 @@ struct LogKeyRotationTests {
 
     /// With `isCut`, the log is cut back to before the first segment of the new key.
     @Test(arguments: [false, true])
-    func `after a crash at any operation of a turn, the log opens and a further turn finishes`(isCut: Bool) throws {
+    func `after a crash at any operation of a rotation, the log opens and a further rotation finishes`(isCut: Bool)
+        throws
+    {
         var isFinished = false
         var operations = 0
         while !isFinished {
@@ -43,7 +45,7 @@ struct LogKeyRotationTests {
                     try writer.append(LogBatch(truncateAfter: Index(37)))
                 }
                 bench.disk.failsAt = bench.disk.operations + operations
-                isFinished = (try? turn(writer, bench)) != nil
+                isFinished = (try? rotate(writer, bench)) != nil
                 bench.disk.crash(&generator)
                 bench.keys = LogKeys((isFinished ? 2...2 : 1...2).map { Bench.key($0) })
                 bench.seed = 2
@@ -53,7 +55,7 @@ struct LogKeyRotationTests {
                 bench.keys = LogKeys(bench.keys.keys + [Bench.key(3)])
                 bench.snapshots = SimulatedDisk()
                 try next.append(LogBatch(snapshot: try bench.snapshot(log.lastIndex.rawValue)))
-                try turn(next, bench)
+                try rotate(next, bench)
                 bench.disk.crash(&generator)
                 bench.keys = bench.keys.withoutOlder
                 let last = try bench.open().log
@@ -64,7 +66,7 @@ struct LogKeyRotationTests {
         #expect(operations > 8)
     }
 
-    @Test func `a turn recycles segments, and creates none`() throws {
+    @Test func `a rotation recycles segments, and creates none`() throws {
         var bench = Bench()
         let writer = try bench.open().writer
         try writer.append(Bench.batch(1...3))
@@ -72,12 +74,12 @@ struct LogKeyRotationTests {
         let before = bench.disk.writtenBytes
         bench.disk.refused = "spare-"
         bench.keys = Self.both
-        try turn(writer, bench)
+        try rotate(writer, bench)
         #expect(writer.segmentCount == 1 && !writer.wantsSpare)
         #expect(bench.disk.writtenBytes - before < bench.segmentBytes)
     }
 
-    @Test func `on a full disk neither a turn nor a start takes the spare for votes`() throws {
+    @Test func `on a full disk neither a rotation nor a start takes the spare for votes`() throws {
         var bench = Bench()
         var writer = try fill(&bench)
         try #require(writer.spares.count == 1)
@@ -87,7 +89,7 @@ struct LogKeyRotationTests {
         try writer.append(LogBatch(hardState: HardState(term: Term(2))))
         #expect(writer.spares.count == 1)
         bench.disk.refused = nil
-        try turn(writer, bench)
+        try rotate(writer, bench)
         bench.keys = bench.keys.withoutOlder
         #expect(try bench.open().log.hardState.term == Term(2))
     }

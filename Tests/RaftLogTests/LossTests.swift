@@ -6,7 +6,7 @@ import Testing
 
 @testable import RaftLog
 
-/// Random histories, each ended by a kill or a power cut and then damaged at one place.
+/// Random histories, each ended by a kill or a power cut and then damaged at one offset.
 ///
 /// In every case the acknowledged entries are found, or the member knows that they are missing. Damage may pass for an
 /// unfinished write only after a power cut, and only in records written since the tail was last synchronised.
@@ -20,7 +20,7 @@ struct LossTests {
         var bench = Bench()
         var entries: [Entry] = []
         /// How many entries the synchronised tail covers: their loss must be noticed even after a power cut.
-        var witnessed = 0
+        var recordedInTail = 0
         var term: UInt64 = 1
         /// The offset at which the records end, for each segment.
         var ends: [String: Int] = [:]
@@ -42,7 +42,7 @@ struct LossTests {
             switch UInt64.random(in: 0..<10, using: &generator) {
             case 0:
                 try writer.syncTail(known)
-                history.witnessed = history.entries.count
+                history.recordedInTail = history.entries.count
             case 1:
                 history.term += 1
                 try writer.append(LogBatch(hardState: HardState(term: Term(history.term), vote: MemberID(3))))
@@ -63,16 +63,16 @@ struct LossTests {
     private func damage(_ history: History, _ kind: Damage, _ generator: inout SplitMix) -> String {
         let disk = history.bench.disk
         let name = history.ends.keys.sorted().randomElement(using: &generator)!
-        let place = Int.random(in: 0..<history.ends[name]!, using: &generator)
+        let offset = Int.random(in: 0..<history.ends[name]!, using: &generator)
         var content = disk.content(name)!
         switch kind {
-        case .flip: content[place] ^= 1 << UInt8(place % 8)
-        case .sector: content.replaceSubrange(place & ~511..<place & ~511 + 512, with: repeatElement(0, count: 512))
-        case .page: content.replaceSubrange(place & ~4095..<place & ~4095 + 4096, with: repeatElement(0, count: 4096))
-        case .end: content.replaceSubrange(place..., with: repeatElement(0, count: content.count - place))
+        case .flip: content[offset] ^= 1 << UInt8(offset % 8)
+        case .sector: content.replaceSubrange(offset & ~511..<offset & ~511 + 512, with: repeatElement(0, count: 512))
+        case .page: content.replaceSubrange(offset & ~4095..<offset & ~4095 + 4096, with: repeatElement(0, count: 4096))
+        case .end: content.replaceSubrange(offset..., with: repeatElement(0, count: content.count - offset))
         }
         disk.replace(name, with: content)
-        return "\(kind) at \(place) of \(name)"
+        return "\(kind) at \(offset) of \(name)"
     }
 
     @Test func `records after a damaged header count for the doubt, even if a power cut left an older tail`()
@@ -104,11 +104,11 @@ struct LossTests {
                 #expect(Array(history.entries.prefix(log.entries.count)) == log.entries, what)
                 if log.entries.count == history.entries.count { continue }
                 if log.damage == nil {
-                    #expect(!isKill && log.entries.count >= history.witnessed, what)
+                    #expect(!isKill && log.entries.count >= history.recordedInTail, what)
                     torn += 1
                 } else {
                     losses += 1
-                    let least = isKill ? history.entries.count : history.witnessed
+                    let least = isKill ? history.entries.count : history.recordedInTail
                     #expect(configuration == Bench.three, what)
                     #expect(log.hardState.doubt?.index ?? .zero >= Index(UInt64(least)), what)
                     if isKill { #expect(log.hardState.doubt == history.position, what) }

@@ -149,12 +149,12 @@ struct RecoveryTests {
         var batch = Bench.batch(1...2)
         batch.configuration = Bench.one
         try writer.append(batch)
-        let place = writer.offset
+        let recordOffset = writer.offset
         try writer.append(Bench.batch(3...3))
         let change = Entry(term: Term(1), index: Index(4), kind: .configuration, body: Bench.three.encoded())
         try writer.append(LogBatch(entries: [change]))
         try writer.append(LogBatch(entries: Bench.entries(5...5)))
-        bench.disk.flip(try segments(bench.disk)[0], at: place + 90, mask: 1)
+        bench.disk.flip(try segments(bench.disk)[0], at: recordOffset + 90, mask: 1)
         let log = try bench.open().log
         #expect(log.entries == Bench.entries(1...2) && log.hardState.doubt == Self.position(1, 5))
     }
@@ -165,11 +165,11 @@ struct RecoveryTests {
         try writer.append(LogBatch(hardState: HardState(term: Term(1)), configuration: Bench.three))
         let state = HardState(term: Term(1), vote: .none, commit: Index(2))
         try writer.append(LogBatch(hardState: state, entries: Bench.entries(1...5)))
-        let place = writer.offset
+        let recordOffset = writer.offset
         // Another leader's entries replace 3 to 5, and are committed.
         try writer.append(Bench.batch(3...5, term: 2))
         try writer.append(LogBatch(hardState: HardState(term: Term(2), vote: .none, commit: Index(5))))
-        bench.disk.flip(try #require(segments(bench.disk).last), at: place + 90, mask: 1)
+        bench.disk.flip(try #require(segments(bench.disk).last), at: recordOffset + 90, mask: 1)
         let log = try bench.open().log
         #expect(log.damage != nil && log.entries == Bench.entries(1...5) && log.hardState.commit == Index(2))
     }
@@ -177,11 +177,11 @@ struct RecoveryTests {
     @Test func `a vote that may be lost is spent`() throws {
         let bench = try written().bench
         let (writer, _) = try bench.open()
-        let place = writer.offset
+        let recordOffset = writer.offset
         let voted = HardState(term: Term(7), vote: MemberID(5))
         try writer.append(LogBatch(hardState: voted))
         #expect(try bench.open(bench.disk.copy()).log.hardState == voted)
-        bench.disk.flip(try #require(segments(bench.disk).last), at: place + 100, mask: 1)
+        bench.disk.flip(try #require(segments(bench.disk).last), at: recordOffset + 100, mask: 1)
         let log = try bench.open().log
         #expect(log.damage != nil && log.hardState.term == Term(7) && log.hardState.vote == MemberID(3))
     }
@@ -323,7 +323,7 @@ struct RecoveryTests {
         let vote = HardState(term: Term(5))
         try writer.append(LogBatch(hardState: vote, entries: Bench.entries(1...1), configuration: Bench.three))
         try writer.syncTail([:])
-        // The state after a power cut: the newest record is stored, but the tail that witnesses it is not.
+        // The state after a power cut: the newest record is stored, but the tail that names it is not.
         let tail = bench.disk.content("tail")
         let begin = writer.offset
         var generator = SplitMix(seed: 9)

@@ -18,10 +18,10 @@ private func isRefused(_ body: () throws -> Void) -> Bool {
 
 /// Two damaged copies of `bytes` per byte: one with a bit of that byte flipped, one cut off before it.
 private func damaged(_ bytes: Bytes) -> [Bytes] {
-    (0..<bytes.count).flatMap { place -> [Bytes] in
+    (0..<bytes.count).flatMap { offset -> [Bytes] in
         var array = bytes.array
-        array[place] ^= 1 << UInt8(place % 8)
-        return [Bytes(array), bytes.slice(0..<place)]
+        array[offset] ^= 1 << UInt8(offset % 8)
+        return [Bytes(array), bytes.slice(0..<offset)]
     }
 }
 

@@ -117,12 +117,12 @@ struct BackupBench {
 
     /// Where each chunk begins, and where the file ends.
     static func chunks(_ file: Bytes) -> [Int] {
-        var places = [BackupHeader.byteCount]
-        while let last = places.last, last < file.count {
+        var offsets = [BackupHeader.byteCount]
+        while let last = offsets.last, last < file.count {
             let length = (0..<4).reduce(0) { $0 | Int(file[last + $1]) << (8 * $1) }
-            places.append(last + 32 + length)
+            offsets.append(last + 32 + length)
         }
-        return places
+        return offsets
     }
 }
 

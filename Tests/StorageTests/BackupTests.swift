@@ -86,16 +86,16 @@ import Wire
         var bench = try BackupBench()
         let file = try bench.backup()
         try #require(file.count > BackupHeader.byteCount)
-        for place in 0..<file.count {
+        for offset in 0..<file.count {
             // Every bit of the unencrypted beginning, and one bit of each later byte.
-            for bit in place < BackupHeader.byteCount + 16 ? 0..<8 : place % 8..<place % 8 + 1 {
+            for bit in offset < BackupHeader.byteCount + 16 ? 0..<8 : offset % 8..<offset % 8 + 1 {
                 var changed = file.array
-                changed[place] ^= 1 << bit
-                let error = #expect(throws: BackupError.self, "bit \(bit) of byte \(place)") {
+                changed[offset] ^= 1 << bit
+                let error = #expect(throws: BackupError.self, "bit \(bit) of byte \(offset)") {
                     _ = try BackupBench.read(Bytes(changed), bench.reader)
                 }
                 // A chunk whose length grew ends past the end of the file.
-                #expect(error == .damaged || error == .cut, "bit \(bit) of byte \(place)")
+                #expect(error == .damaged || error == .cut, "bit \(bit) of byte \(offset)")
             }
         }
     }
@@ -103,27 +103,27 @@ import Wire
     @Test func `a chunk opens only at its own position in its own backup`() throws {
         var bench = try BackupBench(values: [Bytes([UInt8](repeating: 1, count: 200_000))])
         let (file, other) = (try bench.backup(), try bench.backup())
-        let places = BackupBench.chunks(file)
-        let chunks = zip(places, places.dropFirst()).map { file.slice($0..<$1).array }
+        let offsets = BackupBench.chunks(file)
+        let chunks = zip(offsets, offsets.dropFirst()).map { file.slice($0..<$1).array }
         let header = file.slice(0..<BackupHeader.byteCount).array
         #expect(chunks.count > 5)
         func isRead(_ chunks: [[UInt8]]) -> Bool {
             (try? BackupBench.read(Bytes(header + chunks.flatMap(\.self)), bench.reader)) != nil
         }
         #expect(isRead(chunks))
-        for place in chunks.indices.dropLast() {
+        for index in chunks.indices.dropLast() {
             var changed = chunks
-            changed.swapAt(place, place + 1)
-            #expect(!isRead(changed), "chunks \(place) and the next")
+            changed.swapAt(index, index + 1)
+            #expect(!isRead(changed), "chunks \(index) and the next")
             changed = chunks
-            changed.remove(at: place)
-            #expect(!isRead(changed), "without chunk \(place)")
+            changed.remove(at: index)
+            #expect(!isRead(changed), "without chunk \(index)")
             changed = chunks
-            changed.insert(chunks[place], at: place)
-            #expect(!isRead(changed), "chunk \(place) twice")
+            changed.insert(chunks[index], at: index)
+            #expect(!isRead(changed), "chunk \(index) twice")
             changed = chunks
-            changed[place] = other.slice(places[place]..<places[place + 1]).array
-            #expect(!isRead(changed), "chunk \(place) of another backup")
+            changed[index] = other.slice(offsets[index]..<offsets[index + 1]).array
+            #expect(!isRead(changed), "chunk \(index) of another backup")
         }
         #expect(!isRead(chunks + [[0]]))
         #expect(!isRead(chunks + chunks))
@@ -200,9 +200,9 @@ import Wire
         let secret = BackupKey.text(of: key)
         #expect(try BackupKey.readSecret(secret).publicKey == key.publicKey)
         #expect(throws: BackupError.self) { _ = try BackupKey.readSecret(SecretBytes(copying: Bytes(utf8: text))) }
-        for place in 10..<text.count {
+        for offset in 10..<text.count {
             var changed = Array(text.utf8)
-            changed[place] = changed[place] == UInt8(ascii: "7") ? UInt8(ascii: "8") : UInt8(ascii: "7")
+            changed[offset] = changed[offset] == UInt8(ascii: "7") ? UInt8(ascii: "8") : UInt8(ascii: "7")
             #expect(throws: BackupError.self) { _ = try BackupKey.readPublic(String(decoding: changed, as: UTF8.self)) }
         }
     }
@@ -239,8 +239,8 @@ import Wire
 extension [UInt8] {
     fileprivate func contains(_ part: [UInt8]) -> Bool {
         guard let first = part.first, count >= part.count else { return false }
-        return indices.dropLast(part.count - 1).contains { place in
-            self[place] == first && self[place..<place + part.count].elementsEqual(part)
+        return indices.dropLast(part.count - 1).contains { offset in
+            self[offset] == first && self[offset..<offset + part.count].elementsEqual(part)
         }
     }
 }

@@ -36,7 +36,7 @@ import Testing
         #expect(timetable.step(.failed("full"), at: second(now + 600)).last == .wakeAt(second(now + 900)))
     }
 
-    @Test func `turned keys have the folder checked at once, or right after the backup that they overtook`() {
+    @Test func `rotated keys have the folder checked at once, or right after the backup that they overtook`() {
         var timetable = BackupTimetable(every: .seconds(86400), nodeName: "m1")
         beginBackup(&timetable, at: second(0))
         #expect(timetable.step(.keysRotated, at: second(1)) == [])

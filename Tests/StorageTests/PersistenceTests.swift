@@ -386,10 +386,10 @@ private struct LogBatchView: Equatable {
         _ = bench.step(.written)
         bench.core.snapshotEntries = 10_000
         #expect(bench.step(.unreadable(Bench.mark(5))) == [.take])
-        let anew = Bench.mark(5, file: 9)
-        #expect(bench.step(.taken(anew)).written == LogBatchView(mark: 5))
+        let retaken = Bench.mark(5, file: 9)
+        #expect(bench.step(.taken(retaken)).written == LogBatchView(mark: 5))
         #expect(bench.step(.written).removed == [SnapshotFile.name(Bench.mark(5))])
-        #expect(bench.core.named == anew)
+        #expect(bench.core.named == retaken)
         #expect(!bench.step(.applied(Index(6), bytes: 1, weight: 1_000_000)).contains(.take))
     }
 
@@ -404,7 +404,7 @@ private struct LogBatchView: Equatable {
         }
     }
 
-    @Test func `a turn of the log key waits only for the first pause after a failed snapshot`() {
+    @Test func `a rotation of the log key waits only for the first pause after a failed snapshot`() {
         var bench = Bench()
         bench.core.snapshotEntries = 1
         bench.store(through: 5)
@@ -436,7 +436,7 @@ private struct LogBatchView: Equatable {
     }
 }
 
-// MARK: - Turning the log key
+// MARK: - Rotating the log key
 
 extension PersistenceTests {
     /// A member whose log names a snapshot of all its five entries.
@@ -446,7 +446,7 @@ extension PersistenceTests {
         return bench
     }
 
-    @Test func `a turn replaces a snapshot at the same index, and waits for the old one's reader`() {
+    @Test func `a rotation replaces a snapshot at the same index, and waits for the old one's reader`() {
         var bench = idle()
         let (old, new) = (Bench.mark(5), Bench.mark(5, file: 9))
         _ = bench.step(.reading(old))
@@ -464,7 +464,7 @@ extension PersistenceTests {
         #expect(bench.step(.swept(isClean: true)) == [.keyRotated])
     }
 
-    @Test func `a turn takes its snapshot only when the snapshot would cover the old segments`() {
+    @Test func `a rotation takes its snapshot only when the snapshot would cover the old segments`() {
         var bench = idle()
         _ = bench.step(.keyAdded(at: Index(5)))
         #expect(bench.step(.logRotated(.needsSnapshot(Index(8)))).isEmpty)
@@ -474,7 +474,7 @@ extension PersistenceTests {
         #expect(bench.step(.logRotated(.needsSnapshot(Index(7)))) == [.take])
     }
 
-    @Test func `a snapshot that was begun before the turn does not count`() {
+    @Test func `a snapshot that was begun before the rotation does not count`() {
         var bench = Bench()
         bench.core.snapshotEntries = 5
         bench.store(through: 5)
@@ -494,7 +494,7 @@ extension PersistenceTests {
         #expect(bench.step(.written).last == .rotateLog)
     }
 
-    @Test func `a turn discards a received snapshot of an older key that was not installed`() {
+    @Test func `a rotation discards a received snapshot of an older key that was not installed`() {
         var bench = idle()
         let received = Bench.mark(9)
         _ = bench.step(.offered(received.place, offer: 1, from: MemberID(2), term: Term(1)))

@@ -17,7 +17,7 @@ package struct MaskedCanary: Sendable {
     package var secret: SecretBox {
         SecretBox(
             unsafe SecretBytes(count: masked.count) { buffer in
-                for place in masked.indices { unsafe buffer[place] = masked[place] ^ Self.mask }
+                for offset in masked.indices { unsafe buffer[offset] = masked[offset] ^ Self.mask }
             })
     }
 
@@ -47,9 +47,9 @@ package struct MaskedCanary: Sendable {
                 let got = unsafe pread(file, window.baseAddress, want, off_t(start))
                 guard got >= masked.count else { break }
                 // The search also reads its own window; copies there do not count.
-                let places = unsafe places(in: UnsafeRawBufferPointer(rebasing: window[..<got]))
+                let offsets = unsafe offsets(in: UnsafeRawBufferPointer(rebasing: window[..<got]))
                     .filter { !own.contains(start + UInt64($0)) }
-                if mapping.isLocked { found.locked += places.count } else { found.elsewhere += places.count }
+                if mapping.isLocked { found.locked += offsets.count } else { found.elsewhere += offsets.count }
                 if got < want || start + UInt64(got) >= mapping.end { break }
                 // Windows overlap, so a copy that straddles two is whole in the second.
                 start += UInt64(got - masked.count + 1)
@@ -58,23 +58,23 @@ package struct MaskedCanary: Sendable {
         return found
     }
 
-    private func places(in bytes: UnsafeRawBufferPointer) -> [Int] {
+    private func offsets(in bytes: UnsafeRawBufferPointer) -> [Int] {
         guard let base = bytes.baseAddress else { return [] }
-        var places: [Int] = []
+        var offsets: [Int] = []
         var next = 0
         while next + masked.count <= bytes.count,
             let hit = unsafe memchr(base + next, Int32(masked[0] ^ Self.mask), bytes.count - next)
         {
-            let place = unsafe UnsafeRawPointer(hit) - base
-            if place + masked.count <= bytes.count, unsafe begins(base + place) { places.append(place) }
-            next = place + 1
+            let offset = unsafe UnsafeRawPointer(hit) - base
+            if offset + masked.count <= bytes.count, unsafe begins(base + offset) { offsets.append(offset) }
+            next = offset + 1
         }
-        return places
+        return offsets
     }
 
     private func begins(_ base: UnsafeRawPointer) -> Bool {
-        for (place, byte) in masked.enumerated() {
-            if unsafe base.load(fromByteOffset: place, as: UInt8.self) ^ Self.mask != byte { return false }
+        for (offset, byte) in masked.enumerated() {
+            if unsafe base.load(fromByteOffset: offset, as: UInt8.self) ^ Self.mask != byte { return false }
         }
         return true
     }

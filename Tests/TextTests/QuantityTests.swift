@@ -70,7 +70,7 @@ func `a wrong size is refused`(text: String) {
     for (text, mode) in modes { #expect(try Quantities.read(mode: text) == mode, "\(text)") }
 }
 
-@Test func `a mode with two readings gets a warning that names both`() {
+@Test func `a mode with two interpretations gets a warning that names both`() {
     #expect(Quantities.doubt(aboutMode: "511")?.contains(/as 0511;.* as 0777/) == true)
     for plain in ["0511", "0o511", "288", "420", "7", "x"] { #expect(Quantities.doubt(aboutMode: plain) == nil) }
 }

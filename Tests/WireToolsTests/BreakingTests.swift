@@ -181,19 +181,19 @@ import WireTools
     }
 
     private func change(_ set: inout FileSet, _ message: String, _ field: String, to type: Int32) throws {
-        let (file, place) = try find(set, message)
-        let fields = set.files[file].messages[place].fields
-        set.files[file].messages[place].fields[try #require(fields.firstIndex { $0.name == field })].type = type
+        let (file, index) = try find(set, message)
+        let fields = set.files[file].messages[index].fields
+        set.files[file].messages[index].fields[try #require(fields.firstIndex { $0.name == field })].type = type
     }
 
     private func add(_ set: inout FileSet, _ message: String) throws {
-        let (file, place) = try find(set, message)
+        let (file, index) = try find(set, message)
         var field = FieldDeclaration()
         field.name = "extra"
         field.number = 100
         field.label = 1
         field.type = 13
-        set.files[file].messages[place].fields.append(field)
+        set.files[file].messages[index].fields.append(field)
     }
 
     private func find(_ set: FileSet, _ message: String) throws -> (Int, Int) {

@@ -48,8 +48,8 @@ import WireTools
     /// The findings when Swift's `Heartbeat` has the fields `heartbeat` instead of its own.
     private func findings(_ heartbeat: [FieldSchema]) throws -> [String] {
         var ours = AllMessages.types.map { MessageSchema($0) }
-        let place = try #require(ours.firstIndex { $0.name == "Heartbeat" })
-        ours[place].fields = heartbeat
+        let index = try #require(ours.firstIndex { $0.name == "Heartbeat" })
+        ours[index].fields = heartbeat
         return try SchemaCheck(root: Repository.root, SchemaSource(root: Repository.root).current(), ours: ours)
             .findings()
             .map(\.description)
@@ -87,8 +87,8 @@ import WireTools
         #expect(
             try findings([session, other]).contains("Heartbeat: applied = 19500: protobuf keeps 19000 to 19999"))
         var ours = AllMessages.types.map { MessageSchema($0) }
-        let place = try #require(ours.firstIndex { $0.name == "SealedDelivery" })
-        ours[place].fields.append(FieldSchema(number: 31, name: "x", label: .singular, type: .bytes))
+        let index = try #require(ours.firstIndex { $0.name == "SealedDelivery" })
+        ours[index].fields.append(FieldSchema(number: 31, name: "x", label: .singular, type: .bytes))
         let check = SchemaCheck(root: Repository.root, try SchemaSource(root: Repository.root).current(), ours: ours)
         #expect(check.reserved().map(\.description) == ["SealedDelivery: x = 31: proto/ reserves the number"])
     }

@@ -22,9 +22,9 @@ private struct RunningTask {
         _ reactions: [Reaction?], health: HealthCheck? = nil, onTrial: Bool = false, shared: Reaction? = nil,
         adopting old: RunningTask? = nil
     ) {
-        let references = zip(["a", "b"], reactions).enumerated().map { place, pair in
+        let references = zip(["a", "b"], reactions).enumerated().map { index, pair in
             SecretReference {
-                ($0.secretID, $0.secretName, $0.reaction) = (SecretID(high: 2, low: UInt64(place + 1)), pair.0, pair.1)
+                ($0.secretID, $0.secretName, $0.reaction) = (SecretID(high: 2, low: UInt64(index + 1)), pair.0, pair.1)
             }
         }
         task.spec = TaskSpec { $0.program = ProgramSpec { ($0.secrets, $0.health) = (references, health) } }

@@ -8,8 +8,8 @@ import Wire
 
 struct SiteTests {
     private struct Source: SiteSource {
-        var standing = DaemonState.leader
-        func readState() -> DaemonState { standing }
+        var state = DaemonState.leader
+        func readState() -> DaemonState { state }
         func readCluster() -> ClusterSample { ClusterSample() }
         func readOverview() -> String { "{}" }
     }
@@ -44,7 +44,7 @@ struct SiteTests {
     @Test func `readiness tells locked, standby and no quorum apart, and all three are alive`() {
         func codes(_ path: String) -> [UInt32] {
             [.leader, .standby, .locked, .noQuorum, .down].map {
-                Site(.token("x"), Source(standing: $0)).answer(.init(path: path)).status
+                Site(.token("x"), Source(state: $0)).answer(.init(path: path)).status
             }
         }
         #expect(codes("/readyz") == [200, 202, 423, 503, 502] && codes("/healthz") == [200, 200, 200, 200, 502])

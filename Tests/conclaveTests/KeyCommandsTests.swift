@@ -49,7 +49,7 @@ private func settledStatus() -> ClusterStatus {
     step = progress.step(status)
     #expect(step.line == "rotated log keys: 0/3 managers" && !step.isDone)
     status.keys?.purge = Index(rawValue: 20)
-    for place in 0..<2 { status.members[place].purged = Index(rawValue: 10) }
+    for index in 0..<2 { status.members[index].purged = Index(rawValue: 10) }
     step = progress.step(status)
     #expect(step.isDone)
     #expect(progress.absences(status) == ["managers keep their old keys until they return: m3 (unreachable)"])
@@ -87,9 +87,9 @@ private func settledStatus() -> ClusterStatus {
 }
 
 @Test func `the problems of ten nodes are shown, and the others are counted`() {
-    let troubled = ShownNode { ($0.node, $0.problem) = (Node { $0.name = "w1" }, "its clock is wrong") }
-    #expect(NodeCommands.problemWarnings([troubled, ShownNode()]) == ["w1: its clock is wrong"])
-    let warnings = NodeCommands.problemWarnings(Array(repeating: troubled, count: 13))
+    let failing = ShownNode { ($0.node, $0.problem) = (Node { $0.name = "w1" }, "its clock is wrong") }
+    #expect(NodeCommands.problemWarnings([failing, ShownNode()]) == ["w1: its clock is wrong"])
+    let warnings = NodeCommands.problemWarnings(Array(repeating: failing, count: 13))
     #expect(warnings.count == 11 && warnings.last == "3 more nodes have problems")
 }
 

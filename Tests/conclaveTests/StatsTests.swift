@@ -27,7 +27,7 @@ private func usage(at milliseconds: UInt64, processor: UInt64?, memory: UInt64? 
     }
 }
 
-@Test func `CPU use is the share of the time between two readings`() {
+@Test func `CPU use is the share of the time between two samples`() {
     func cells(_ first: TaskUsage, _ second: TaskUsage, limit: UInt64 = 0) -> [String?] {
         let row = StatsCommand.Row(shown(limit: limit), first, second)
         let object = StatsCommand.listing([row], full: false).rows[0]

@@ -31,7 +31,7 @@ extension AgentDriver {
         var adopted: [AdoptedTask?] = Array(repeating: nil, count: notes.count)
         var left = notes.count
         guard left > 0 else { return done([]) }
-        for (place, note) in notes.enumerated() {
+        for (index, note) in notes.enumerated() {
             guard let task = note.task else { preconditionFailure("a record without its task was loaded") }
             noted[task.id] = note
             if let status = task.status { since[task.id] = (status.state, status.since, status.started) }
@@ -41,12 +41,12 @@ extension AgentDriver {
             if isStale { unwritten.insert(task.id) }
             let isOfEarlierBoot = !note.boot.isEmpty && note.boot != plan.options.boot
             adopting[task.id] = { event in
-                adopted[place] = AdoptedTask(
+                adopted[index] = AdoptedTask(
                     task: task, found: note.isOver ? .over : event.map(AdoptedTask.Found.program) ?? .unknown,
                     shown: note.shown,
                     isHealthy: note.isHealthy)
-                adopted[place]?.unnotified = isStale ? task.spec.files.map(\.source) : note.unnotified.map(\.source)
-                adopted[place]?.isOfEarlierBoot = isOfEarlierBoot
+                adopted[index]?.unnotified = isStale ? task.spec.files.map(\.source) : note.unnotified.map(\.source)
+                adopted[index]?.isOfEarlierBoot = isOfEarlierBoot
                 left -= 1
                 if left == 0 { done(adopted.compactMap(\.self)) }
             }

@@ -66,16 +66,16 @@ extension AgentDriver {
 
     /// Fills in when each task entered its state, by the wall clock, which the core does not know.
     private func stamp(_ reports: inout [TaskReport]) {
-        for place in reports.indices {
-            guard var status = reports[place].status else { continue }
-            stampStatus(&status, of: reports[place].taskID)
-            reports[place].status = status
+        for index in reports.indices {
+            guard var status = reports[index].status else { continue }
+            stampStatus(&status, of: reports[index].taskID)
+            reports[index].status = status
         }
     }
 
     /// Fills in how the memory that holds the values is protected.
     private func stamp(_ held: inout [HeldVersion]) {
-        for place in held.indices { held[place].protection = taskFiles.protection(of: held[place].taskID) }
+        for index in held.indices { held[index].protection = taskFiles.protection(of: held[index].taskID) }
     }
 
     /// Fills in when a task entered its state and, if it was running before that, when it began to run.

@@ -30,10 +30,10 @@ extension AgentDriver {
     package func receiveAssignment(_ frame: FramedMessage) {
         // The number of elements is not bounded: each task may have as many as any other whole message.
         guard var assignment: Assignment = decodeFrame(frame, elements: .max), !isLeaving else { return }
-        for place in assignment.changes.indices where impliedUserBase != 0 {
-            guard case .task(var task)? = assignment.changes[place].thing else { continue }
+        for index in assignment.changes.indices where impliedUserBase != 0 {
+            guard case .task(var task)? = assignment.changes[index].thing else { continue }
             task.userBase = impliedUserBase
-            assignment.changes[place].thing = .task(task)
+            assignment.changes[index].thing = .task(task)
         }
         stepAgent(.assigned(assignment))
     }

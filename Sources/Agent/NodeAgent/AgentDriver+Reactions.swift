@@ -91,7 +91,7 @@ extension AgentDriver {
     // MARK: - Commands
 
     /// - Parameter inView: whether a verification is shown the staged files at the task's own paths. Otherwise it can
-    ///   find them only through a variable, and one that names none would judge the old files.
+    ///   find them only through a variable, and one that names none would check the old files.
     private func runCommand(
         _ words: [String], in id: TaskID, within limit: Duration, inView: Bool, _ report: @escaping ActionReport
     ) {

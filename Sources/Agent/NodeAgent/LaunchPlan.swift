@@ -106,10 +106,10 @@ struct LaunchPlan: Sendable {
                 case .config(let bytes): .config(bytes)
                 }
             let mode = file.target.mode == 0 ? usualMode : file.target.mode
-            for place in FileLocation.all(of: file.target.name, in: file.isSecret ? .secrets : .configs) {
+            for location in FileLocation.all(of: file.target.name, in: file.isSecret ? .secrets : .configs) {
                 files.append(
                     TaskFile(
-                        path: place.path, in: place.tree, content: content,
+                        path: location.path, in: location.tree, content: content,
                         uid: try Self.owner(file.target.uid, else: uid),
                         gid: try Self.owner(file.target.gid, else: gid),
                         mode: mode))

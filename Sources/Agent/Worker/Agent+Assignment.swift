@@ -29,7 +29,7 @@ extension Agent {
         finishAssignment(at: now, &effects)
     }
 
-    /// The most changes that one assignment may have; more than any node can run.
+    /// The maximum number of changes that one assignment may have; more than any node can run.
     static let maxChanges = 65_536
 
     /// Removes the tasks and configs that a complete assignment does not name.

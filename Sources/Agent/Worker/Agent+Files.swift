@@ -219,7 +219,7 @@ extension Agent {
         return files + Self.withFreePaths(older, beside: files)
     }
 
-    /// The files whose names are not too long, and whose places no file or folder of `others` has.
+    /// The files whose names are not too long, and whose locations no file or folder of `others` has.
     private static func withFreePaths(_ files: [PublishedFile], beside others: [PublishedFile]) -> [PublishedFile] {
         guard !files.isEmpty else { return [] }
         func paths(of file: PublishedFile) -> [[Substring]] {

@@ -21,7 +21,7 @@ extension Agent {
     /// The job that checks a task's certificates, if any of its files asks for that. It sees all files, since a change
     /// of an unchecked key can break a checked certificate.
     ///
-    /// - Parameter changed: the files to judge; the others count as if they had always shown `versions`.
+    /// - Parameter changed: the files to check; the others count as if they had always shown `versions`.
     func certificateCheck(of held: HeldTask, _ versions: [SourceVersion], changed: [Source]) -> [FileChange.Job] {
         guard !changed.isEmpty, held.files.references.contains(where: \.reaction.checksCertificates) else { return [] }
         let program = held.task.spec?.program ?? ProgramSpec()

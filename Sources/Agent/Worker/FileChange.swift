@@ -53,8 +53,8 @@ struct FileChange: Sendable {
         var jobs: [Job] = []
         for reference in references {
             guard let action = reference.reaction.flatMap(action) else { continue }
-            if let place = jobs.firstIndex(where: { $0.action == action }) {
-                jobs[place].sources.append(reference.source)
+            if let index = jobs.firstIndex(where: { $0.action == action }) {
+                jobs[index].sources.append(reference.source)
             } else {
                 jobs.append(Job(action: action, sources: [reference.source]))
             }

@@ -1,6 +1,6 @@
 import Model
 
-/// A running task's health, judged from checks that the driver carries out.
+/// A running task's health, derived from checks that the driver carries out.
 ///
 ///     starting ──success──▶ healthy ──failures in a row──▶ unhealthy
 ///         └──failures in a row, past the start period──────────▲

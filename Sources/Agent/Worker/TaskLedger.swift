@@ -31,7 +31,7 @@ package struct TaskLedger: Sendable {
         sources = references.map(\.source).filter { seen.insert($0).inserted }
     }
 
-    /// The files that show versions on trial which no verification has judged: the program started with them, or this
+    /// The files that show versions on trial which no verification has checked: the program started with them, or this
     /// host can't verify them before the swap.
     var unverified: [Source] {
         sources.filter { source in
@@ -156,7 +156,7 @@ package struct TaskLedger: Sendable {
         refused.formUnion(versions.map(\.source))
     }
 
-    /// One command may judge several files, and its output tells which of them is wrong.
+    /// One command may check several files, and its output tells which of them is wrong.
     private func subject(_ culprits: [Source]) -> String {
         let names = culprits.prefix(3).compactMap { references(to: $0).first?.name }
         return " of " + names.joined(separator: ", ") + (culprits.count > 3 ? ", …" : "")

@@ -40,8 +40,8 @@ int cl_record_crashes(const char *path) {
     if (sigaltstack(&stack, NULL) != 0) return -errno;
     const struct sigaction action = {.sa_handler = record, .sa_flags = SA_ONSTACK};
     const int faults[] = {SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SIGSEGV};
-    for (unsigned place = 0; place < sizeof faults / sizeof *faults; place++) {
-        if (sigaction(faults[place], &action, &earlier[faults[place]]) != 0) return -errno;
+    for (unsigned number = 0; number < sizeof faults / sizeof *faults; number++) {
+        if (sigaction(faults[number], &action, &earlier[faults[number]]) != 0) return -errno;
     }
     return 0;
 }

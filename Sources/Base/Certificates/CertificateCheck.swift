@@ -2,11 +2,11 @@ import Text
 
 /// The verification `builtin:certificate`: new certificates parse, are valid now, and match their keys.
 ///
-/// It judges only what a change does, so files that were wrong before keep no good value out.
+/// It checks only what a change does, so files that were wrong before keep no good value out.
 package struct CertificateCheck {
     /// Where a file's check comes from.
     package enum Scope: Sendable {
-        /// The file has none, and is judged only as the partner of a file that has one.
+        /// The file has none, and is checked only as the partner of a file that has one.
         case none
         /// From the service's reaction, which covers passwords and configurations too.
         case inherited
@@ -42,7 +42,7 @@ package struct CertificateCheck {
     package struct Refusal: Equatable, Sendable {
         /// Names the files, and quotes nothing of them but a date.
         package let reason: String
-        /// The places of the changed files that cause it; at least one.
+        /// The indexes of the changed files that cause it; at least one.
         package let culprits: [Int]
     }
 
@@ -60,12 +60,12 @@ package struct CertificateCheck {
         self.files = files
         certified = files.map(\.new.certifiedHalves)
         keys = files.map(\.new.keyHalves)
-        let oldKeys = files.indices.compactMap { place in files[place].old.map { (place: place, halves: $0.keyHalves) }
+        let oldKeys = files.indices.compactMap { index in files[index].old.map { (index: index, halves: $0.keyHalves) }
         }
         .filter { !$0.halves.isEmpty }
-        oldPairs = files.indices.flatMap { place in
-            let halves = files[place].old?.certifiedHalves ?? []
-            return oldKeys.filter { !$0.halves.isDisjoint(with: halves) }.map { (certificate: place, key: $0.place) }
+        oldPairs = files.indices.flatMap { index in
+            let halves = files[index].old?.certifiedHalves ?? []
+            return oldKeys.filter { !$0.halves.isDisjoint(with: halves) }.map { (certificate: index, key: $0.index) }
         }
         .filter { files[$0.certificate].scope != .none || files[$0.key].scope != .none }
     }
@@ -73,17 +73,17 @@ package struct CertificateCheck {
     /// Why the change must not be made at `now`, in nanoseconds since 1970; `nil`: it may be made.
     package func refusal(at now: Int64) -> Refusal? {
         let paired = Set(oldPairs.flatMap { [$0.certificate, $0.key] })
-        for (place, file) in files.enumerated() where file.isChanged {
-            guard file.isJudged || paired.contains(place) || isMissingHalf(file) else { continue }
-            if let fault = file.fault(at: now) { return Refusal(reason: "\(file.name) \(fault)", culprits: [place]) }
+        for (index, file) in files.enumerated() where file.isChanged {
+            guard file.isChecked || paired.contains(index) || isMissingHalf(file) else { continue }
+            if let fault = file.fault(at: now) { return Refusal(reason: "\(file.name) \(fault)", culprits: [index]) }
         }
         return brokenOldPair() ?? brokenNewPair()
     }
 
     // MARK: - Pairs
 
-    private func hasKey(_ place: Int) -> Bool { keys.contains { !$0.isDisjoint(with: certified[place]) } }
-    private func hasCertificate(_ place: Int) -> Bool { certified.contains { !$0.isDisjoint(with: keys[place]) } }
+    private func hasKey(_ index: Int) -> Bool { keys.contains { !$0.isDisjoint(with: certified[index]) } }
+    private func hasCertificate(_ index: Int) -> Bool { certified.contains { !$0.isDisjoint(with: keys[index]) } }
 
     /// Whether a file whose old content is not known is named as the other half of a lone key or a lone certificate.
     private func isMissingHalf(_ file: File) -> Bool {
@@ -110,20 +110,20 @@ package struct CertificateCheck {
     private func brokenNewPair() -> Refusal? {
         let lonely = files.indices.filter { !files[$0].new.certificates.isEmpty && !hasKey($0) }
         let strays = files.indices.filter { files[$0].isChanged && !keys[$0].isEmpty && !hasCertificate($0) }
-        for place in lonely {
-            let file = files[place]
+        for index in lonely {
+            let file = files[index]
             let isNew = file.isChanged && file.scope != .none
-            if isNew, !file.new.keys.isEmpty { return mismatch(place, place) }
+            if isNew, !file.new.keys.isEmpty { return mismatch(index, index) }
             let hasLeaf = !Chains(file.new).leaves.isEmpty
             // `openssl req -x509` without names makes a server's certificate that looks like a lone authority's.
             let mayNeedKey = hasLeaf || file.new.certificates.count == 1 && file.old?.certificates.isEmpty != false
             for key in strays where file.scope != .none || files[key].scope != .none {
-                if file.isChanged ? mayNeedKey : hasLeaf && files[key].old == nil { return mismatch(place, key) }
+                if file.isChanged ? mayNeedKey : hasLeaf && files[key].old == nil { return mismatch(index, key) }
             }
             guard isNew, hasLeaf else { continue }
             for (other, keyFile) in files.enumerated() {
                 guard let fault = keyFile.new.keyFault else { continue }
-                return blame([place, other], "\(keyFile.name) \(fault)")
+                return blame([index, other], "\(keyFile.name) \(fault)")
             }
         }
         return nil
@@ -145,8 +145,8 @@ package struct CertificateCheck {
         return blame(certificate == key ? [key] : [certificate, key], reason)
     }
 
-    private func blame(_ places: [Int], _ reason: String) -> Refusal? {
-        let changed = places.filter { files[$0].isChanged }
+    private func blame(_ indexes: [Int], _ reason: String) -> Refusal? {
+        let changed = indexes.filter { files[$0].isChanged }
         return changed.isEmpty ? nil : Refusal(reason: reason, culprits: changed)
     }
 }
@@ -155,7 +155,7 @@ package struct CertificateCheck {
 
 extension CertificateCheck.File {
     /// A service's check covers a file that has or had PEM. Where the old content is not known, the name tells.
-    fileprivate var isJudged: Bool {
+    fileprivate var isChecked: Bool {
         scope == .own || scope == .inherited && (new.hasBlocks || old?.hasBlocks ?? FileName(name).promisesMaterial)
     }
 

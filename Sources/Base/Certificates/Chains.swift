@@ -14,7 +14,7 @@ struct Chains {
         var key: Key
     }
 
-    /// The most issuers that are followed from a tip. The bound ends cycles, and keeps the work linear.
+    /// The maximum number of issuers that are followed from a tip. The bound ends cycles, and keeps the work linear.
     private static let maxDepth = 16
 
     private let certificates: [X509Certificate]

@@ -82,7 +82,7 @@ extension PEMReader.Block {
                 let value = values[Int(byte)]
                 if value < 64 {
                     bits = bits << 6 | UInt32(value)
-                    bitCount = bitCount + 6
+                    bitCount += 6
                     if bitCount >= 8 {
                         bitCount -= 8
                         unsafe output[count] = UInt8(truncatingIfNeeded: bits >> bitCount)

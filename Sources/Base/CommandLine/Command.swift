@@ -101,7 +101,7 @@ package struct Argument: Sendable {
 
     var least: Int { count == .one || count == .several ? 1 : 0 }
     /// `nil`: any number.
-    var most: Int? { count == .one || count == .optional ? 1 : nil }
+    var maxCount: Int? { count == .one || count == .optional ? 1 : nil }
 
     /// The argument as the usage line shows it, in Docker's form: `SECRET [SECRET...]`.
     var usage: String {

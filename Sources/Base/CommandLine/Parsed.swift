@@ -32,14 +32,14 @@ package struct Parsed<Action> {
 
     /// Where an option's value comes from, for people.
     package func origin(of name: String) -> String {
-        settings[name]?.first?.place ?? (isGiven(name) ? "the command line" : "default")
+        settings[name]?.first?.location ?? (isGiven(name) ? "the command line" : "default")
     }
 
     /// The error for an argument or option whose meaning is wrong.
     ///
-    /// - Parameter flag: the option at fault, whose place is named if it is not on the line.
+    /// - Parameter flag: the option at fault, whose location is named if it is not on the line.
     package func failure(_ message: String, at flag: String = "", try advice: String = "") -> UsageError {
-        if let setting = settings[flag]?.first { return UsageError("\(setting.place): \(message)", try: advice) }
+        if let setting = settings[flag]?.first { return UsageError("\(setting.location): \(message)", try: advice) }
         return UsageError(message, try: advice, path: path, usage: command.usageLine(path))
     }
 

@@ -91,7 +91,7 @@ struct Parser<Action> {
     /// The declaration of the next argument; `nil`: no more are allowed.
     var nextArgument: Argument? {
         let declared = command.arguments
-        return arguments.count < declared.count ? declared[arguments.count] : declared.last { $0.most == nil }
+        return arguments.count < declared.count ? declared[arguments.count] : declared.last { $0.maxCount == nil }
     }
 
     private mutating func enterSubcommand(_ word: String) throws(UsageError) {
@@ -115,17 +115,17 @@ struct Parser<Action> {
 
     private func checkCount() throws(UsageError) {
         let least = command.arguments.reduce(0) { $0 + $1.least }
-        let most = command.arguments.reduce(Int?(0)) { sum, argument in
-            if let sum, let most = argument.most { sum + most } else { nil }
+        let maxCount = command.arguments.reduce(Int?(0)) { sum, argument in
+            if let sum, let maxCount = argument.maxCount { sum + maxCount } else { nil }
         }
         let count = arguments.count
         func plural(_ count: Int) -> String { count == 1 ? "1 argument" : "\(count) arguments" }
-        if let most, most == least, count != most {
+        if let maxCount, maxCount == least, count != maxCount {
             throw failure(
-                most == 0 ? "'\(path)' accepts no arguments" : "'\(path)' requires \(plural(most))")
+                maxCount == 0 ? "'\(path)' accepts no arguments" : "'\(path)' requires \(plural(maxCount))")
         }
         if count < least { throw failure("'\(path)' requires at least \(plural(least))") }
-        if let most, count > most { throw failure("'\(path)' requires at most \(plural(most))") }
+        if let maxCount, count > maxCount { throw failure("'\(path)' requires at most \(plural(maxCount))") }
     }
 
     // MARK: - Options

@@ -59,7 +59,7 @@ package struct Settings: Sendable {
             var values = filed[flag.name] ?? []
             if let text = environment(variable(flag.name)), !text.isEmpty {
                 values = (flag.isRepeatable ? text.split(separator: ",").map(String.init) : [text]).map {
-                    Setting(value: $0, place: "$" + variable(flag.name))
+                    Setting(value: $0, location: "$" + variable(flag.name))
                 }
                 for setting in values { try setting.check(flag) }
             }
@@ -78,7 +78,7 @@ package struct Settings: Sendable {
     func read(_ text: String, path: String) throws(UsageError) -> [String: [Setting]] {
         var settings: [String: [Setting]] = [:]
         for (number, whole) in zip(1..., text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)) {
-            func place(_ part: Substring) -> String {
+            func location(_ part: Substring) -> String {
                 "\(path):\(number):\(whole.distance(from: whole.startIndex, to: part.startIndex) + 1)"
             }
             let comment = whole.indices.first { whole[$0] == "#" && whole[..<$0].last?.isWhitespace != false }
@@ -88,21 +88,23 @@ package struct Settings: Sendable {
             let name = line.prefix { $0.isLowercase || $0 == "-" || $0 == "_" }
             let rest = line[name.endIndex...].trimmed
             guard !name.isEmpty, rest.first == "=" else {
-                throw UsageError("\(place(name.isEmpty ? line : rest)): a line must have the form option = value")
+                throw UsageError("\(location(name.isEmpty ? line : rest)): a line must have the form option = value")
             }
             guard let flag = flags.first(where: { $0.name == name }) else {
                 let near = NearestName.find(String(name), in: flags.map(\.name))
-                throw UsageError("\(place(name)): unknown option \(name.prefix(40))", try: near ?? "\(program) --help")
+                throw UsageError(
+                    "\(location(name)): unknown option \(name.prefix(40))", try: near ?? "\(program) --help")
             }
             if let first = settings[flag.name]?.first, !flag.isRepeatable {
                 throw UsageError(
-                    "\(place(name)): \(name) is already set at \(first.place)", try: "remove one of the two lines")
+                    "\(location(name)): \(name) is already set at \(first.location)", try: "remove one of the two lines"
+                )
             }
             var value = rest.dropFirst().trimmed
-            let start = place(value)
+            let start = location(value)
             if value.count > 1, value.first == "\"", value.last == "\"" { value = value.dropFirst().dropLast() }
             guard !value.isEmpty else { continue }
-            let setting = Setting(value: String(value), place: start)
+            let setting = Setting(value: String(value), location: start)
             try setting.check(flag)
             settings[flag.name, default: []].append(setting)
         }
@@ -130,14 +132,14 @@ package struct Settings: Sendable {
 struct Setting: Equatable {
     var value: String
     /// `FILE:LINE:COLUMN`, or `$VARIABLE`.
-    var place: String
+    var location: String
 
     func check(_ flag: Flag) throws(UsageError) {
         if let complaint = flag.complaint(about: value) { throw failure(of: flag.name, complaint) }
     }
 
     func failure(of option: String, _ reason: String) -> UsageError {
-        UsageError("\(place): invalid value \"\(value.printable)\" for \(option): \(reason)")
+        UsageError("\(location): invalid value \"\(value.printable)\" for \(option): \(reason)")
     }
 }
 

@@ -7,7 +7,7 @@ import CLZ4
 package enum LZ4 {
     /// The largest input of one block, in bytes.
     package static let inputBytes = 0x7e00_0000
-    /// The most bytes of output that one byte of a block can expand to.
+    /// The maximum number of bytes of output that one byte of a block can expand to.
     static let ratio = 255
 
     /// The block, or `nil` when it would save less than 1/16 of `input`.

@@ -57,7 +57,7 @@ package final class Deflater: @unchecked Sendable {
 /// Decompresses the streams of `Deflater`. Its state too is kept and reset; for one thread at a time.
 @safe
 package final class Inflater: @unchecked Sendable {
-    /// The most bytes of output that one byte of a zlib stream can expand to.
+    /// The maximum number of bytes of output that one byte of a zlib stream can expand to.
     static let ratio = 1032
 
     /// Owned: created in `init` and freed in `deinit`; its address never changes, as the library requires.

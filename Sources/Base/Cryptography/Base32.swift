@@ -16,17 +16,17 @@ package enum Base32 {
         precondition(text.count == textCount(bytes.count), "\(bytes.count) bytes into \(text.count) characters")
         var bits: UInt32 = 0
         var pending = 0
-        var place = 0
+        var position = 0
         for offset in 0..<bytes.count {
             bits = unsafe bits << 8 | UInt32(bytes[offset])
             pending += 8
             while pending >= 5 {
                 pending -= 5
-                unsafe text[place] = alphabet.utf8Start[Int(bits >> UInt32(pending) & 31)]
-                place += 1
+                unsafe text[position] = alphabet.utf8Start[Int(bits >> UInt32(pending) & 31)]
+                position += 1
             }
         }
-        if pending > 0 { unsafe text[place] = alphabet.utf8Start[Int(bits << UInt32(5 - pending) & 31)] }
+        if pending > 0 { unsafe text[position] = alphabet.utf8Start[Int(bits << UInt32(5 - pending) & 31)] }
     }
 
     /// Decodes `text` into `bytes`, which has `byteCount` bytes. Accepts lower case; O reads as 0, I and L as 1.
@@ -39,14 +39,14 @@ package enum Base32 {
         guard textCount(bytes.count) == text.count else { throw .text }
         var bits: UInt32 = 0
         var pending = 0
-        var place = 0
+        var position = 0
         for offset in 0..<text.count {
             bits = unsafe bits << 5 | (try digitValue(text[offset]))
             pending += 5
             if pending >= 8 {
                 pending -= 8
-                unsafe bytes[place] = UInt8(truncatingIfNeeded: bits >> UInt32(pending))
-                place += 1
+                unsafe bytes[position] = UInt8(truncatingIfNeeded: bits >> UInt32(pending))
+                position += 1
             }
         }
         guard bits & (1 << UInt32(pending) - 1) == 0 else { throw .text }
@@ -59,7 +59,7 @@ package enum Base32 {
         case UInt8(ascii: "I"), UInt8(ascii: "L"): return 1
         default: break
         }
-        for place in 0..<32 where unsafe alphabet.utf8Start[place] == upper { return UInt32(place) }
+        for position in 0..<32 where unsafe alphabet.utf8Start[position] == upper { return UInt32(position) }
         throw .text
     }
 }

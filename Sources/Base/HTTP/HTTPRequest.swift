@@ -33,8 +33,8 @@ package struct HTTPRequest {
     ///   - prefix: written before the path, such as `/v1.41`.
     package func pieces(host: String, prefix: String) -> (head: Bytes, rest: Bytes) {
         var line = "\(method.rawValue) \(prefix)\(target)"
-        for (place, pair) in query.enumerated() {
-            line += "\(place == 0 ? "?" : "&")\(pair.name)=\(Self.encoded(pair.value))"
+        for (index, pair) in query.enumerated() {
+            line += "\(index == 0 ? "?" : "&")\(pair.name)=\(Self.encoded(pair.value))"
         }
         line += " HTTP/1.1\r\nHost: \(host)\r\nUser-Agent: conclave\r\n"
         line += wantsUpgrade ? "Connection: Upgrade\r\nUpgrade: tcp\r\n" : "Connection: close\r\n"

@@ -86,7 +86,7 @@ package struct HTTPResponseParser {
                 state = .counted(left: left - piece.count)
                 if left == piece.count { endResponse(&events) }
             case .chunkLine:
-                guard let line = try takeLine(&rest, most: Self.lineBytes) else { break }
+                guard let line = try takeLine(&rest, maxBytes: Self.lineBytes) else { break }
                 guard let size = Self.chunkSize(line) else { throw HTTPError("a chunk size is not a number") }
                 state = size == 0 ? .trailers : .chunk(left: size)
             case .chunk(let left):
@@ -94,7 +94,7 @@ package struct HTTPResponseParser {
                 events.append(.body(piece))
                 state = left == piece.count ? .chunkEnd : .chunk(left: left - piece.count)
             case .chunkEnd:
-                guard let line = try takeLine(&rest, most: 2) else { break }
+                guard let line = try takeLine(&rest, maxBytes: 2) else { break }
                 guard line.isEmpty else { throw HTTPError("a chunk is longer than its size") }
                 state = .chunkLine
             case .trailers:
@@ -127,8 +127,8 @@ package struct HTTPResponseParser {
         events.append(.end)
     }
 
-    private static func takePrefix(_ bytes: inout Bytes, _ most: Int) -> Bytes {
-        let count = min(most, bytes.count)
+    private static func takePrefix(_ bytes: inout Bytes, _ maxBytes: Int) -> Bytes {
+        let count = min(maxBytes, bytes.count)
         defer { bytes = bytes.slice(count..<bytes.count) }
         return bytes.slice(0..<count)
     }
@@ -136,10 +136,10 @@ package struct HTTPResponseParser {
     // MARK: - Lines
 
     /// The next line without its terminator; `nil`: the line is incomplete, and its beginning is buffered.
-    private mutating func takeLine(_ rest: inout Bytes, most: Int) throws(HTTPError) -> [UInt8]? {
+    private mutating func takeLine(_ rest: inout Bytes, maxBytes: Int) throws(HTTPError) -> [UInt8]? {
         let end = rest.firstIndex(of: 10)
         held += Self.takePrefix(&rest, end.map { $0 + 1 } ?? rest.count)
-        guard held.count <= most else { throw HTTPError("a line is over \(most) bytes") }
+        guard held.count <= maxBytes else { throw HTTPError("a line is over \(maxBytes) bytes") }
         guard end != nil else { return nil }
         defer { held = [] }
         held.removeLast()
@@ -149,7 +149,7 @@ package struct HTTPResponseParser {
 
     /// The next line of the head or the trailers, counted against `headBytes`.
     private mutating func takeHeadLine(_ rest: inout Bytes) throws(HTTPError) -> [UInt8]? {
-        guard let line = try takeLine(&rest, most: Self.headBytes) else { return nil }
+        guard let line = try takeLine(&rest, maxBytes: Self.headBytes) else { return nil }
         headCount += line.count + 2
         guard headCount <= Self.headBytes else { throw HTTPError("the headers are over \(Self.headBytes) bytes") }
         return line

@@ -12,9 +12,9 @@ package enum Base64 {
             let group =
                 UInt32(bytes[start]) << 16 | (rest > 1 ? UInt32(bytes[start + 1]) << 8 : 0)
                 | (rest > 2 ? UInt32(bytes[start + 2]) : 0)
-            for place in 0..<4 {
+            for index in 0..<4 {
                 output.append(
-                    place <= rest ? digits[Int(group >> UInt32(18 - 6 * place) & 63)] : UInt8(ascii: "="))
+                    index <= rest ? digits[Int(group >> UInt32(18 - 6 * index) & 63)] : UInt8(ascii: "="))
             }
         }
         return String(decoding: output, as: UTF8.self)

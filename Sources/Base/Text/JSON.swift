@@ -20,18 +20,18 @@ package struct JSONObject: Equatable, Sendable {
     package var count: Int { keys.count }
     package var isEmpty: Bool { keys.isEmpty }
 
-    private func place(of key: String) -> Int? { keys.firstIndex { $0.hasSameBytes(as: key) } }
+    private func index(of key: String) -> Int? { keys.firstIndex { $0.hasSameBytes(as: key) } }
 
     /// The value of `key`. Setting replaces it in its place or appends it; `nil` removes it.
     package subscript(key: String) -> JSON? {
-        get { place(of: key).map { values[$0] } }
+        get { index(of: key).map { values[$0] } }
         set {
-            switch (place(of: key), newValue) {
-            case (let place?, let value?):
-                values[place] = value
-            case (let place?, nil):
-                keys.remove(at: place)
-                values.remove(at: place)
+            switch (index(of: key), newValue) {
+            case (let index?, let value?):
+                values[index] = value
+            case (let index?, nil):
+                keys.remove(at: index)
+                values.remove(at: index)
             case (nil, let value?):
                 append(key, value)
             case (nil, nil):

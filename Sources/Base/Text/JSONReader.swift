@@ -211,8 +211,8 @@ struct JSONReader {
         while let byte = peek, byte == 32 || byte == 10 || byte == 13 || byte == 9 { offset += 1 }
     }
 
-    private func failure(_ reason: String, at place: Int? = nil) -> TextError {
-        let before = text[..<min(place ?? offset, text.count)]
+    private func failure(_ reason: String, at position: Int? = nil) -> TextError {
+        let before = text[..<min(position ?? offset, text.count)]
         let line = before.count { $0 == 10 } + 1
         let start = before.lastIndex(of: 10).map { $0 + 1 } ?? 0
         return .json(line: line, column: before.count - start + 1, reason)

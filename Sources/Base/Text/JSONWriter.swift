@@ -22,14 +22,14 @@ extension JSON {
         case .number(let value): output += JSON.literal(value)
         case .string(let value): JSON.quote(value, to: &output)
         case .array(let values):
-            JSON.writeList("[", "]", values.count, &output, indent) { place, output, indent in
-                values[place].writeJSON(to: &output, indent: indent)
+            JSON.writeList("[", "]", values.count, &output, indent) { index, output, indent in
+                values[index].writeJSON(to: &output, indent: indent)
             }
         case .object(let object):
-            JSON.writeList("{", "}", object.count, &output, indent) { place, output, indent in
-                JSON.quote(object.keys[place], to: &output)
+            JSON.writeList("{", "}", object.count, &output, indent) { index, output, indent in
+                JSON.quote(object.keys[index], to: &output)
                 output += indent == nil ? ":" : ": "
-                object.values[place].writeJSON(to: &output, indent: indent)
+                object.values[index].writeJSON(to: &output, indent: indent)
             }
         }
     }
@@ -39,10 +39,10 @@ extension JSON {
         _ element: (Int, inout String, Int?) -> Void
     ) {
         output += open
-        for place in 0..<count {
-            if place > 0 { output += "," }
+        for index in 0..<count {
+            if index > 0 { output += "," }
             if let indent { output += "\n" + String(repeating: " ", count: 4 * (indent + 1)) }
-            element(place, &output, indent.map { $0 + 1 })
+            element(index, &output, indent.map { $0 + 1 })
         }
         if let indent, count > 0 { output += "\n" + String(repeating: " ", count: 4 * indent) }
         output += close

@@ -31,13 +31,13 @@ package enum Moments {
     package static func timestamp(_ moment: Int64) -> String {
         var (seconds, fraction) = moment.quotientAndRemainder(dividingBy: second)
         if fraction < 0 {
-            seconds = seconds - 1
-            fraction = fraction + second
+            seconds -= 1
+            fraction += second
         }
         var (days, rest) = seconds.quotientAndRemainder(dividingBy: 86_400)
         if rest < 0 {
-            days = days - 1
-            rest = rest + 86_400
+            days -= 1
+            rest += 86_400
         }
         let date = civil(days)
         let clock = "\(twoDigits(rest / 3600)):\(twoDigits(rest / 60 % 60)):\(twoDigits(rest % 60))"
@@ -104,12 +104,12 @@ package enum Moments {
         let (product, overflow) = whole.multipliedReportingOverflow(by: unit)
         guard !overflow else { return nil }
         var fraction: Int64 = 0
-        var place = unit
+        var weight = unit
         // A digit's place shrinks by ten, rounding down as Go does; only hours and minutes don't divide evenly.
         if parts.count == 2 {
             for digit in parts[1].prefix(15) {
-                place /= 10
-                fraction += place * Int64(digit.wholeNumberValue ?? 0)
+                weight /= 10
+                fraction += weight * Int64(digit.wholeNumberValue ?? 0)
             }
         }
         let (sum, tooLarge) = product.addingReportingOverflow(fraction)
@@ -180,10 +180,10 @@ package enum Moments {
         var fraction: Int64 = 0
         if take(".") {
             let start = offset
-            var place = second
+            var weight = second
             while let digit = number(1) {
-                place /= 10
-                fraction += place * digit
+                weight /= 10
+                fraction += weight * digit
             }
             guard offset > start else { return nil }
         }

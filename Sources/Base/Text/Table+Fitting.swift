@@ -40,7 +40,7 @@ extension Table {
             widths[column] -= max(0, min(excess(), widths[column] - fits[column].least))
         }
         var output: [String] = []
-        for (place, line) in lines.enumerated() {
+        for (index, line) in lines.enumerated() {
             var row = ""
             for column in kept {
                 let (cell, room) = (line[column], widths[column])
@@ -49,7 +49,7 @@ extension Table {
             }
             while row.last == " " { row.removeLast() }
             output.append(row)
-            for column in moved where place > 0 && !line[column].isEmpty {
+            for column in moved where index > 0 && !line[column].isEmpty {
                 let note = "\(lines[0][column]): \(line[column])"
                 output += Wrap.lines(note, width: width - Self.indent.count).map { Self.indent + $0 }
             }

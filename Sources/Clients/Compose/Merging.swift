@@ -104,14 +104,14 @@ enum Merging {
             return left + right.filter { !known.contains($0) }
         }
         var result = left
-        var places: [String: Int] = [:]
-        for (place, item) in left.enumerated() { if let key = identity(item, keys) { places[key] = place } }
+        var indexes: [String: Int] = [:]
+        for (index, item) in left.enumerated() { if let key = identity(item, keys) { indexes[key] = index } }
         for item in right {
             let key = identity(item, keys)
-            if let place = key.flatMap({ places[$0] }) {
-                result[place] = merge(result[place], item)
+            if let index = key.flatMap({ indexes[$0] }) {
+                result[index] = merge(result[index], item)
             } else {
-                if let key { places[key] = result.count }
+                if let key { indexes[key] = result.count }
                 result.append(item)
             }
         }

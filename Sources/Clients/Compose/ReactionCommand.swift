@@ -49,28 +49,28 @@ package enum ReactionCommand {
         let isAssignment = !name.isEmpty && line.letters[0].dropFirst(name.count).first?.scalar == "="
         if line.hasSeveralLines || isAssignment || shellCommands.contains(first) { return .shell }
         let readsPatterns = patternReaders.contains(first.split(separator: "/").last.map(String.init) ?? "")
-        return words.indices.map { place in
+        return words.indices.map { index in
             // It ends the -exec of find.
-            if place == words.count - 1, words[place] == ";" { return .none }
+            if index == words.count - 1, words[index] == ";" { return .none }
             // The program's own interpreter expands the script after -c or -e.
-            let isScript = place > 0 && words[place - 1].hasPrefix("-") && "ce".contains(words[place - 1].last ?? "-")
+            let isScript = index > 0 && words[index - 1].hasPrefix("-") && "ce".contains(words[index - 1].last ?? "-")
             let isTest = first == "test" || first == "["
-            let found = syntax(of: line.letters[place], isScript: isScript && !isTest)
+            let found = syntax(of: line.letters[index], isScript: isScript && !isTest)
             return readsPatterns && found != .shell ? .none : found
         }.max() ?? .none
     }
 
     private static func syntax(of word: [ShellWords.Letter], isScript: Bool) -> Syntax {
-        word.indices.map { place -> Syntax in
-            let (letter, next) = (word[place], word.dropFirst(place + 1).first)
-            let isAtEdge = place == 0 || next == nil
+        word.indices.map { index -> Syntax in
+            let (letter, next) = (word[index], word.dropFirst(index + 1).first)
+            let isAtEdge = index == 0 || next == nil
             let isDoubled = next == letter
             switch (letter.scalar, letter.quoting) {
             case ("$", .bare), ("$", .double):
                 guard let next, next.quoting == letter.quoting, letter.quoting == .bare || !isScript else {
                     return .none
                 }
-                let rest = String(String.UnicodeScalarView(word[place...].map(\.scalar)))
+                let rest = String(String.UnicodeScalarView(word[index...].map(\.scalar)))
                 if filledVariables.contains(where: rest.hasPrefix) { return .none }
                 let isName = isInName(next.scalar) && !("0"..."9").contains(next.scalar)
                 return isName || next.scalar == "{" || next.scalar == "(" ? .shell : .none
@@ -79,10 +79,10 @@ package enum ReactionCommand {
             // A single one within a word joins the parameters of a URL.
             case ("&", .bare): return isAtEdge || isDoubled ? .shell : .none
             case ("|", .bare), (";", .bare), ("<", .bare), (">", .bare):
-                let isRedirection = letter.scalar == ">" && place == 1 && ("0"..."9").contains(word[0].scalar)
+                let isRedirection = letter.scalar == ">" && index == 1 && ("0"..."9").contains(word[0].scalar)
                 return isAtEdge || isDoubled || isRedirection ? .shell : .doubtful(letter.scalar)
             case ("*", .bare), ("?", .bare): return word[0].scalar == "/" ? .shell : .none
-            case ("~", .bare): return place == 0 && next?.scalar == "/" ? .shell : .none
+            case ("~", .bare): return index == 0 && next?.scalar == "/" ? .shell : .none
             default: return .none
             }
         }.max() ?? .none

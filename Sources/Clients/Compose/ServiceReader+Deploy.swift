@@ -105,9 +105,9 @@ extension ServiceReader {
         var inner = given
         var placement = Placement()
         placement.constraints = inner.texts("constraints")
-        for (place, item) in inner.items("preferences").enumerated() {
+        for (index, item) in inner.items("preferences").enumerated() {
             guard
-                var preference = Section(item, path: inner.name("preferences[\(place)]"), report: report)
+                var preference = Section(item, path: inner.name("preferences[\(index)]"), report: report)
             else { continue }
             if let spread = preference.text("spread") { placement.spread.append(spread) }
             preference.reportUnknownKeys()

@@ -35,13 +35,13 @@ extension ServiceReader {
     private mutating func references(_ key: String, _ declared: [String: String]) -> [(
         String, FileTarget, Reaction?, UInt64
     )] {
-        section.items(key).enumerated().compactMap { place, item in
+        section.items(key).enumerated().compactMap { index, item in
             var target = FileTarget()
             var source: String?
             var reaction: Reaction?
             if case .mapping(let mapping) = item.content {
                 var inner = Section(
-                    mapping, path: section.name("\(key)[\(place)]"), mark: item.mark, report: report)
+                    mapping, path: section.name("\(key)[\(index)]"), mark: item.mark, report: report)
                 source = inner.text("source")
                 target.name = inner.text("target") ?? ""
                 target.uid = inner.text("uid") ?? ""
@@ -50,7 +50,7 @@ extension ServiceReader {
                 reaction = readReaction(&inner)
                 inner.reportUnknownKeys()
             } else {
-                source = Section.text(item, section.name("\(key)[\(place)]"), report)
+                source = Section.text(item, section.name("\(key)[\(index)]"), report)
             }
             guard let source else {
                 report.error(item.mark, "\(section.name(key)) needs a source")
@@ -99,8 +99,8 @@ extension ServiceReader {
 extension ServiceReader {
     mutating func readMounts() -> [Mount] {
         var mounts: [Mount] = []
-        for (place, item) in section.items("volumes").enumerated() {
-            let path = section.name("volumes[\(place)]")
+        for (index, item) in section.items("volumes").enumerated() {
+            let path = section.name("volumes[\(index)]")
             if case .mapping(let mapping) = item.content {
                 var inner = Section(mapping, path: path, mark: item.mark, report: report)
                 if let mount = mount(&inner) { mounts.append(mount) }

@@ -39,7 +39,7 @@ struct VariableFile {
         try readLines()
     }
 
-    private var place: Mark { Mark(mark.file, line: line, column: 1) }
+    private var location: Mark { Mark(mark.file, line: line, column: 1) }
 
     private mutating func readLines() throws(ComposeError) {
         while !rest.isEmpty {
@@ -56,39 +56,39 @@ struct VariableFile {
     }
 
     private mutating func readVariable() throws(ComposeError) {
-        let place = place
+        let location = location
         var name = readCharacters { $0 != "=" && $0 != "\n" }
         if !isRaw, name.hasPrefix("export ") { name = String(name.dropFirst("export ".count)) }
         name = name.trimmed
         guard !name.isEmpty, !name.unicodeScalars.contains(where: \.properties.isWhitespace) else {
-            throw ComposeError(place, "a line must be NAME=value, with no spaces in the name")
+            throw ComposeError(location, "a line must be NAME=value, with no spaces in the name")
         }
         guard rest.first == "=" else { return variables.append(Variable(name: name, value: nil)) }
         skipCharacter()
-        let value = isRaw ? restOfLine() : try readValue(place)
+        let value = isRaw ? restOfLine() : try readValue(location)
         guard !value.unicodeScalars.contains("\0") else {
-            throw ComposeError(place, "the value of \(name.printable) contains a zero byte")
+            throw ComposeError(location, "the value of \(name.printable) contains a zero byte")
         }
         variables.append(Variable(name: name, value: value))
         if !isRaw { interpolation.variables[name] = value }
     }
 
-    private mutating func readValue(_ place: Mark) throws(ComposeError) -> String {
+    private mutating func readValue(_ location: Mark) throws(ComposeError) -> String {
         skipBlanks()
         guard let quote = rest.first, quote == "\"" || quote == "'" else {
-            return try interpolation.expand(Self.withoutComment(restOfLine()), at: place)
+            return try interpolation.expand(Self.withoutComment(restOfLine()), at: location)
         }
         skipCharacter()
-        let value = try quoted(quote, place)
+        let value = try quoted(quote, location)
         let behind = restOfLine().trimmed
         guard behind.isEmpty || behind.hasPrefix("#") else {
-            throw ComposeError(place, "unexpected text after the closing quote")
+            throw ComposeError(location, "unexpected text after the closing quote")
         }
-        return quote == "'" ? value : try interpolation.expand(value, at: place)
+        return quote == "'" ? value : try interpolation.expand(value, at: location)
     }
 
     /// Reads up to the closing quote.
-    private mutating func quoted(_ quote: Unicode.Scalar, _ place: Mark) throws(ComposeError) -> String {
+    private mutating func quoted(_ quote: Unicode.Scalar, _ location: Mark) throws(ComposeError) -> String {
         var value = String.UnicodeScalarView()
         while let scalar = rest.first {
             skipCharacter()
@@ -100,7 +100,7 @@ struct VariableFile {
             skipCharacter()
             value.append(contentsOf: meant.unicodeScalars)
         }
-        throw ComposeError(place, "a quote is not closed")
+        throw ComposeError(location, "a quote is not closed")
     }
 
     /// The meaning of a backslash followed by `escaped`; `nil`: both characters are literal.

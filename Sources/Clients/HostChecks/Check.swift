@@ -22,7 +22,7 @@ package struct Check: Equatable, Sendable {
     }
 }
 
-/// Judges whether a host can be a node.
+/// Checks whether a host can be a node.
 package struct Checks {
     package let facts: HostFacts
     package var isManager = true

@@ -1,12 +1,12 @@
 import DockerJSON
 import Model
 
-// `Manual.docc/Operations.md` explains each of these figures.
+// `Manual.docc/Operations.md` explains each of these metrics.
 extension ClusterSample {
     private typealias Sample = Metric.Sample
 
     package var metrics: [Metric] {
-        let states = DaemonState.allCases.map { Sample(["state": $0.rawValue], $0 == standing) }
+        let states = DaemonState.allCases.map { Sample(["state": $0.rawValue], $0 == state) }
         var metrics = [Metric("daemon_state", "1 for the state that the daemon is in.", states)]
         if let own { metrics += Self.nodeMetrics(own) }
         if let own, own.role == .manager, let counts = own.counts { metrics += Self.managerMetrics(own, counts) }

@@ -17,7 +17,7 @@ package struct ClusterSample {
 
     package init() {}
 
-    package var standing: DaemonState {
+    package var state: DaemonState {
         guard let own else { return .down }
         if own.locked { return .locked }
         switch own.role {

@@ -30,7 +30,7 @@ package struct Metric: Sendable {
     }
     package init(_ name: String, _ help: String, _ isTrue: Bool) { self.init(name, help, [Sample([:], isTrue)]) }
 
-    /// The figure in Prometheus's text format 0.0.4; empty without samples.
+    /// The metric in Prometheus's text format 0.0.4; empty without samples.
     package var text: String {
         guard !samples.isEmpty else { return "" }
         let full = "conclave_\(name)"

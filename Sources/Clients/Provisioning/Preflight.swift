@@ -21,7 +21,7 @@ package struct Preflight {
         }
 
         /// The host's clock is ahead of this machine's by an amount within these bounds.
-        fileprivate var clockOffsets: (least: Int64, most: Int64) {
+        fileprivate var clockOffsets: (lower: Int64, upper: Int64) {
             (min(facts.number("ended") ?? 0, 1 << 62) - answered, min(facts.number("begun") ?? 0, 1 << 62) - asked)
         }
     }
@@ -119,8 +119,8 @@ package struct Preflight {
 
     /// The distance from the median of all clocks, this machine's among them, less what the measurement leaves open.
     private func clockOffset(_ survey: Survey) -> Int64 {
-        let middles = (surveys.values.map { $0.clockOffsets.least / 2 + $0.clockOffsets.most / 2 } + [0]).sorted()
+        let middles = (surveys.values.map { $0.clockOffsets.lower / 2 + $0.clockOffsets.upper / 2 } + [0]).sorted()
         let median = [middles[(middles.count - 1) / 2], middles[middles.count / 2]].min { abs($0) < abs($1) } ?? 0
-        return max(0, survey.clockOffsets.least - median) + min(0, survey.clockOffsets.most - median)
+        return max(0, survey.clockOffsets.lower - median) + min(0, survey.clockOffsets.upper - median)
     }
 }

@@ -10,7 +10,7 @@ struct CgroupLayout {
     /// Version 1: the controllers used here, and the top of each one's hierarchy; sorted by controller.
     var separate: [(controller: String, top: String)] = []
 
-    /// The controllers that limits, kills and usage figures need; others are left alone.
+    /// The controllers that limits, kills and usage metrics need; others are left alone.
     private static let used = ["cpu", "cpuacct", "freezer", "memory", "pids"]
 
     var name: String {

@@ -3,7 +3,7 @@ import CLinux
 import Model
 import Platform
 
-/// The file in which a daemon's processes record the duties that they crashed in: IDs and numbers, never a value.
+/// The file in which a daemon's processes record the work items that they crashed in: IDs and numbers, never a value.
 ///
 /// A kill leaves no record, since it says nothing about the work that it interrupted.
 package struct CrashFile {

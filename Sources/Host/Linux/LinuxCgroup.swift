@@ -7,25 +7,25 @@ import Platform
 final class LinuxCgroup: Cgroup {
     private let name: String
     private let host: CgroupLayout
-    private let places: [(top: String, path: String)]
-    /// The most rounds of listing and killing the members, for hosts where they can fork in the meantime.
+    private let hierarchies: [(top: String, path: String)]
+    /// The maximum number of rounds of listing and killing the members, for hosts where they can fork in the meantime.
     private static let killRounds = 64
 
-    init(_ name: String, _ host: CgroupLayout, _ places: [(top: String, path: String)]) {
+    init(_ name: String, _ host: CgroupLayout, _ hierarchies: [(top: String, path: String)]) {
         self.name = name
         self.host = host
-        self.places = places
+        self.hierarchies = hierarchies
     }
 
-    var directories: [String] { places.map(\.path) }
+    var directories: [String] { hierarchies.map(\.path) }
 
     /// The directory in the unified hierarchy.
-    private var unified: String? { places.first { $0.top == host.unified }?.path }
+    private var unified: String? { hierarchies.first { $0.top == host.unified }?.path }
 
     /// The directory in a version 1 hierarchy.
     private func version1Directory(_ controller: String) -> String? {
         guard let top = host.top(controller) else { return nil }
-        return places.first { $0.top == top }?.path
+        return hierarchies.first { $0.top == top }?.path
     }
 
     private static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
@@ -202,7 +202,7 @@ final class LinuxCgroup: Cgroup {
     // MARK: - Removal
 
     func destroy() throws(SystemError) {
-        for (top, path) in places {
+        for (top, path) in hierarchies {
             let code = Self.removeTree(path)
             guard code == 0 else { throw SystemError("remove the control group", name, code: code) }
             var above = name.split(separator: "/").dropLast().joined(separator: "/")

@@ -209,10 +209,10 @@ final class LinuxFile: OpenFile, @unchecked Sendable {
     }
 
     func write(_ pieces: [Bytes], at offset: UInt64) throws(SystemError) {
-        var place = offset
+        var position = offset
         for piece in pieces {
-            try unsafe piece.withUnsafeBytes { (bytes) throws(SystemError) in try unsafe write(bytes, at: place) }
-            place += UInt64(piece.count)
+            try unsafe piece.withUnsafeBytes { (bytes) throws(SystemError) in try unsafe write(bytes, at: position) }
+            position += UInt64(piece.count)
         }
     }
 

@@ -119,11 +119,11 @@ final class CStrings {
     init(_ strings: [String]) {
         count = strings.count
         unsafe base = .allocate(capacity: count + 1)
-        for (place, each) in strings.enumerated() { unsafe base[place] = strdup(each) }
+        for (index, each) in strings.enumerated() { unsafe base[index] = strdup(each) }
         unsafe base[count] = nil
     }
     deinit {
-        for place in 0..<count { unsafe free(base[place]) }
+        for index in 0..<count { unsafe free(base[index]) }
         unsafe base.deallocate()
     }
 }

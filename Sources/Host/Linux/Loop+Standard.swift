@@ -35,7 +35,7 @@ final class StandardStream: Connection {
     private var isClosed = false
     private var owesDrained = false
 
-    /// The most bytes of one read.
+    /// The maximum number of bytes of one read.
     private static let readBytes = 65_536
     /// The stream fails when more bytes than this are unsent: its owner ignored `pendingBytes`.
     private static let queueBytes = 64 << 20

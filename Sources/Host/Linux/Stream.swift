@@ -39,7 +39,7 @@ final class Stream: Connection {
     /// Whether the peer's hang-up was seen. While the stream is not reading, it waits only for that, and only once.
     private var wasDisturbed = false
 
-    /// The most bytes read from one stream in one turn, so that no stream starves the others.
+    /// The maximum number of bytes read from one stream in one turn, so that no stream starves the others.
     private static let turnBytes = 262_144
     /// The stream fails when more bytes than this are unsent: its owner ignored `pendingBytes`.
     private static let queueBytes = 64 << 20
@@ -74,10 +74,10 @@ final class Stream: Connection {
 
     func write(wiping pieces: [Bytes]) {
         guard !isEnding, !isClosing, !isClosed else { return pieces.forEach { $0.wipe() } }
-        var place = queue.count
+        var index = queue.count
         for piece in pieces where !piece.isEmpty {
-            secrets.append(place)
-            place += 1
+            secrets.append(index)
+            index += 1
         }
         write(pieces)
     }
@@ -240,9 +240,9 @@ final class Stream: Connection {
         let scratch = unsafe loop.scratch
         var filled = 0
         var skip = sent
-        var place = first
-        while place < queue.count, filled < scratch.count {
-            let piece = queue[place]
+        var index = first
+        while index < queue.count, filled < scratch.count {
+            let piece = queue[index]
             let count = min(piece.count - skip, scratch.count - filled)
             unsafe piece.withUnsafeBytes { bytes in
                 unsafe scratch.baseAddress!.advanced(by: filled)
@@ -250,7 +250,7 @@ final class Stream: Connection {
             }
             filled += count
             skip = 0
-            place += 1
+            index += 1
         }
         return filled
     }
@@ -298,7 +298,7 @@ final class Stream: Connection {
         guard !isClosed else { return }
         isClosed = true
         pendingBytes = 0
-        for place in secrets { queue[place].wipe() }
+        for index in secrets { queue[index].wipe() }
         secrets = []
         queue = []
         first = 0

@@ -48,15 +48,15 @@ extension Daemon {
     ///
     /// - Parameter manager: the address that the node joins at; its route decides between several addresses.
     func advertised(_ wish: String, toward manager: String? = nil) throws(Failure) -> Advertising.Choice {
-        guard case .tcp(let listenHost, let listenPort)? = port?.address else {
+        guard case .tcp(let listenHost, let listenPort)? = tcpListener?.address else {
             throw Failure(.unspecified, "this daemon has no TCP port")
         }
         let target = manager.flatMap { SocketAddress($0, defaultPort: listenPort) }.flatMap { $0.isLoopback ? nil : $0 }
         // Addresses that are reserved for documentation have no route but the default one.
-        let places = [target?.host, "203.0.113.1", "2001:db8::1"].compactMap(\.self)
+        let destinations = [target?.host, "203.0.113.1", "2001:db8::1"].compactMap(\.self)
         let advertising = Advertising(
             listenHost: listenHost, listenPort: listenPort, own: environment.sockets.addresses(),
-            routed: places.compactMap(environment.sockets.source).first)
+            routed: destinations.compactMap(environment.sockets.source).first)
         var choice = try advertising.chooseAddress(wish.isEmpty ? settings.advertise : wish)
         if !settings.advertise.isEmpty, (try? advertising.chooseAddress(settings.advertise))?.address != choice.address
         {
@@ -168,7 +168,7 @@ extension Daemon {
 
     /// Restores a cluster from the backup that follows on the same stream.
     func restoreCluster(
-        _ wish: RestoreCluster, from port: ChannelEnd, stream: UInt32,
+        _ wish: RestoreCluster, from channel: ChannelEnd, stream: UInt32,
         _ done: @escaping (Result<Reply, Failure>) -> Void
     ) {
         guard case .outside = phase else {
@@ -186,11 +186,11 @@ extension Daemon {
         do throws(Failure) {
             guard let key = wish.key, key.count == 32 else { throw Failure(.invalid, "a key of 32 bytes is needed") }
             let choice = try advertised(wish.advertise)
-            let place = Restoring.NewNode(
+            let newNode = Restoring.NewNode(
                 name: try nodeName(wish.name), address: choice.address,
                 availability: wish.availability.effective, state: state.path)
             phase = .entering
-            restoring = Restoring(key, place, from: port, stream: stream, environment: environment) {
+            restoring = Restoring(key, newNode, from: channel, stream: stream, environment: environment) {
                 [weak self] outcome in self?.restoreEnded(outcome, Self.addingWarning(choice.warning, to: done))
             }
         } catch {
@@ -290,16 +290,16 @@ extension Daemon {
         }
     }
 
-    private func awaitSession(_ arrival: JoinWait, _ done: @escaping (Result<Reply, Failure>) -> Void) {
+    private func awaitSession(_ joinWait: JoinWait, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         guard let node else { return done(.failure(Failure(.unspecified, "the node stopped while it was joining"))) }
-        switch arrival.judgeContact(node.leaderContact, at: environment.time.now) {
+        switch joinWait.evaluateContact(node.leaderContact, at: environment.time.now) {
         case .joined:
             let joined = Joined {
                 $0.nodeID = node.identity.nodeID
                 $0.role = node.manager == nil ? .worker : .manager
             }
             done(.success(Reply { $0.result = .joined(joined) }))
-        case .waiting(let pause): environment.time.after(pause) { [weak self] in self?.awaitSession(arrival, done) }
+        case .waiting(let pause): environment.time.after(pause) { [weak self] in self?.awaitSession(joinWait, done) }
         case .failed(let failure): done(.failure(failure))
         }
     }
@@ -311,8 +311,8 @@ extension Daemon {
             return done(.success(Reply()))
         }
         guard let node else { return done(.failure(Failure(.denied, "This node is not part of a swarm"))) }
-        let standing: Leave.NodeRole = node.manager.map { $0.isLastManager ? .lastManager : .manager } ?? .worker
-        stepLeave(.asked(standing, force: wish.force), done)
+        let role: Leave.NodeRole = node.manager.map { $0.isLastManager ? .lastManager : .manager } ?? .worker
+        stepLeave(.asked(role, force: wish.force), done)
     }
 
     private func stepLeave(_ event: Leave.Event, _ done: @escaping (Result<Reply, Failure>) -> Void) {

@@ -9,7 +9,7 @@ import Sealing
 import Store
 import Transport
 
-/// The whole process: the control socket, the port, and the node, once there is one.
+/// The whole process: the control socket, the TCP listener, and the node, once there is one.
 ///
 ///     outside ──init, join──▶ entering ──▶ inside ──leave──▶ leaving ──▶ outside
 ///                          locked ──unlock──▶┘
@@ -31,7 +31,7 @@ package final class Daemon {
     var phase = Phase.outside
     /// The control socket, and the monitor socket if there is one.
     private var sockets: [any Listener] = []
-    var port: (any Listener)?
+    var tcpListener: (any Listener)?
     var clients: [UInt64: Peer] = [:]
     /// The clients that came through the monitor socket.
     var monitors: Set<UInt64> = []
@@ -67,7 +67,7 @@ package final class Daemon {
             isLocked = true
         }
         do throws(SystemError) {
-            port = try environment.sockets.listen(settings.listen, ListenOptions()) { [weak self] connection in
+            tcpListener = try environment.sockets.listen(settings.listen, ListenOptions()) { [weak self] connection in
                 guard let self, case .inside(let node) = phase else { return connection.abort() }
                 node.links.acceptConnection(connection)
             }
@@ -90,7 +90,7 @@ package final class Daemon {
         }
         logger.info(
             "listening",
-            ["address": port.map { "\($0.address)" } ?? "", "socket": settings.socket, "name": settings.name])
+            ["address": tcpListener.map { "\($0.address)" } ?? "", "socket": settings.socket, "name": settings.name])
     }
 
     private func listen(on path: String, group: UInt32?, isMonitor: Bool) throws(Failure) {
@@ -123,7 +123,7 @@ package final class Daemon {
 
     private func stopAtOnce(_ endsTasks: Bool, _ done: @escaping () -> Void) {
         for socket in sockets { socket.close() }
-        port?.close()
+        tcpListener?.close()
         for number in clients.keys.sorted() { clients[number]?.closeChannel() }
         if case .locked(let locked) = phase { locked.stopAsking() }
         guard case .inside(let node) = phase else { return done() }
@@ -142,7 +142,7 @@ package final class Daemon {
     /// Starts the node that the state directory holds.
     func resumeNode(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
         for notice in environment.quarantine.notices(of: identity.name, nil) {
-            logger.error("starting careful; please report this: \(notice)")
+            logger.error("starting in safe mode; please report this: \(notice)")
         }
         for peer in settings.peers
         where !identity.managers.contains(where: { !AddressBook(overrides: [peer]).overrides(for: $0).isEmpty }) {

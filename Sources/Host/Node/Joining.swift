@@ -99,7 +99,7 @@ extension Joining: GuestAuthority {
     {
         let time = environment.time.wallClock
         do throws(IdentityError) {
-            let own = try joiner.judgeManager(payload, key: key, at: time)
+            let own = try joiner.authorizeManager(payload, key: key, at: time)
             stepAttempt(.proven)
             return own
         } catch .clock(let why) {

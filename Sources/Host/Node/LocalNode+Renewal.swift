@@ -12,25 +12,25 @@ import Wire
 // MARK: - The node's certificate
 
 extension LocalNode {
-    func receiveRenewalDue(_ frame: FramedMessage, from port: ChannelEnd) {
+    func receiveRenewalDue(_ frame: FramedMessage, from channel: ChannelEnd) {
         // A manager that leaves is demoted on the way, and has no use for a worker's certificate.
         guard !leaveProcedure.isResigning, !isLeaving, let due = try? RenewalDue.decode(frame.body) else { return }
-        if port is Peer { links.noteClock(of: port.node, due.time) }
-        renewalChannel = port
+        if channel is Peer { links.noteClock(of: channel.node, due.time) }
+        renewalChannel = channel
         stepRenewal(.due(due))
     }
 
-    func receiveRenewed(_ frame: FramedMessage, from port: ChannelEnd) {
+    func receiveRenewed(_ frame: FramedMessage, from channel: ChannelEnd) {
         guard let renewed = try? Renewed.decode(wiping: frame.body), !leaveProcedure.isResigning, !isLeaving else {
             return
         }
-        renewalChannel = port
+        renewalChannel = channel
         stepRenewal(.answered(renewed))
     }
 
     /// Asks for a certificate in place of a session, which a manager whose own certificate has ended does not get.
-    func offerRenewal(over port: ChannelEnd) {
-        renewalChannel = port
+    func offerRenewal(over channel: ChannelEnd) {
+        renewalChannel = channel
         stepRenewal(.due(RenewalDue { $0.due = true }))
     }
 

@@ -56,9 +56,9 @@ final class LocalNode {
     private let sealKey: AgreementKey
     /// The daemon's `--peer` options.
     private let peerAddresses: [(manager: String, address: String)]
-    /// The agent's port to the leader's dispatcher.
-    private var port: ChannelEnd?
-    /// The port for streams to tasks: the one on which the leader last opened such a stream.
+    /// The agent's channel to the leader's dispatcher.
+    private var channel: ChannelEnd?
+    /// The channel for streams to tasks: the one on which the leader last opened such a stream.
     private var programs: ChannelEnd?
     /// A manager whose link the agent waits for.
     private var awaited: NodeID?
@@ -68,7 +68,7 @@ final class LocalNode {
     private(set) var isLeaving = false
     var leaveProcedure: Leave
     var renewal: Renewal
-    /// The port on which a manager last spoke of this node's certificate.
+    /// The channel on which a manager last spoke of this node's certificate.
     weak var renewalChannel: ChannelEnd?
     var roleChange = RoleChange.none
     /// Why the log of a promoted node could not be created; it is tried again every second.
@@ -170,7 +170,7 @@ final class LocalNode {
         isStopped = true
         agent?.shutDown()
         links.closeAllLinks()
-        port = nil
+        channel = nil
         programs = nil
         let finish = { [self] in writer.stopWriting(done) }
         if let manager { return manager.stopManager(finish) }
@@ -246,8 +246,8 @@ extension LocalNode: LinksEvents {
     func linkClosed(_ peer: Peer) {
         manager?.channelEndClosed(peer)
         if programs === peer { forgetPrograms() }
-        if port === peer {
-            port = nil
+        if channel === peer {
+            channel = nil
             agent?.linkLost()
         }
     }
@@ -275,20 +275,20 @@ extension LocalNode: LinksEvents {
     private var router: FrameRouter { FrameRouter(manager: manager, agent: agentOfSession, node: self) }
 
     /// The agent, if a frame for it comes from the manager of its session. An opening chooses the bulk connection in use.
-    private func agentOfSession(for frame: FramedMessage, from port: ChannelEnd) -> AgentDriver? {
-        guard port.isBulk else { return port === self.port ? agent : nil }
-        guard port.node == self.port?.node else {
+    private func agentOfSession(for frame: FramedMessage, from channel: ChannelEnd) -> AgentDriver? {
+        guard channel.isBulk else { return channel === self.channel ? agent : nil }
+        guard channel.node == self.channel?.node else {
             // The agent is between two sessions; the asker may try again.
             if frame.type.isOpening {
-                port.failStream(Failure(.notLeader, "the task's node has no leader yet"), stream: frame.stream)
+                channel.failStream(Failure(.notLeader, "the task's node has no leader yet"), stream: frame.stream)
             }
             return nil
         }
-        if frame.type.isOpening, port !== programs {
+        if frame.type.isOpening, channel !== programs {
             forgetPrograms()
-            programs = port
+            programs = channel
         }
-        return port === programs ? agent : nil
+        return channel === programs ? agent : nil
     }
 }
 
@@ -321,7 +321,7 @@ extension LocalNode: ManagerHost {
 
 extension LocalNode: AgentLink {
     func dialManager(_ manager: ManagerAddress) {
-        port = nil
+        channel = nil
         programs = nil
         // The agent of a promoted node may know only managers that are gone; its own manager knows the present ones.
         let isGone = !identity.managers.contains { $0.nodeID == manager.nodeID }
@@ -355,15 +355,16 @@ extension LocalNode: AgentLink {
         parts.environment.time.after(Self.linkTimeout) { [weak self] in self?.dialTimedOut(manager.nodeID) }
     }
 
-    private func attachSession(_ port: ChannelEnd) {
+    private func attachSession(_ channel: ChannelEnd) {
         awaited = nil
-        self.port = port
-        agent?.impliedUserBase = (port as? Peer)?.parameters.isOfFirstLevel == true ? ReplicatedStore.firstUserBase : 0
-        // Within a process there is one port for everything.
-        programs = port is LocalChannelEnd ? port : nil
+        self.channel = channel
+        agent?.impliedUserBase =
+            (channel as? Peer)?.parameters.isOfFirstLevel == true ? ReplicatedStore.firstUserBase : 0
+        // Within a process there is one channel for everything.
+        programs = channel is LocalChannelEnd ? channel : nil
         // Never inside the agent's own step.
-        parts.environment.time.atEndOfTurn { [weak self, weak port] in
-            guard let self, let port, port === self.port else { return }
+        parts.environment.time.atEndOfTurn { [weak self, weak channel] in
+            guard let self, let channel, channel === self.channel else { return }
             agent?.linkConnected(stream: 0)
         }
     }
@@ -376,16 +377,16 @@ extension LocalNode: AgentLink {
 
     func hangUp() {
         awaited = nil
-        let old = port
-        port = nil
+        let old = channel
+        channel = nil
         programs = nil
         // A link between managers carries more than the agent's session.
         if let old, manager == nil || old is LocalChannelEnd { old.closeChannel() }
     }
 
     func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
-        if type == .register, let port, port.access != .full { return offerRenewal(over: port) }
-        (type.lane == .bulk ? programs : port)?.sendFrame(type, stream: stream, flags: flags, body)
+        if type == .register, let channel, channel.access != .full { return offerRenewal(over: channel) }
+        (type.lane == .bulk ? programs : channel)?.sendFrame(type, stream: stream, flags: flags, body)
     }
 
     func returnCredit(_ bytes: Int, of stream: UInt32) { programs?.returnCredit(bytes, of: stream) }
@@ -406,7 +407,7 @@ extension LocalNode: AgentLink {
             nodeID: identity.nodeID)
         let key = sealKey
         // Only the manager at the other end of this very link may have sealed it.
-        let sender = port?.remoteKey
+        let sender = channel?.remoteKey
         parts.environment.work.job(
             { () -> SecretBox? in
                 guard let opened = try? delivery.open(by: key, destination: destination), opened.sender == sender else {

@@ -17,7 +17,7 @@ package final class Recovery {
         fileprivate var store: ReplicatedStore
         /// The last usable entry.
         package let last: LogPosition
-        /// The first damaged place, in words; `nil`: nothing is damaged.
+        /// The first damaged position, in words; `nil`: nothing is damaged.
         package let damage: String?
         /// The last entry of which there is any trace; the entries after `last` are lost.
         package let reached: Index

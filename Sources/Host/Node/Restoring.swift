@@ -27,10 +27,10 @@ final class Restoring {
         var state: String
     }
 
-    private let port: ChannelEnd
+    private let channel: ChannelEnd
     private let stream: UInt32
     private let reader: BackupReader
-    private let place: NewNode
+    private let newNode: NewNode
     private let environment: any Environment
     private let worker: any SerialWorker
     private var done: ((Outcome) -> Void)?
@@ -43,12 +43,12 @@ final class Restoring {
     private static let timeout = Duration.seconds(60)
 
     init(
-        _ key: SecretBox, _ place: NewNode, from port: ChannelEnd, stream: UInt32, environment: any Environment,
+        _ key: SecretBox, _ newNode: NewNode, from channel: ChannelEnd, stream: UInt32, environment: any Environment,
         done: @escaping (Outcome) -> Void
     ) {
-        self.port = port
+        self.channel = channel
         self.stream = stream
-        self.place = place
+        self.newNode = newNode
         self.environment = environment
         self.done = done
         reader = BackupReader(opening: AgreementKey(secret: key))
@@ -66,8 +66,8 @@ final class Restoring {
     }
 
     /// Takes the next chunk of the backup; ignores messages of other streams.
-    func receiveBackupChunk(_ message: FramedMessage, from port: ChannelEnd) {
-        guard done != nil, port === self.port, message.stream == stream else { return }
+    func receiveBackupChunk(_ message: FramedMessage, from channel: ChannelEnd) {
+        guard done != nil, channel === self.channel, message.stream == stream else { return }
         guard worker.pending < Self.maxPortions, let chunk = try? BackupChunk.decode(message.body) else {
             return finishRestore(
                 .failure(Failure(.invalid, "the backup can't be read, or arrives in too many small chunks")))
@@ -85,26 +85,26 @@ final class Restoring {
             },
             done: { [weak self] error in
                 guard let self else { return }
-                port.returnCredit(count, of: message.stream)
+                channel.returnCredit(count, of: message.stream)
                 if let error { finishRestore(.failure(Failure(error, "the backup"))) }
             })
         if message.isLast { finishReading() }
     }
 
-    /// Fails the restore if the closed port is its sender's.
-    func senderClosed(_ port: ChannelEnd) {
-        if port === self.port { finishRestore(.failure(Failure(.unavailable, "the connection was lost"))) }
+    /// Fails the restore if the closed channel is its sender's.
+    func senderClosed(_ channel: ChannelEnd) {
+        if channel === self.channel { finishRestore(.failure(Failure(.unavailable, "the connection was lost"))) }
     }
 
     private func finishReading() {
-        let (reader, place, files) = (reader, place, environment.files)
+        let (reader, newNode, files) = (reader, newNode, environment.files)
         let (now, generator) = (environment.time.wallClock, environment.makeGenerator())
         worker.submit(
             { () -> Outcome in
                 do throws(Failure) {
                     let backup: Backup
                     do throws(BackupError) { backup = try reader.finish() } catch { throw Failure(error, "the backup") }
-                    return .success(try Self.createCluster(backup, place, files, now, generator))
+                    return .success(try Self.createCluster(backup, newNode, files, now, generator))
                 } catch {
                     return .failure(error)
                 }
@@ -114,19 +114,20 @@ final class Restoring {
 
     /// Generates the new manager and writes its log; neither counts until the state directory has its identity.
     private static func createCluster(
-        _ backup: consuming Backup, _ place: NewNode, _ files: any Files, _ now: Timestamp, _ generator: SecureGenerator
+        _ backup: consuming Backup, _ newNode: NewNode, _ files: any Files, _ now: Timestamp,
+        _ generator: SecureGenerator
     ) throws(Failure) -> (NodeIdentity, Keyring) {
         guard backup.keys.canFound(backup.store.cluster) else {
             throw Failure(.integrity, "the backup lacks some of the cluster's keys")
         }
         var generator = generator
         let (identity, keyring) = ClusterBootstrap.recreateCluster(
-            backup.store, cluster: backup.keys, name: place.name, address: place.address, at: now, from: &generator)
+            backup.store, cluster: backup.keys, name: newNode.name, address: newNode.address, at: now, from: &generator)
         var store = backup.store
         let head = backup.head
         _ = consume backup
-        store.forceNewCluster(with: identity.row(keyring, availability: place.availability), from: head, at: now)
-        try identity.writeLog(store, keyring, files, place.state, generator)
+        store.forceNewCluster(with: identity.row(keyring, availability: newNode.availability), from: head, at: now)
+        try identity.writeLog(store, keyring, files, newNode.state, generator)
         return (identity, keyring)
     }
 

@@ -70,16 +70,16 @@ final class StateWriter {
     func saveIdentity() {
         guard !isIdentityWaiting else { return }
         isIdentityWaiting = true
-        saveIdentity(beginning: { [self] in isIdentityWaiting = false }) { [self] error in
+        saveIdentity(onStart: { [self] in isIdentityWaiting = false }) { [self] error in
             guard error != nil else { return }
             environment.time.after(.seconds(10)) { [weak self] in self?.saveIdentity() }
         }
     }
 
     /// Writes the holder's identity once.
-    func saveIdentity(beginning: @escaping () -> Void = {}, done: @escaping (SystemError?) -> Void) {
+    func saveIdentity(onStart: @escaping () -> Void = {}, done: @escaping (SystemError?) -> Void) {
         enqueue { [self] in
-            beginning()
+            onStart()
             run("identity", state.identityWrite(holder.identity), done: done)
             return true
         }

@@ -11,7 +11,7 @@ package protocol Environment: AnyObject {
     var sockets: any Sockets { get }
     /// Synchronous; for use at start-up and inside jobs.
     var files: any Files { get }
-    /// The duties in which earlier processes of this daemon crashed; usable from any thread.
+    /// The work items in which earlier processes of this daemon crashed; usable from any thread.
     var quarantine: CrashQuarantine { get }
     /// A random generator for keys, nonces and IDs, for one thread's use: the kernel's, or seeded by the simulator.
     func makeGenerator() -> SecureGenerator

@@ -199,9 +199,9 @@ extension [StoredTask] {
         // On a tie the service with the fewest new tasks goes first: a service whose tasks end at once never has any on
         // the node, and would always win.
         let waiting = Dictionary(new.map { ($0.serviceID, 1) }, uniquingKeysWith: +)
-        let turns = new.enumerated().map { place, task in
+        let turns = new.enumerated().map { index, task in
             counts[task.serviceID, default: 0] += 1
-            return (counts[task.serviceID, default: 0], waiting[task.serviceID, default: 0], place)
+            return (counts[task.serviceID, default: 0], waiting[task.serviceID, default: 0], index)
         }
         return present + turns.sorted(by: <).map { new[$2] }
     }

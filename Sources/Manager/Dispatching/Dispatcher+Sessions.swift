@@ -188,7 +188,7 @@ extension Dispatcher {
 
     func nextWake() -> Moment? { [firstLapse, pacing.nextWake].compactMap(\.self).min() }
 
-    /// The duty under which a node's latest assignment is sent.
+    /// The work item under which a node's latest assignment is sent.
     package func workItem(sendingTo node: NodeID) -> WorkItem? { sessions[node]?.workItem }
 
     /// The channel of a node's session, for `exec` and logs.

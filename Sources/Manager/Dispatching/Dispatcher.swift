@@ -140,7 +140,7 @@ package struct Dispatcher {
     /// How much longer than the lease a session outlasts its last sign of life, so that the agent's lease ends first
     /// (D2).
     static let leaseMargin = Duration.milliseconds(300)
-    /// The most that each awaited node adds to the wait for all: ten times the processor time of its handshake.
+    /// The maximum that each awaited node adds to the wait for all: ten times the processor time of its handshake.
     static let arrivalTime = Duration.milliseconds(10)
     /// How much longer a node may be silent while it changes its role. It drops its links and makes dozens of durable
     /// writes, and its tasks must not be replaced because its disk is slow.

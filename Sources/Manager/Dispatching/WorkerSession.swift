@@ -30,7 +30,7 @@ struct WorkerSession: Sendable {
     let sealKey: Bytes
     /// Where the node registered from, and how it described itself.
     var claims: (address: String, description: NodeDescription?) = ("", nil)
-    /// The place among the sessions, by their nodes' first registration.
+    /// The index among the sessions, by their nodes' first registration.
     var rank = 0
     var lapse = Moment.zero
     /// The time by which the node's registrations so far are paid off under the rate limit.

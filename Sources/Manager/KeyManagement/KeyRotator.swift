@@ -7,10 +7,10 @@ import Sealing
 import Store
 import Wire
 
-/// The leader's duties to the cluster's keys: one step at a time, each derived from the store (C1).
+/// The leader's work on the cluster's keys: one step at a time, each derived from the store (C1).
 ///
 ///     wanted ──▶ staged ──a majority has stored it──▶ in use ──replaced──▶ old ──nothing names it──▶ retired
-///                  └──the leader lacks it──▶ staged anew
+///                  └──the leader lacks it──▶ staged again
 ///
 /// An epoch is committed before any keyring has its keys, so it means the same keys everywhere. Envelopes are moved to a
 /// new payload key here; rows move to a new root or link key by `Renewals`. Exists for one term.
@@ -28,7 +28,7 @@ package struct KeyRotator {
         case store(ClusterKeyring)
     }
 
-    /// How long a turn waits for a minority that is linked: any manager should be able to recover the cluster alone.
+    /// How long a rotation waits for a minority that is linked: any manager alone should suffice for a recovery.
     static let timeout = Duration.seconds(5)
     /// The pause after a refusal, and between two searches of all rows or envelopes for an old key.
     private static let pause = Duration.milliseconds(500)

@@ -3,7 +3,7 @@ import Store
 import Wire
 
 extension KeyStatus {
-    /// How far the turns of the cluster's keys have come, by the store.
+    /// How far the rotations of the cluster's keys have come, by the store.
     package init(_ store: ReplicatedStore) {
         self.init()
         let cluster = store.cluster ?? Cluster()

@@ -4,12 +4,12 @@ import Model
 import Sealing
 import Wire
 
-/// Makes removals final on one manager's disk: turns its log key, and then destroys the old log keys together with the
+/// Makes removals final on one manager's disk: rotates its log key, then destroys the old log keys together with the
 /// cluster keys that were retired.
 ///
-///     idle ──due──▶ adding a key ──▶ turning the log ──▶ dropping the old keys ──▶ idle
+///     idle ──due──▶ adding a key ──▶ rotating the key ──▶ dropping the old keys ──▶ idle
 ///
-/// A crash at any step leaves several log keys in the keyring, which makes the next turn due. A retired key goes only
+/// A crash at any step leaves several log keys in the keyring, so the next rotation is due. A retired key goes only
 /// when the snapshot on disk no longer needs it, so a recovery from that disk alone still opens every value (K4).
 package struct Purge {
     package enum Event {
@@ -30,8 +30,8 @@ package struct Purge {
         case report
     }
 
-    /// The store as a turn found it.
-    private struct Turn {
+    /// The store as a rotation found it.
+    private struct Rotation {
         var index: Index
         var keys: KeyState?
         var began: Moment
@@ -39,9 +39,9 @@ package struct Purge {
 
     private enum State {
         case idle
-        case adding(Turn)
-        case turning(Turn)
-        case dropping(Turn, isWriting: Bool)
+        case adding(Rotation)
+        case rotating(Rotation)
+        case dropping(Rotation, isWriting: Bool)
     }
 
     private static let failurePause = Duration.seconds(1)
@@ -63,42 +63,44 @@ package struct Purge {
         case (.idle, .tick):
             guard now >= pausedUntil, keys?.purge ?? .zero > keyring.purged || keyring.logKeys.count > 1, index > .zero
             else { return nil }
-            state = .adding(Turn(index: index, keys: keys, began: now))
+            state = .adding(Rotation(index: index, keys: keys, began: now))
             let key = SecretBox(Random.secret(32, from: &generator))
             return .store { $0.addLogKey(key) }
-        case (.adding(let turn), .stored(true)):
-            state = .turning(turn)
+        case (.adding(let rotation), .stored(true)):
+            state = .rotating(rotation)
             return .rotateLog
         case (.adding, .stored(false)):
             state = .idle
             pausedUntil = now + Self.failurePause
             return nil
-        case (.turning(let turn), .logRotated): return dropKeys(after: turn)
-        case (.dropping(let turn, isWriting: false), .tick): return now >= pausedUntil ? dropKeys(after: turn) : nil
-        case (.dropping(let turn, isWriting: true), .stored(let isDone)):
-            state = isDone ? .idle : .dropping(turn, isWriting: false)
-            // Each turn writes the whole state, so removals in a row share one, and take a fifth of the time at most.
-            pausedUntil = now + (isDone ? min((now - turn.began) * 4, .seconds(60)) : Self.failurePause)
+        case (.rotating(let rotation), .logRotated): return dropKeys(after: rotation)
+        case (.dropping(let rotation, isWriting: false), .tick):
+            return now >= pausedUntil ? dropKeys(after: rotation) : nil
+        case (.dropping(let rotation, isWriting: true), .stored(let isDone)):
+            state = isDone ? .idle : .dropping(rotation, isWriting: false)
+            // Each rotation writes the whole state, so removals in a row share one, and take at most 20 % of the time.
+            pausedUntil = now + (isDone ? min((now - rotation.began) * 4, .seconds(60)) : Self.failurePause)
             return isDone ? .report : nil
-        case (.adding, .tick), (.turning, .tick), (.dropping, .tick): return nil
-        case (.idle, _), (.adding, _), (.turning, _), (.dropping, _):
+        case (.adding, .tick), (.rotating, .tick), (.dropping, .tick): return nil
+        case (.idle, _), (.adding, _), (.rotating, _), (.dropping, _):
             preconditionFailure("a purge's driver is out of step")
         }
     }
 
-    /// Why removed values can still be opened on this disk, once a turn has taken long; `nil`: none has.
+    /// Why removed values can still be opened on this disk, once a rotation has taken long; `nil`: none has.
     package func delay(at now: Moment) -> String? {
-        guard case .turning(let turn) = state, now - turn.began >= .seconds(15) else { return nil }
-        return "the turn of this manager's log key has not finished, so removed secrets remain on its disk: the disk "
+        guard case .rotating(let rotation) = state, now - rotation.began >= .seconds(15) else { return nil }
+        return
+            "the rotation of this manager's log key has not finished, so removed secrets remain on its disk: the disk "
             + "is slow, or lacks the space for one more log segment and a snapshot"
     }
 
-    private mutating func dropKeys(after turn: Turn) -> Effect {
-        state = .dropping(turn, isWriting: true)
+    private mutating func dropKeys(after rotation: Rotation) -> Effect {
+        state = .dropping(rotation, isWriting: true)
         return .store { keyring in
             keyring.logKeys = keyring.logKeys.suffix(1)
-            keyring.purged = max(keyring.purged, turn.index)
-            keyring.cluster = keyring.cluster?.dropping(retiredBy: turn.keys, lockEpoch: keyring.lock?.epoch)
+            keyring.purged = max(keyring.purged, rotation.index)
+            keyring.cluster = keyring.cluster?.dropping(retiredBy: rotation.keys, lockEpoch: keyring.lock?.epoch)
         }
     }
 }

@@ -8,8 +8,8 @@ extension Recipe {
     package func generateValue(from generator: inout SecureGenerator) -> (value: SecretBox, publicKey: Bytes) {
         if case .text(let length, let alphabet) = self {
             let text = unsafe SecretBytes(count: length) { buffer in
-                for place in 0..<length {
-                    unsafe buffer[place] = alphabet[Int.random(in: alphabet.indices, using: &generator)]
+                for index in 0..<length {
+                    unsafe buffer[index] = alphabet[Int.random(in: alphabet.indices, using: &generator)]
                 }
             }
             return (SecretBox(text), Bytes())
@@ -31,12 +31,12 @@ extension Recipe {
         let text = unsafe SecretBytes(count: opening.count + 64 + closing.count) { buffer in
             unsafe buffer.copyBytes(from: opening + [UInt8](repeating: 0, count: 64) + closing)
             unsafe seed.borrow { seed in
-                for place in 0..<64 {
-                    let first = place / 4 * 3
+                for index in 0..<64 {
+                    let first = index / 4 * 3
                     let group = (first..<first + 3).reduce(0) {
                         $0 << 8 | Int($1 < 16 ? head[$1] : unsafe seed[$1 - 16])
                     }
-                    unsafe buffer[opening.count + place] = Base64.digits[group >> (18 - 6 * (place % 4)) & 63]
+                    unsafe buffer[opening.count + index] = Base64.digits[group >> (18 - 6 * (index % 4)) & 63]
                 }
             }
         }

@@ -54,7 +54,7 @@ package struct Sealer: Sendable {
         return Bytes(Array(whole.bytes.prefix(16)))
     }
 
-    /// The digest of an equal version from before the payload key was turned, which only opening can recognise.
+    /// The digest of an equal version from before the payload key was rotated, which only opening can recognise.
     private func olderDigest(of value: SecretBox, _ secret: SecretID, among versions: [StoredVersion]) -> Bytes? {
         for version in versions.reversed() {
             guard let envelope = try? ValueEnvelope.decode(version.sealed), !envelope.digest.isEmpty,

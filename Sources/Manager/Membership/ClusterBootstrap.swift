@@ -9,7 +9,7 @@ import Wire
 
 /// Generates the keys, identity and first command of a cluster's first manager.
 package enum ClusterBootstrap {
-    /// Founds a cluster of one node: generates all its keys, and contacts no other node.
+    /// Bootstraps a cluster of one node: generates all its keys, and contacts no other node.
     ///
     /// - Parameter lock: with autolock the keyring is locked from its first write on.
     package static func createCluster(

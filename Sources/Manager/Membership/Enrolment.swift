@@ -70,7 +70,7 @@ package struct Enrolment {
     ) -> Effect {
         do throws(Failure) {
             switch (event, joiners.removeValue(forKey: channel)) {
-            case (.arrived(let arrival), _): return try admitJoiner(arrival, on: channel, keys, view)
+            case (.arrived(let request), _): return try admitJoiner(request, on: channel, keys, view)
             case (.probed(nil), let joiner?): return try proposeRow(of: joiner, on: channel, view)
             case (.probed(let error?), let joiner?):
                 throw Failure(
@@ -86,7 +86,7 @@ package struct Enrolment {
     }
 
     private mutating func admitJoiner(
-        _ arrival: Request, on channel: ChannelID, _ keys: ManagerKeys, _ view: some ManagerView
+        _ request: Request, on channel: ChannelID, _ keys: ManagerKeys, _ view: some ManagerView
     ) throws(Failure) -> Effect {
         guard view.isLeading else {
             var answer = EnrolAnswer()
@@ -94,24 +94,24 @@ package struct Enrolment {
             answer.leader = view.leader.flatMap { view.store.node($0)?.address } ?? ""
             return .answer(answer)
         }
-        guard let token = view.store.cluster?.tokens.first(where: { $0.handle == arrival.token }),
-            (try? arrival.enrol.checkTokenSignature(tokenKey: token.publicKey)) != nil
+        guard let token = view.store.cluster?.tokens.first(where: { $0.handle == request.token }),
+            (try? request.enrol.checkTokenSignature(tokenKey: token.publicKey)) != nil
         else { throw Failure(.denied, "A valid join token is necessary to join this cluster") }
         // The token may have ended since it admitted this very joiner.
-        if let row = Self.earlierRow(key: arrival.enrol.key, arrival.enrol.incarnation, view) {
+        if let row = Self.earlierRow(key: request.enrol.key, request.enrol.incarnation, view) {
             return .answer(try identity(of: row, keys, view))
         }
-        guard arrival.enrol.awaited == .none else {
+        guard request.enrol.awaited == .none else {
             throw Failure(.denied, "this node was not approved", why: "an operator removed it while it waited")
         }
-        try Self.checkLimits(of: token, arrival, view)
-        let row = try makeRow(for: arrival.enrol, with: token)
-        if token.role == .manager, let why = view.store.lackOfLevel(arrival.enrol.level) {
+        try Self.checkLimits(of: token, request, view)
+        let row = try makeRow(for: request.enrol, with: token)
+        if token.role == .manager, let why = view.store.lackOfLevel(request.enrol.level) {
             throw Failure(.conflict, "this node can't join as a manager", why: why, try: "upgrade this node first")
         }
         if row.role == .manager { try Self.checkAddressIsFree(row.address, view) }
-        try Self.checkLoopback(of: row, arrival, view)
-        let joiner = PendingJoin(row: row, token: token.handle, source: arrival.source)
+        try Self.checkLoopback(of: row, request, view)
+        let joiner = PendingJoin(row: row, token: token.handle, source: request.source)
         guard row.role == .manager else { return try proposeRow(of: joiner, on: channel, view) }
         // A manager that can't be dialled would vote over its own links to this leader, and be missing when the others
         // need it to elect the next one.
@@ -150,10 +150,10 @@ package struct Enrolment {
 extension Enrolment {
     private static let incomplete = Failure(.invalid, "the enrolment is incomplete")
 
-    private static func checkLimits(of token: JoinToken, _ arrival: Request, _ view: some ManagerView) throws(Failure) {
+    private static func checkLimits(of token: JoinToken, _ request: Request, _ view: some ManagerView) throws(Failure) {
         guard var refusal = token.refusal(at: view.wallClock) else { return }
-        if token.refusal(at: arrival.time) == nil,
-            let skew = ClockSkew.seconds(of: arrival.time, against: view.wallClock)
+        if token.refusal(at: request.time) == nil,
+            let skew = ClockSkew.seconds(of: request.time, against: view.wallClock)
         {
             refusal.why = ClockSkew.sentence(skew, of: "this host", against: view.identity.name)
         }
@@ -195,8 +195,8 @@ extension Enrolment {
     }
 
     /// Refuses a joiner on another host if a loopback address would be dialled: it could never take part.
-    private static func checkLoopback(of row: Node, _ arrival: Request, _ view: some ManagerView) throws(Failure) {
-        let (source, own, identity) = (arrival.source, arrival.ownAddresses, view.identity)
+    private static func checkLoopback(of row: Node, _ request: Request, _ view: some ManagerView) throws(Failure) {
+        let (source, own, identity) = (request.source, request.ownAddresses, view.identity)
         guard !source.isLoopback, !own.contains(source.host ?? "") else { return }
         let why = "a loopback address always means the host that uses it"
         if SocketAddress(identity.address)?.isLoopback == true {

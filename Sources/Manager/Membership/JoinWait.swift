@@ -29,7 +29,7 @@ package struct JoinWait {
         self.deadline = deadline
     }
 
-    package func judgeContact(_ contact: Contact, at now: Moment) -> Verdict {
+    package func evaluateContact(_ contact: Contact, at now: Moment) -> Verdict {
         guard case .missing(let why, let isCutOff) = contact else { return .joined }
         if now < deadline, !isCutOff || now - since < Self.dialTimeout { return .waiting(.milliseconds(10)) }
         return .failed(

@@ -29,7 +29,7 @@ package struct Joiner {
     ///
     /// - Returns: the node's own part of the handshake, with its request.
     /// - Throws: `IdentityError` if the other end is not a current manager of the token's cluster.
-    package func judgeManager(
+    package func authorizeManager(
         _ payload: ResponderPayload, key: PublicKey, at time: Timestamp
     ) throws(IdentityError) -> InitiatorPayload {
         let clusterID = payload.parameters?.clusterID ?? .none

@@ -58,7 +58,7 @@ package struct Leave {
             state = .staying
             guard let failure else { return [.stopNode] }
             return force ? [.warnOfQuorum(failure.message), .stopNode] : [.refuse(unsafeRefusal(failure))]
-        case (.staying, .resigned): preconditionFailure("a departure's driver is out of step")
+        case (.staying, .resigned): preconditionFailure("a leave's driver is out of step")
         }
     }
 

@@ -5,7 +5,7 @@ import Raft
 import Store
 import Wire
 
-/// The leader's duties to nodes and members, derived from the state.
+/// The leader's work on nodes and members, derived from the state.
 ///
 /// At each tick the reconciler compares the actual state with the desired one, and asks for corrections:
 ///

@@ -65,9 +65,9 @@ struct Batches {
         return true
     }
 
-    /// The batch of the position at `place` in the order of the change, from 1.
-    static func number(of place: Int, parallelism: UInt64, canary: UInt32 = 0) -> UInt64 {
-        guard place >= canary else { return 1 }
-        return (canary > 0 ? 2 : 1) + (parallelism == 0 ? 0 : (UInt64(place) - UInt64(canary)) / parallelism)
+    /// The batch of the position at `index` in the order of the change, from 1.
+    static func number(of index: Int, parallelism: UInt64, canary: UInt32 = 0) -> UInt64 {
+        guard index >= canary else { return 1 }
+        return (canary > 0 ? 2 : 1) + (parallelism == 0 ? 0 : (UInt64(index) - UInt64(canary)) / parallelism)
     }
 }

@@ -36,23 +36,23 @@ struct Orchestrator {
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
         guard let supervisor = UpdateSupervisor(service, view) else { return true }
         pinImage(service)
-        guard var places = occupiedPositions(service, supervisor.spec) else { return false }
-        for place in places.values.sorted(by: { $0.position < $1.position }) {
+        guard var positions = occupiedPositions(service, supervisor.spec) else { return false }
+        for occupied in positions.values.sorted(by: { $0.position < $1.position }) {
             for task in TaskReaper.tasksToRemove(
-                place, keeping: history, and: supervisor.firstAttempt(place), isCurrent: supervisor.isCurrent)
+                occupied, keeping: history, and: supervisor.firstAttempt(occupied), isCurrent: supervisor.isCurrent)
             {
                 guard !plan.isFull else { return false }
                 plan.editChange(task.id) { $0.remove = true }
             }
         }
-        guard let wanted = wantedPositions(service, supervisor.spec, &places) else { return false }
+        guard let wanted = wantedPositions(service, supervisor.spec, &positions) else { return false }
         for position in wanted {
             guard !plan.isFull else { return false }
-            var place = places[position] ?? Occupied(position)
-            fillPosition(&place, service, supervisor)
-            places[position] = place
+            var occupied = positions[position] ?? Occupied(position)
+            fillPosition(&occupied, service, supervisor)
+            positions[position] = occupied
         }
-        return advanceUpdate(wanted.compactMap { places[$0] }, service, supervisor)
+        return advanceUpdate(wanted.compactMap { positions[$0] }, service, supervisor)
     }
 
     /// Clears a removed service: removes its ended tasks, and orphans those on lost nodes. Apply asked all of them to
@@ -72,19 +72,19 @@ extension Orchestrator {
     /// Sorts the service's tasks into their positions. Tasks that can't stay on their node are asked to stop, or
     /// orphaned if the node is lost. `nil`: the batch is full.
     private mutating func occupiedPositions(_ service: Service, _ spec: TaskSpec) -> [Position: Occupied]? {
-        var places: [Position: Occupied] = [:]
+        var positions: [Position: Occupied] = [:]
         let constraints = spec.constraints
         for var task in view.store.tasks(of: service.id) {
             guard !plan.isFull else { return nil }
             plan.lookedTasks += 1
             if !task.hasEnded { evictIfNeeded(&task, spec, constraints) }
             let position = Position(task)
-            places[position, default: Occupied(position)].addTask(task)
+            positions[position, default: Occupied(position)].addTask(task)
         }
-        return places
+        return positions
     }
 
-    /// Judges whether a task that has not ended may stay.
+    /// Decides whether a task that has not ended may stay.
     private mutating func evictIfNeeded(
         _ task: inout StoredTask, _ spec: TaskSpec, _ constraints: [Constraint]
     ) {
@@ -110,46 +110,47 @@ extension Orchestrator {
 extension Orchestrator {
     /// The positions that should have a task, in order; all others are on their way out. `nil`: the batch is full.
     private mutating func wantedPositions(
-        _ service: Service, _ spec: TaskSpec, _ places: inout [Position: Occupied]
+        _ service: Service, _ spec: TaskSpec, _ positions: inout [Position: Occupied]
     ) -> [Position]? {
-        service.spec?.global == nil ? wantedSlots(service, &places) : wantedNodes(spec, &places)
+        service.spec?.global == nil ? wantedSlots(service, &positions) : wantedNodes(spec, &positions)
     }
 
     /// The positions that planning a service would add and remove, however many plans that takes.
     func previewPositions(_ service: Service) -> (added: [Position], removed: Set<Position>) {
-        var places: [Position: Occupied] = [:]
+        var positions: [Position: Occupied] = [:]
         for task in view.store.tasks(of: service.id) {
-            places[Position(task), default: Occupied(Position(task))].addTask(task)
+            positions[Position(task), default: Occupied(Position(task))].addTask(task)
         }
-        let held = places.values.filter { !$0.isLeaving }.sorted { $0.position < $1.position }
+        let held = positions.values.filter { !$0.isLeaving }.sorted { $0.position < $1.position }
         if service.spec?.global != nil, let spec = service.spec?.task {
-            let wanted = suitingNodes(spec, places)
-            return (wanted.filter { places[$0]?.active.isEmpty != false }, Set(places.keys).subtracting(wanted))
+            let wanted = suitingNodes(spec, positions)
+            return (wanted.filter { positions[$0]?.active.isEmpty != false }, Set(positions.keys).subtracting(wanted))
         }
         let count = Int(clamping: service.spec?.replicated?.replicas ?? 0)
         guard held.count <= count else { return ([], Set(surplusSlots(held, held.count - count).map(\.position))) }
-        let free = (1...).lazy.map { Position(slot: $0) }.filter { [places] in
-            places[$0].map { $0.isLeaving && $0.isVacant } ?? true
+        let free = (1...).lazy.map { Position(slot: $0) }.filter { [positions] in
+            positions[$0].map { $0.isLeaving && $0.isVacant } ?? true
         }
         return (Array(free.prefix(count - held.count)), [])
     }
 
-    private func suitingNodes(_ spec: TaskSpec, _ places: [Position: Occupied]) -> [Position] {
+    private func suitingNodes(_ spec: TaskSpec, _ positions: [Position: Occupied]) -> [Position] {
         let constraints = spec.constraints
         return view.store.allNodes.compactMap { node in
             let position = Position(node: node.id)
-            return GlobalNodes.includes(node, spec, constraints, task: places[position]?.active.first) ? position : nil
+            return GlobalNodes.includes(node, spec, constraints, task: positions[position]?.active.first)
+                ? position : nil
         }
     }
 
-    private mutating func wantedSlots(_ service: Service, _ places: inout [Position: Occupied]) -> [Position]? {
+    private mutating func wantedSlots(_ service: Service, _ positions: inout [Position: Occupied]) -> [Position]? {
         let count = Int(clamping: service.spec?.replicated?.replicas ?? 0)
-        var held = places.values.filter { !$0.isLeaving }.sorted { $0.position < $1.position }
+        var held = positions.values.filter { !$0.isLeaving }.sorted { $0.position < $1.position }
         if held.count > count {
             let surplus = surplusSlots(held, held.count - count)
-            for place in surplus {
+            for occupied in surplus {
                 guard !plan.isFull else { return nil }
-                vacatePosition(place, &places)
+                vacatePosition(occupied, &positions)
             }
             let gone = Set(surplus.map(\.position))
             held.removeAll { gone.contains($0.position) }
@@ -157,18 +158,18 @@ extension Orchestrator {
         var wanted = held.map(\.position)
         var next = Position(slot: 1)
         let waiting = held.count { $0.active.first?.nodeID == NodeID.none }
-        let most = min(count, held.count - waiting + PlanLimits.waitingTasks)
+        let limit = min(count, held.count - waiting + PlanLimits.waitingTasks)
         // Adds no more slots than fit into a batch: the rest follow in the next one.
-        while wanted.count < min(most, held.count + PlanLimits.changes) {
-            let place = places[next]
-            if place == nil || place?.isLeaving == true && place?.isVacant == true {
+        while wanted.count < min(limit, held.count + PlanLimits.changes) {
+            let occupied = positions[next]
+            if occupied == nil || occupied?.isLeaving == true && occupied?.isVacant == true {
                 // The slot counts as new: its earlier tasks are ignored.
-                places[next] = Occupied(next)
+                positions[next] = Occupied(next)
                 wanted.append(next)
             }
             next.slot += 1
         }
-        if wanted.count < most { plan.isPartial = true }
+        if wanted.count < limit { plan.isPartial = true }
         return wanted.sorted()
     }
 
@@ -177,11 +178,11 @@ extension Orchestrator {
     private func surplusSlots(_ held: [Occupied], _ count: Int) -> [Occupied] {
         var surplus: [Occupied] = []
         var running: [NodeID: [Occupied]] = [:]
-        for place in held {
-            if let task = place.active.last(where: view.runs) {
-                running[task.nodeID, default: []].append(place)
+        for occupied in held {
+            if let task = occupied.active.last(where: view.runs) {
+                running[task.nodeID, default: []].append(occupied)
             } else {
-                surplus.append(place)
+                surplus.append(occupied)
             }
         }
         // The highest slots first.
@@ -192,55 +193,55 @@ extension Orchestrator {
                 ($0.value.count, $0.value.last?.position ?? Position())
                     < ($1.value.count, $1.value.last?.position ?? Position())
             }
-            guard let node = fullest?.key, let place = running[node]?.popLast() else { break }
-            surplus.append(place)
+            guard let node = fullest?.key, let occupied = running[node]?.popLast() else { break }
+            surplus.append(occupied)
         }
         return surplus
     }
 
-    private mutating func wantedNodes(_ spec: TaskSpec, _ places: inout [Position: Occupied]) -> [Position]? {
-        let wanted = suitingNodes(spec, places)
+    private mutating func wantedNodes(_ spec: TaskSpec, _ positions: inout [Position: Occupied]) -> [Position]? {
+        let wanted = suitingNodes(spec, positions)
         let isWanted = Set(wanted)
-        for place in places.values.sorted(by: { $0.position < $1.position })
-        where !isWanted.contains(place.position) && !(place.isVacant && place.isLeaving) {
-            let node = view.store.node(place.position.node)
-            if node != nil, place.active.isEmpty { continue }
+        for occupied in positions.values.sorted(by: { $0.position < $1.position })
+        where !isWanted.contains(occupied.position) && !(occupied.isVacant && occupied.isLeaving) {
+            let node = view.store.node(occupied.position.node)
+            if node != nil, occupied.active.isEmpty { continue }
             guard !plan.isFull else { return nil }
-            vacatePosition(place, &places, forgets: node == nil)
+            vacatePosition(occupied, &positions, forgets: node == nil)
         }
         return wanted
     }
 
     /// Asks all tasks of a position to stop and, if `forgets`, marks them for removal.
     private mutating func vacatePosition(
-        _ place: Occupied, _ places: inout [Position: Occupied], forgets: Bool = true
+        _ occupied: Occupied, _ positions: inout [Position: Occupied], forgets: Bool = true
     ) {
         let desired = forgets ? TaskState.remove : .shutdown
-        for task in place.tasks where task.desired < desired {
+        for task in occupied.tasks where task.desired < desired {
             plan.editChange(task.id) { change in
                 change.desired = desired
                 change.remove = forgets && !task.isAlive
             }
         }
-        places[place.position] = nil
+        positions[occupied.position] = nil
     }
 
     /// Creates the next task of a vacant position, if the restart policy allows it.
-    private mutating func fillPosition(_ place: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
-        guard place.isVacant else { return }
-        guard let last = place.tasks.decisiveTask(isCurrent: supervisor.isCurrent), supervisor.isCurrent(last) else {
-            return createTask(service, &place)
+    private mutating func fillPosition(_ occupied: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor) {
+        guard occupied.isVacant else { return }
+        guard let last = occupied.tasks.decisiveTask(isCurrent: supervisor.isCurrent), supervisor.isCurrent(last) else {
+            return createTask(service, &occupied)
         }
-        restartTask(last, &place, service, supervisor)
+        restartTask(last, &occupied, service, supervisor)
     }
 
     private mutating func restartTask(
-        _ last: StoredTask, _ place: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor
+        _ last: StoredTask, _ occupied: inout Occupied, _ service: Service, _ supervisor: UpdateSupervisor
     ) {
         let policy = supervisor.spec.restart ?? RestartPolicy()
         switch RestartSupervisor.successor(after: last, policy, at: view.time) {
         case .never: break
-        case .create(let start, let failures): createTask(service, &place, failures, after: start)
+        case .create(let start, let failures): createTask(service, &occupied, failures, after: start)
         }
     }
 }
@@ -267,52 +268,53 @@ extension Orchestrator {
 
 extension Orchestrator {
     private mutating func advanceUpdate(
-        _ places: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor
+        _ positions: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor
     ) -> Bool {
-        for place in places where place.active.count > 1 {
+        for occupied in positions where occupied.active.count > 1 {
             guard !plan.isFull else { return false }
             awaitsTasks = true
-            stopExtraTasks(place, supervisor)
+            stopExtraTasks(occupied, supervisor)
         }
-        let places = places.filter { place in
-            place.position.slot > 0 || view.store.node(place.position.node)?.spec?.availability != .pause
+        let positions = positions.filter { occupied in
+            occupied.position.slot > 0 || view.store.node(occupied.position.node)?.spec?.availability != .pause
         }
-        let decision = supervisor.decideUpdate(places)
+        let decision = supervisor.decideUpdate(positions)
         precondition(!supervisor.isPaused || decision.replace.isEmpty, "P2: a paused update replaces tasks")
         if decision.awaitsTasks { awaitsTasks = true }
         if let wake = decision.batches.wakeAt { plan.wake(at: wake) }
         if let progress = decision.progress { plan.updates.append(progress) }
         if supervisor.startsFirst, !supervisor.isPaused, decision.progress == nil {
-            retryNewTasks(places, service, supervisor)
+            retryNewTasks(positions, service, supervisor)
         }
         let replaced = Set(decision.replace)
-        for var place in places where replaced.contains(place.position) {
+        for var occupied in positions where replaced.contains(occupied.position) {
             guard !plan.isFull else { return false }
             if supervisor.startsFirst {
-                createTask(service, &place)
+                createTask(service, &occupied)
             } else {
-                for task in place.active where !supervisor.isCurrent(task) { stopTask(task) }
+                for task in occupied.active where !supervisor.isCurrent(task) { stopTask(task) }
             }
         }
         return true
     }
 
     /// Reduces a position to one task: the up-to-date one, once it runs or if no other task may run beside it.
-    private mutating func stopExtraTasks(_ place: Occupied, _ supervisor: UpdateSupervisor) {
-        let current = place.active.filter(supervisor.isCurrent)
-        let kept = current.first(where: view.runs) ?? current.last ?? place.active.first(where: view.runs)
-        guard let kept = kept ?? place.active.last else { return }
+    private mutating func stopExtraTasks(_ occupied: Occupied, _ supervisor: UpdateSupervisor) {
+        let current = occupied.active.filter(supervisor.isCurrent)
+        let kept = current.first(where: view.runs) ?? current.last ?? occupied.active.first(where: view.runs)
+        guard let kept = kept ?? occupied.active.last else { return }
         let mayWait = supervisor.startsFirst && !view.runs(kept) && supervisor.isCurrent(kept)
-        let old = place.active.filter { !supervisor.isCurrent($0) }
+        let old = occupied.active.filter { !supervisor.isCurrent($0) }
         let beside = mayWait ? old.first(where: view.runs) ?? old.last : nil
-        for task in place.active where task.id != kept.id && task.id != beside?.id { stopTask(task) }
+        for task in occupied.active where task.id != kept.id && task.id != beside?.id { stopTask(task) }
     }
 
     /// A new task that failed beside the old one is tried again.
-    private mutating func retryNewTasks(_ places: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor) {
-        for var place in places where place.hasRoomBeside && !place.active.contains(where: supervisor.isCurrent) {
-            guard !plan.isFull, let last = supervisor.attempts(place).last, last.hasEnded else { continue }
-            restartTask(last, &place, service, supervisor)
+    private mutating func retryNewTasks(_ positions: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor) {
+        for var occupied in positions
+        where occupied.hasRoomBeside && !occupied.active.contains(where: supervisor.isCurrent) {
+            guard !plan.isFull, let last = supervisor.attempts(occupied).last, last.hasEnded else { continue }
+            restartTask(last, &occupied, service, supervisor)
         }
     }
 }
@@ -321,14 +323,15 @@ extension Orchestrator {
 
 extension Orchestrator {
     private mutating func createTask(
-        _ service: Service, _ place: inout Occupied, _ failures: UInt32 = 0, after start: Timestamp = .zero
+        _ service: Service, _ occupied: inout Occupied, _ failures: UInt32 = 0, after start: Timestamp = .zero
     ) {
-        precondition(place.isVacant || place.hasRoomBeside, "P1: \(service.name) gets a third task at one position")
+        precondition(
+            occupied.isVacant || occupied.hasRoomBeside, "P1: \(service.name) gets a third task at one position")
         var task = StoredTask()
         task.id = TaskID(random: &generator)
         task.serviceID = service.id
-        task.slot = place.position.slot
-        task.boundNode = place.position.node
+        task.slot = occupied.position.slot
+        task.boundNode = occupied.position.node
         task.serviceRevision = service.meta?.specRevision ?? .zero
         task.failures = failures
         task.startAfter = start
@@ -337,8 +340,8 @@ extension Orchestrator {
         task.spec = service.spec?.task
         task.desired = .running
         created.append(task)
-        place.tasks.append(task)
-        place.active.append(task)
+        occupied.tasks.append(task)
+        occupied.active.append(task)
     }
 
     private mutating func stopTask(_ task: StoredTask) {

@@ -38,7 +38,7 @@ package struct Plan: Equatable, Sendable {
         }
     }
 
-    private var places: [TaskID: Int] = [:]
+    private var indexes: [TaskID: Int] = [:]
 
     package init() {}
 
@@ -48,12 +48,12 @@ package struct Plan: Equatable, Sendable {
 
     /// Edits a task's change; a plan has at most one per task.
     mutating func editChange(_ task: TaskID, _ edit: (inout TaskChange) -> Void) {
-        if places[task] == nil {
-            places[task] = changes.count
+        if indexes[task] == nil {
+            indexes[task] = changes.count
             changes.append(TaskChange { $0.id = task })
         }
-        guard let place = places[task] else { return }
-        edit(&changes[place])
+        guard let index = indexes[task] else { return }
+        edit(&changes[index])
     }
 
     mutating func addProgress(_ progress: RolloutProgress) {

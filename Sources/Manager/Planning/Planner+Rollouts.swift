@@ -38,7 +38,7 @@ extension Planner {
                 rolloutWaits[id] = supervisor.wait
             }
             if let wake = supervisor.wakeAt { plan.wake(at: wake) }
-            looked += supervisor.places.count + 1
+            looked += supervisor.slots.count + 1
         }
         // News may have come for the rollouts that earlier plans of this round examined.
         if nextRollout != .none { plan.wake(at: view.time.adding(milliseconds: 1000)) }

@@ -61,12 +61,12 @@ package struct Preview {
         unbegun.reachesAll = false
         unbegun.reached = []
         let replaced = Set(after.followingServices(of: rollout).filter(hasNewTaskSpec))
-        let places = RolloutSupervisor(unbegun, view).dirtySlots.filter {
+        let slots = RolloutSupervisor(unbegun, view).dirtySlots.filter {
             isBack ? rollout.batch(of: $0.position) != nil : !replaced.contains($0.position.serviceID)
         }
         let sources = Set(rollout.steps.map(\.source))
-        for (number, place) in places.enumerated() {
-            guard let task = place.tasks.last(where: \.isPlaced) else { continue }
+        for (number, slot) in slots.enumerated() {
+            guard let task = slot.tasks.last(where: \.isPlaced) else { continue }
             let batch = Batches.number(
                 of: number, parallelism: after.parallelism(of: rollout), canary: rollout.spec?.canary ?? 0)
             addTask(task, Self.actions(for: task.spec.references(following: sources)), batch: isBack ? 0 : batch)

@@ -51,9 +51,9 @@ enum RestartSupervisor {
     /// The delay before the attempt that follows `failures` failures in a row.
     static func delay(after failures: UInt32, base: UInt64) -> UInt64 {
         guard failures > 0 else { return 0 }
-        let most = max(base, PlanLimits.maxRestartDelayMilliseconds)
+        let maxDelay = max(base, PlanLimits.maxRestartDelayMilliseconds)
         let doublings = min(failures - 1, 32)
         let (product, overflow) = base.multipliedReportingOverflow(by: 1 << UInt64(doublings))
-        return overflow ? most : min(product, most)
+        return overflow ? maxDelay : min(product, maxDelay)
     }
 }

@@ -24,11 +24,11 @@ struct RolloutSupervisor {
         var failure: TaskTrouble?
         var ends = TaskEnds.Verdict.none
         /// Whether a live task has the versions, or is waited for.
-        var hasWitness = false
+        var hasLiveTask = false
 
         /// Whether the position vouches for the versions: its task lives, or has started and ended well with them.
         var hasTried: Bool {
-            if case .passed(hasTried: true) = ends { failure == nil } else { failure == nil && hasWitness }
+            if case .passed(hasTried: true) = ends { failure == nil } else { failure == nil && hasLiveTask }
         }
 
         var hasFinished: Bool { if case .passed = ends { true } else { false } }
@@ -38,7 +38,7 @@ struct RolloutSupervisor {
     private let view: PlanView
     private let sources: Set<Source>
     /// Ordered by position.
-    let places: [RolloutSlot]
+    let slots: [RolloutSlot]
     private var batches: Batches
     private var progress: RolloutProgress
     private let services: [ServiceID]
@@ -63,7 +63,7 @@ struct RolloutSupervisor {
             $0.state = rollout.state
         }
         services = view.store.followingServices(of: rollout)
-        var places: [RolloutSlot] = []
+        var slots: [RolloutSlot] = []
         for service in services {
             var byPosition: [Position: RolloutSlot] = [:]
             var follows: [Revision: Bool] = [:]
@@ -75,9 +75,9 @@ struct RolloutSupervisor {
                 byPosition[Position(task), default: RolloutSlot(position: RolloutPosition(task))][keyPath: path].append(
                     task)
             }
-            places += byPosition.keys.sorted().compactMap { byPosition[$0] }.filter { !$0.tasks.isEmpty }
+            slots += byPosition.keys.sorted().compactMap { byPosition[$0] }.filter { !$0.tasks.isEmpty }
         }
-        self.places = places
+        self.slots = slots
     }
 
     /// The progress to commit; `nil`: there is none now.
@@ -102,18 +102,18 @@ struct RolloutSupervisor {
         var (verifying, swapping, restarting, starting) = (
             [RolloutSlot](), [RolloutSlot](), [RolloutSlot](), [RolloutSlot]()
         )
-        for place in places where rollout.batch(of: place.position) == nil {
-            guard let task = place.tasks.first(where: { $0.isPlaced && isSound($0) }) else {
-                if place.tasks.contains(where: \.isPlaced) { starting.append(place) }
+        for slot in slots where rollout.batch(of: slot.position) == nil {
+            guard let task = slot.tasks.first(where: { $0.isPlaced && isSound($0) }) else {
+                if slot.tasks.contains(where: \.isPlaced) { starting.append(slot) }
                 continue
             }
             let reactions = task.spec.references(following: sources).compactMap(\.reaction)
             if reactions.contains(where: \.restart) {
-                restarting.append(place)
+                restarting.append(slot)
             } else if reactions.contains(where: { !$0.verify.isEmpty }) {
-                verifying.append(place)
+                verifying.append(slot)
             } else {
-                swapping.append(place)
+                swapping.append(slot)
             }
         }
         return verifying + swapping + restarting + starting
@@ -128,15 +128,15 @@ struct RolloutSupervisor {
     // MARK: - Forward
 
     private mutating func superviseBatches() {
-        let reached = places.compactMap { place in rollout.batch(of: place.position).map { (place: place, batch: $0) } }
-        let verdicts = reached.map { judgeSlot($0.place, in: $0.batch) }
+        let reached = slots.compactMap { slot in rollout.batch(of: slot.position).map { (slot: slot, batch: $0) } }
+        let verdicts = reached.map { evaluateSlot($0.slot, in: $0.batch) }
         let isSettled = !verdicts.contains { $0.isBehind }
         progress.settles = isSettled && rollout.batches.last?.settled == .zero
         let dirty = dirtySlots
         let stages =
             zip(reached, verdicts).map { one, verdict -> Batches.Stage in
                 if verdict.isBehind || one.batch.settled == .zero && !isSettled { return .underWay }
-                let starts = one.place.tasks.filter(\.isPlaced).map {
+                let starts = one.slot.tasks.filter(\.isPlaced).map {
                     monitorStart(of: $0, in: one.batch, isWatched: verdict.ends.isOpen)
                 }
                 return .settled(starts.max() ?? settleTime(of: one.batch), runs: true)
@@ -172,7 +172,7 @@ struct RolloutSupervisor {
         }
     }
 
-    /// Commits new failures at once, since a refusal leaves the ledger with its task. One place in the list stays free
+    /// Commits new failures at once, since a refusal leaves the ledger with its task. One entry in the list stays free
     /// for a failure on the way back.
     private mutating func recordFailures(_ failures: [TaskTrouble]) {
         let new = failures.lazy.filter { [rollout] failure in !rollout.troubles.contains { $0.task == failure.task } }
@@ -210,33 +210,33 @@ struct RolloutSupervisor {
             ? max(settleTime(of: batch), started) : settleTime(of: batch)
     }
 
-    private mutating func judgeSlot(_ place: RolloutSlot, in batch: RolloutBatch) -> Verdict {
-        let ends = TaskEnds(rollout: rollout, batch: batch, view: view).judge(place) { task in
+    private mutating func evaluateSlot(_ slot: RolloutSlot, in batch: RolloutBatch) -> Verdict {
+        let ends = TaskEnds(rollout: rollout, batch: batch, view: view).evaluate(slot) { task in
             let end = monitorStart(of: task, in: batch).adding(milliseconds: rollout.pace.effectiveMonitorMilliseconds)
             return batch.settled == .zero || view.status(task).since <= end
         } first: {
-            places.first { $0.position.serviceID == place.position.serviceID }
+            slots.first { $0.position.serviceID == slot.position.serviceID }
         }
-        var verdict = judgeLiveTasks(of: place, since: ends.isOpen ? nil : max(batch.index, rollout.attempt))
+        var verdict = evaluateLiveTasks(of: slot, since: ends.isOpen ? nil : max(batch.index, rollout.attempt))
         verdict.ends = ends
         switch ends {
         case .none, .passed: break
         case .open(let task, let timeout):
-            if awaitsReplacement(of: task, in: place, within: timeout) { verdict.isBehind = true }
+            if awaitsReplacement(of: task, in: slot, within: timeout) { verdict.isBehind = true }
         case .failed(let task, let reason): verdict.failure = verdict.failure ?? view.store.trouble(of: task, reason)
         }
-        verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == place.tasks[0].name }
+        verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == slot.tasks[0].name }
         return verdict
     }
 
     /// A replacement is waited for through a restart delay of up to `milliseconds`, and then as long as any task
     /// without a node.
-    private mutating func awaitsReplacement(of ended: StoredTask, in place: RolloutSlot, within milliseconds: UInt64)
+    private mutating func awaitsReplacement(of ended: StoredTask, in slot: RolloutSlot, within milliseconds: UInt64)
         -> Bool
     {
-        guard ended.desired != .remove, !place.tasks.contains(where: \.isPlaced) else { return false }
+        guard ended.desired != .remove, !slot.tasks.contains(where: \.isPlaced) else { return false }
         let end = view.status(ended).since
-        let due = place.tasks.filter(\.isActive).map(\.startAfter).reduce(end, max)
+        let due = slot.tasks.filter(\.isActive).map(\.startAfter).reduce(end, max)
         // The delay counts from the plan that saw the end.
         return due <= end.adding(milliseconds: milliseconds + 1000)
             && batches.isBefore(due.adding(milliseconds: PlanLimits.pendingMilliseconds))
@@ -244,23 +244,23 @@ struct RolloutSupervisor {
 
     /// - Parameter index: once a task that was created after this entry has ended by itself, its successors are not
     ///   waited for. Tasks that keep restarting would otherwise hold the rollout for ever.
-    private mutating func judgeLiveTasks(of place: RolloutSlot, since index: Index?) -> Verdict {
+    private mutating func evaluateLiveTasks(of slot: RolloutSlot, since index: Index?) -> Verdict {
         var verdict = Verdict()
         let firstTry = index.flatMap { index in
-            place.tasks.lazy.filter { RestartSupervisor.endedByItself($0) && $0.creation > index }.map(\.creation).min()
+            slot.tasks.lazy.filter { RestartSupervisor.endedByItself($0) && $0.creation > index }.map(\.creation).min()
         }
-        for task in place.tasks where task.isAlive && view.loss(task) != .gone {
+        for task in slot.tasks where task.isAlive && view.loss(task) != .gone {
             guard task.isPlaced else {
-                if isAwaited(task, in: place) { verdict.isBehind = true }
+                if isAwaited(task, in: slot) { verdict.isBehind = true }
                 continue
             }
             switch view.deliveryStatus(of: sources, by: task) {
             case .behind where firstTry.map { $0 < task.creation } == true: break
             case .behind:
                 verdict.isBehind = true
-                verdict.hasWitness = true
+                verdict.hasLiveTask = true
                 behind.insert(task.id)
-            case .confirmed: verdict.hasWitness = true
+            case .confirmed: verdict.hasLiveTask = true
             case .failed(let reason): verdict.failure = view.store.trouble(of: task, reason)
             }
         }
@@ -268,17 +268,17 @@ struct RolloutSupervisor {
     }
 
     /// Whether a task that is stopping, or has no node, is part of a replacement that the rollout waits for. Otherwise a
-    /// position could pass its batch while no program is there to judge the version.
-    private mutating func isAwaited(_ task: StoredTask, in place: RolloutSlot) -> Bool {
-        let isVacant = rollout.state != .rollingBack && !place.tasks.contains(where: \.isPlaced)
+    /// position could pass its batch while no program is there to try the version.
+    private mutating func isAwaited(_ task: StoredTask, in slot: RolloutSlot) -> Bool {
+        let isVacant = rollout.state != .rollingBack && !slot.tasks.contains(where: \.isPlaced)
         guard isVacant || task.spec.restartsOnChange || !task.frozen.isEmpty else { return false }
         guard task.isActive else { return task.desired != .remove }
         // A task that every node has refused, and that replaces nothing, may wait for days.
-        guard task.status?.error.isEmpty != false || place.history.contains(where: { $0.nodeID != .none }) else {
+        guard task.status?.error.isEmpty != false || slot.history.contains(where: { $0.nodeID != .none }) else {
             return false
         }
         // A replacement gets its node only once the old task has ended.
-        let ends = place.tasks.filter(\.hasEnded).compactMap { $0.status?.since }
+        let ends = slot.tasks.filter(\.hasEnded).compactMap { $0.status?.since }
         let since = ends.reduce(task.meta?.created ?? view.time, max)
         return task.failures == 0
             && batches.isBefore(
@@ -288,15 +288,15 @@ struct RolloutSupervisor {
     // MARK: - Back
 
     private mutating func superviseRollback() {
-        let verdicts = places.map { judgeLiveTasks(of: $0, since: rollout.attempt) }
+        let verdicts = slots.map { evaluateLiveTasks(of: $0, since: rollout.attempt) }
         // A task that is stopping is sent nothing, and may have the new version, or a superseded one, until it ends.
-        let isStopping = places.lazy.flatMap(\.tasks).contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
+        let isStopping = slots.lazy.flatMap(\.tasks).contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
         guard !verdicts.contains(where: \.isBehind), !isStopping else { return }
         progress.state = .rolledBack
-        progress.troubles = verdicts.compactMap(\.failure).prefix(StoreLimits.troubles).map { trouble in
-            var trouble = trouble
-            trouble.reason = "\(Rollout.failedBack): \(trouble.reason)".abridged
-            return trouble
+        progress.troubles = verdicts.compactMap(\.failure).prefix(StoreLimits.troubles).map { failure in
+            var failure = failure
+            failure.reason = "\(Rollout.failedBack): \(failure.reason)".abridged
+            return failure
         }
     }
 
@@ -312,7 +312,7 @@ struct RolloutSupervisor {
 
     private var lostTasks: some Sequence<StoredTask> {
         let begun = rollout.meta?.specRevision ?? .zero
-        return places.lazy.flatMap(\.tasks).filter { [view] task in
+        return slots.lazy.flatMap(\.tasks).filter { [view] task in
             task.hasEnded ? task.state == .orphaned && task.meta?.revision ?? .zero > begun : view.loss(task) == .gone
         }
     }

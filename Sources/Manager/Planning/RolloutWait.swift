@@ -4,7 +4,7 @@ import Store
 /// What a rollout waited for when its supervisor last had nothing to decide.
 ///
 /// Thousands of tasks confirm a version one by one, and only the last confirmation or a failure changes the decision.
-/// So a wait judges just the tasks that have news, and the supervisor examines all of them again only when it is over.
+/// So a wait checks just the tasks that have news, and the supervisor examines all of them again only when it is over.
 struct RolloutWait: Sendable {
     let sources: Set<Source>
     let services: Set<ServiceID>

@@ -11,7 +11,7 @@ struct Scheduler {
     private let view: PlanView
     private let loads: NodeLoads
     private let nodes: [Node]
-    private lazy var places = Dictionary(uniqueKeysWithValues: zip(nodes.map(\.id), nodes.indices))
+    private lazy var nodeIndexes = Dictionary(uniqueKeysWithValues: zip(nodes.map(\.id), nodes.indices))
     /// The load of each node, by index in `nodes`, including the tasks placed so far.
     private var taken: [NodeLoads.Load]
     /// How many tasks were placed so far, by service and node.
@@ -51,12 +51,12 @@ struct Scheduler {
     }
 
     /// Holds a choice against the node itself, not against the group's cached view of it.
-    private func checkPlacement(of task: StoredTask, on place: Int) {
-        let node = nodes[place]
+    private func checkPlacement(of task: StoredTask, on index: Int) {
+        let node = nodes[index]
         precondition(node.status?.state == .ready, "P2: node \(node.id) is not ready for task \(task.id)")
         precondition(node.spec?.availability == .active, "P2: node \(node.id) takes no tasks")
         precondition(task.boundNode == .none || task.boundNode == node.id, "P2: task \(task.id) is another node's")
-        precondition(taken[place].leavesRoom(for: task, on: node), "P2: node \(node.id) has no room for \(task.id)")
+        precondition(taken[index].leavesRoom(for: task, on: node), "P2: node \(node.id) has no room for \(task.id)")
     }
 
     /// Whether no node takes a task, for the same reason that its status already gives.
@@ -77,7 +77,7 @@ struct Scheduler {
     /// The indices of the candidate nodes: a global service's task has only one.
     private mutating func candidateRange(of task: StoredTask) -> Range<Int> {
         guard task.boundNode != .none else { return nodes.indices }
-        return places[task.boundNode].map { $0..<$0 + 1 } ?? 0..<0
+        return nodeIndexes[task.boundNode].map { $0..<$0 + 1 } ?? 0..<0
     }
 
     /// The service's tasks per node, including those just placed for an earlier spec, whose tasks are placed first.

@@ -35,15 +35,15 @@ struct SchedulingGroup {
     private var branchCounts: [Int] = []
 
     /// - Parameters:
-    ///   - places: the indices of the nodes to consider.
+    ///   - indexes: the indices of the nodes to consider.
     ///   - counts: how many of the service's tasks each node has.
-    init(_ task: StoredTask, _ nodes: [Node], _ places: Range<Int>, _ faulty: Set<NodeID>, _ counts: [NodeID: Int]) {
+    init(_ task: StoredTask, _ nodes: [Node], _ indexes: Range<Int>, _ faulty: Set<NodeID>, _ counts: [NodeID: Int]) {
         refused.runner = task.spec?.runner ?? ""
         let constraints = task.spec?.constraints ?? []
         let labels = (task.spec?.placement?.spread ?? []).compactMap { try? SpreadLabel($0) }
         var branches: [[String]: Int] = [:]
-        for place in places {
-            let node = nodes[place]
+        for index in indexes {
+            let node = nodes[index]
             if let reason = Self.refusal(task, node, constraints) {
                 refused.countRefusal(reason)
                 continue
@@ -60,7 +60,7 @@ struct SchedulingGroup {
                 return branch
             }
             candidates.append(
-                Candidate(node: place, isFaulty: faulty.contains(node.id), ofService: ofService, branches: own))
+                Candidate(node: index, isFaulty: faulty.contains(node.id), ofService: ofService, branches: own))
         }
     }
 
@@ -77,16 +77,16 @@ struct SchedulingGroup {
         _ task: StoredTask, _ nodes: [Node], _ taken: [NodeLoads.Load]
     ) -> Result<Int, Refusals> {
         if let exhausted { return .failure(exhausted) }
-        let most = task.spec?.placement.map { Int(clamping: $0.maxReplicas) } ?? 0
+        let maxReplicas = task.spec?.placement.map { Int(clamping: $0.maxReplicas) } ?? 0
         let files = task.spec?.fileCount ?? 0
         var refused = refused
         var best: Int?
-        for (place, candidate) in candidates.enumerated() {
+        for (index, candidate) in candidates.enumerated() {
             guard taken[candidate.node].leavesRoom(for: task, on: nodes[candidate.node]) else {
                 refused.countRefusal(.resources)
                 continue
             }
-            guard most == 0 || candidate.ofService < most else {
+            guard maxReplicas == 0 || candidate.ofService < maxReplicas else {
                 refused.countRefusal(.maxReplicas)
                 continue
             }
@@ -94,7 +94,7 @@ struct SchedulingGroup {
                 refused.countRefusal(.full)
                 continue
             }
-            if best.map({ isBefore(candidate, candidates[$0], taken) }) ?? true { best = place }
+            if best.map({ isBefore(candidate, candidates[$0], taken) }) ?? true { best = index }
         }
         if let best { return .success(best) }
         exhausted = refused

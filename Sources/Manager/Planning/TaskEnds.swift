@@ -2,7 +2,7 @@ import Model
 import Store
 import Wire
 
-/// Judges what the tasks that have ended by themselves at one position say about a rollout's versions.
+/// Evaluates what the tasks that have ended by themselves at one position say about a rollout's versions.
 ///
 /// A job that finishes has passed. Any other clean end proves nothing, since some programs end regularly, and neither
 /// does the failure of a task that was lost or still starting. Then the replacement is watched, and
@@ -13,7 +13,7 @@ struct TaskEnds {
         case none
         /// `hasTried`: the task started with the versions.
         case passed(hasTried: Bool)
-        /// The replacement of this task will tell, unless its restart delay is longer than the patience.
+        /// The replacement of this task will tell, unless its restart delay is longer than the timeout.
         case open(StoredTask, timeoutMilliseconds: UInt64)
         case failed(StoredTask, String)
 
@@ -36,7 +36,7 @@ struct TaskEnds {
         func explains(life: UInt64) -> Bool {
             switch self {
             case .ends(let usual): life + Self.slack >= usual / 2
-            case .runs(let least): life >= Self.briefest && life + Self.slack >= least / 4 * 3
+            case .runs(let shortest): life >= Self.briefest && life + Self.slack >= shortest / 4 * 3
             case .fails: true
             }
         }
@@ -49,15 +49,15 @@ struct TaskEnds {
     /// - Parameters:
     ///   - isMonitored: whether a task ended before its batch's monitoring did.
     ///   - first: the service's first position, which stands in for one that had no task before the batch.
-    func judge(
-        _ place: RolloutSupervisor.RolloutSlot, isMonitored: (StoredTask) -> Bool,
+    func evaluate(
+        _ slot: RolloutSupervisor.RolloutSlot, isMonitored: (StoredTask) -> Bool,
         first: () -> RolloutSupervisor.RolloutSlot?
     ) -> Verdict {
-        guard place.tasks.contains(where: hasBearing) else { return .none }
-        let tasks = place.history
+        guard slot.tasks.contains(where: hasBearing) else { return .none }
+        let tasks = slot.history
         lazy var habit = findHabit(tasks) ?? first().flatMap { findHabit($0.history) } ?? .runs(atLeast: 0)
         var (verdict, hasQuit) = (Verdict.none, false)
-        for task in place.tasks.filter(hasBearing).byAge {
+        for task in slot.tasks.filter(hasBearing).byAge {
             let isWatched = verdict.isOpen
             guard isWatched ? life(of: task) <= rollout.pace.effectiveMonitorMilliseconds : isMonitored(task) else {
                 if isWatched {
@@ -138,8 +138,8 @@ struct TaskEnds {
         let earlier = tasks.filter(startedBefore)
         guard let last = earlier.last else { return nil }
         let lives = earlier.filter { $0.state == .complete && endedUndisturbed($0) }.map(life)
-        if let least = lives.min(), let most = lives.max(), life(of: last) / 2 <= most + Habit.slack {
-            return .ends(after: least)
+        if let shortest = lives.min(), let longest = lives.max(), life(of: last) / 2 <= longest + Habit.slack {
+            return .ends(after: shortest)
         }
         let hasFailed = RestartSupervisor.endedByItself(last) && last.state != .complete && endedUndisturbed(last)
         return hasFailed ? .fails : .runs(atLeast: life(of: last))

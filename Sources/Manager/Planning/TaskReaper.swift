@@ -6,12 +6,12 @@ enum TaskReaper {
     ///
     /// - Parameter first: the task from which a running update measures its progress; kept while the update needs it.
     static func tasksToRemove(
-        _ place: Occupied, keeping history: Int, and first: TaskID? = nil, isCurrent: (StoredTask) -> Bool
+        _ occupied: Occupied, keeping history: Int, and first: TaskID? = nil, isCurrent: (StoredTask) -> Bool
     ) -> [StoredTask] {
-        var past = place.tasks.filter { !$0.isAlive }
+        var past = occupied.tasks.filter { !$0.isAlive }
         let excess = max(0, past.count - history)
         // The restart policy depends on the decisive task, so that task is removed last.
-        if excess > 0, let decisive = place.tasks.decisiveTask(isCurrent: isCurrent),
+        if excess > 0, let decisive = occupied.tasks.decisiveTask(isCurrent: isCurrent),
             let index = past.firstIndex(where: { $0.id == decisive.id })
         {
             past.append(past.remove(at: index))

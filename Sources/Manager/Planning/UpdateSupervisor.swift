@@ -79,24 +79,24 @@ struct UpdateSupervisor {
     }
 
     /// The tasks of a position that were made from this spec since its versions last changed, oldest first.
-    func attempts(_ place: Occupied) -> [StoredTask] {
-        place.tasks[(place.tasks.lastIndex(where: view.store.isOutdated).map { $0 + 1 } ?? 0)...].filter {
+    func attempts(_ occupied: Occupied) -> [StoredTask] {
+        occupied.tasks[(occupied.tasks.lastIndex(where: view.store.isOutdated).map { $0 + 1 } ?? 0)...].filter {
             $0.serviceRevision == revision && !hasAnotherImage($0)
         }
     }
 
     /// The task that shows since when the running update has replaced a position.
-    func firstAttempt(_ place: Occupied) -> TaskID? {
-        isRunning ? attempts(place).first { !wasTakenAway($0) }?.id : nil
+    func firstAttempt(_ occupied: Occupied) -> TaskID? {
+        isRunning ? attempts(occupied).first { !wasTakenAway($0) }?.id : nil
     }
 
-    func decideUpdate(_ places: [Occupied]) -> Decision {
+    func decideUpdate(_ positions: [Occupied]) -> Decision {
         var decision = Decision(batches: Batches(config, at: view.time))
         guard !isPaused else { return decision }
-        let stages = places.map { stage($0, &decision) }
-        let dirty = places.indices.filter { stages[$0] == .dirty }
+        let stages = positions.map { stage($0, &decision) }
+        let dirty = positions.indices.filter { stages[$0] == .dirty }
         decision.awaitsTasks = isRunning || !dirty.isEmpty
-        if isRunning, let verdict = failureProgress(places, stages, decision.batches) {
+        if isRunning, let verdict = failureProgress(positions, stages, decision.batches) {
             decision.progress = verdict
             return decision
         }
@@ -109,36 +109,36 @@ struct UpdateSupervisor {
             return decision
         }
         // Replacing tasks only for their image or their secrets is not an update: there is no spec to roll back to.
-        if state == .unspecified, dirty.contains(where: { !places[$0].active.allSatisfy(isOfSpec) }) {
+        if state == .unspecified, dirty.contains(where: { !positions[$0].active.allSatisfy(isOfSpec) }) {
             decision.progress = progress(.updating, "update in progress")
         }
         let room = decision.batches.countRoom(stages)
         // Positions without a running task go first: no capacity is lost.
-        let first = dirty.filter { !places[$0].active.contains(where: view.runs) }
-        let rest = dirty.filter { places[$0].active.contains(where: view.runs) }
-        decision.replace = (first + rest).prefix(room).map { places[$0].position }
+        let first = dirty.filter { !positions[$0].active.contains(where: view.runs) }
+        let rest = dirty.filter { positions[$0].active.contains(where: view.runs) }
+        decision.replace = (first + rest).prefix(room).map { positions[$0].position }
         return decision
     }
 
     // MARK: - Stages
 
-    private func stage(_ place: Occupied, _ decision: inout Decision) -> Stage {
-        let stage = stage(place)
-        guard stage == .underWay, let obstacle = obstacle(place) else { return stage }
+    private func stage(_ occupied: Occupied, _ decision: inout Decision) -> Stage {
+        let stage = stage(occupied)
+        guard stage == .underWay, let obstacle = obstacle(occupied) else { return stage }
         // Past the deadline the other positions stop waiting for this one, whether or not its failure ends the update.
         return decision.batches.isBefore(obstacle.end) ? .underWay : .settled(obstacle.end, runs: false)
     }
 
-    private func stage(_ place: Occupied) -> Stage {
-        let attempts = attempts(place)
+    private func stage(_ occupied: Occupied) -> Stage {
+        let attempts = attempts(occupied)
         // A task that was stopped through no fault of its own says nothing about the spec; its successor does.
         guard let first = attempts.first(where: { !wasTakenAway($0) }) else {
             guard attempts.isEmpty else { return .underWay }
-            guard place.active.contains(where: { !isCurrent($0) }) else {
-                return place.active.isEmpty && !place.stopping.isEmpty ? .underWay : .untouched
+            guard occupied.active.contains(where: { !isCurrent($0) }) else {
+                return occupied.active.isEmpty && !occupied.stopping.isEmpty ? .underWay : .untouched
             }
             // No update order allows a third task at one position.
-            return startsFirst && !place.hasRoomBeside ? .underWay : .dirty
+            return startsFirst && !occupied.hasRoomBeside ? .underWay : .dirty
         }
         let status = view.status(first)
         switch status.state {
@@ -153,8 +153,8 @@ struct UpdateSupervisor {
         task.desired > .running && !RestartSupervisor.endedByItself(task) && task.status?.error.isEmpty != false
     }
 
-    private func obstacle(_ place: Occupied) -> Obstacle? {
-        let attempts = attempts(place)
+    private func obstacle(_ occupied: Occupied) -> Obstacle? {
+        let attempts = attempts(occupied)
         if let waiting = attempts.last, waiting.isAlive, waiting.nodeID == .none {
             let created = waiting.meta?.created ?? view.time
             let begin = view.isAhead(created) ? view.begun : max(waiting.startAfter, created, view.begun)
@@ -162,7 +162,7 @@ struct UpdateSupervisor {
                 end: begin.adding(milliseconds: PlanLimits.pendingMilliseconds),
                 reason: "task \(waiting.id), which waits for a node: \(waiting.status?.error ?? "")")
         }
-        guard attempts.isEmpty, let task = place.stopping.first else { return nil }
+        guard attempts.isEmpty, let task = occupied.stopping.first else { return nil }
         let (limit, isHuge) = task.graceMilliseconds.addingReportingOverflow(PlanLimits.stoppingMilliseconds)
         let asked = task.meta?.updated ?? .zero
         return Obstacle(
@@ -174,8 +174,8 @@ struct UpdateSupervisor {
 
     /// The update's next state, if the share of failed positions among those that it affects exceeds the allowed ratio,
     /// or if the files that were deployed with it have gone back.
-    private func failureProgress(_ places: [Occupied], _ stages: [Stage], _ batches: Batches) -> UpdateProgress? {
-        var failures = places.compactMap(failureReason)
+    private func failureProgress(_ positions: [Occupied], _ stages: [Stage], _ batches: Batches) -> UpdateProgress? {
+        var failures = positions.compactMap(failureReason)
         if !batches.isTooMany(failures: failures.count, stages) { failures = [] }
         let reversed = config.failureAction == .continue ? nil : view.store.reversedRollout(deployedWith: service)
         guard let last = failures.last ?? reversed.map({ "the rollback of \($0.name)" }) else { return nil }
@@ -191,11 +191,11 @@ struct UpdateSupervisor {
     }
 
     /// The reason why a position failed. A position counts as one failure, however often it is retried.
-    private func failureReason(_ place: Occupied) -> String? {
-        if let task = attempts(place).last(where: isFailure) {
+    private func failureReason(_ occupied: Occupied) -> String? {
+        if let task = attempts(occupied).last(where: isFailure) {
             return "failure or early termination of task \(task.id)"
         }
-        return obstacle(place).flatMap { $0.end <= view.time ? $0.reason : nil }
+        return obstacle(occupied).flatMap { $0.end <= view.time ? $0.reason : nil }
     }
 
     /// Whether a task of this update ended by itself while it was watched.

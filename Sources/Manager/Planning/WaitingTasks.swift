@@ -10,19 +10,19 @@ struct WaitingTasks: Sendable {
 
     /// The tasks of each queue, with the revision at which each was created.
     private var queues: [Likeness: [TaskID: Revision]] = [:]
-    private var places: [TaskID: Likeness] = [:]
+    private var likenesses: [TaskID: Likeness] = [:]
 
-    var isEmpty: Bool { places.isEmpty }
+    var isEmpty: Bool { likenesses.isEmpty }
 
     /// Records a task's current state; `nil`: the task was removed.
     mutating func recordTask(_ id: TaskID, _ task: StoredTask?) {
-        if let old = places.removeValue(forKey: id) {
+        if let old = likenesses.removeValue(forKey: id) {
             queues[old]?[id] = nil
             if queues[old]?.isEmpty == true { queues[old] = nil }
         }
         guard let task, task.isAlive, task.nodeID == .none else { return }
         let likeness = Likeness(group: .init(task), explanation: task.status?.error ?? "", startAfter: task.startAfter)
-        places[id] = likeness
+        likenesses[id] = likeness
         queues[likeness, default: [:]][id] = task.meta?.specRevision ?? .zero
     }
 

@@ -20,36 +20,36 @@ extension Configuration {
     /// The configuration that `body` holds; `nil` if it is malformed or has no voter.
     package init?(body: Bytes) {
         self.init()
-        var place = 0
+        var offset = 0
         func number() -> UInt64? {
             var value: UInt64 = 0
             var shift: UInt64 = 0
-            while place < body.count, shift < 64 {
-                let byte = body[place]
-                place += 1
+            while offset < body.count, shift < 64 {
+                let byte = body[offset]
+                offset += 1
                 value |= UInt64(byte & 0x7f) << shift
                 if byte < 0x80 { return value }
                 shift += 7
             }
             return nil
         }
-        while place < body.count {
+        while offset < body.count {
             guard let tag = number() else { return nil }
             if tag == 5 << 3 {
                 guard let flag = number() else { return nil }
                 autoLeave = flag != 0
                 continue
             }
-            guard tag & 7 == 2, let length = number(), length <= UInt64(body.count - place) else { return nil }
-            let end = place + Int(length)
+            guard tag & 7 == 2, let length = number(), length <= UInt64(body.count - offset) else { return nil }
+            let end = offset + Int(length)
             var list: [MemberID] = []
-            while place < end {
+            while offset < end {
                 guard let member = number(), member != 0, list.last.map({ $0.rawValue < member }) ?? true else {
                     return nil
                 }
                 list.append(MemberID(member))
             }
-            guard place == end, list.count <= Consensus.Settings.maxMembers else { return nil }
+            guard offset == end, list.count <= Consensus.Settings.maxMembers else { return nil }
             switch tag >> 3 {
             case 1: voters = list
             case 2: outgoing = list

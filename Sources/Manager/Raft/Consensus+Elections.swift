@@ -12,7 +12,7 @@ extension Consensus {
         reads.age += 1
         if isStoringTerm, leader == .none {
             // Time spent waiting for the local disk does not count, and the others' disks are given twice as long.
-            timeout = min(timeout + 3, elapsed + Self.maxTimeout * settings.electionTicks)
+            timeout = min(timeout + 3, elapsed + Self.maxElectionTimeouts * settings.electionTicks)
         }
         guard elapsed >= timeout else { return }
         if mayCampaign, !isStoringTerm {
@@ -31,11 +31,11 @@ extension Consensus {
     /// term would undo the election under way, and this member's vote in it would have to wait for the same disk.
     private var isStoringTerm: Bool { durableTerm < term }
 
-    /// The most election timeouts that a member with a slow disk waits for an election's outcome.
-    private static let maxTimeout: UInt64 = 30
+    /// The maximum number of election timeouts that a member with a slow disk waits for an election's outcome.
+    private static let maxElectionTimeouts: UInt64 = 30
 
     private mutating func tickAsLeader(_ effects: inout [Effect]) {
-        for place in progress.indices { progress[place].silence += 1 }
+        for slot in progress.indices { progress[slot].silence += 1 }
         if let old = successor {
             // A handover that takes longer than an election has failed; proposals are accepted again.
             successor = old.elapsed + 1 >= settings.electionTicks ? nil : (old.member, old.elapsed + 1)
@@ -63,8 +63,8 @@ extension Consensus {
     func hearsQuorum(of configuration: Configuration, answering: Bool = false) -> Bool {
         configuration.voteResult { member in
             if member == id { return true }
-            guard let place = progressSlot(member), progress[place].life > 0 || !answering else { return false }
-            return progress[place].silence < settings.electionTicks
+            guard let slot = progressSlot(member), progress[slot].life > 0 || !answering else { return false }
+            return progress[slot].silence < settings.electionTicks
         } == .won
     }
 
@@ -163,7 +163,7 @@ extension Consensus {
         led = term
         heartbeatElapsed = 0
         refreshProgress(next: log.last.next)
-        for place in progress.indices { progress[place].isDue = true }
+        for slot in progress.indices { progress[slot].isDue = true }
         opening = log.last.next
         // The first entry lets older ones be committed (R7); it is under no limit.
         appendOwn(Entry(term: term, index: opening, kind: .opening))
@@ -217,9 +217,9 @@ extension Consensus {
     ///
     /// A doubt may be too high. In a term that the candidate led, no log ever had more entries than the candidate's.
     private func isUpToDate(_ request: RaftMessage) -> Bool {
-        var most = doubt ?? LogPosition()
-        if request.hintTerm == most.term, request.hint < most.index { most.index = request.hint }
-        return LogPosition(term: request.logTerm, index: request.index) >= max(position, most)
+        var bound = doubt ?? LogPosition()
+        if request.hintTerm == bound.term, request.hint < bound.index { bound.index = request.hint }
+        return LogPosition(term: request.logTerm, index: request.index) >= max(position, bound)
     }
 
     // MARK: - Handing over
@@ -258,8 +258,8 @@ extension Consensus {
 
     /// Tells the successor to campaign once it has the whole log.
     mutating func handOverIfCaughtUp(_ effects: inout [Effect]) {
-        guard let successor, let place = progressSlot(successor.member) else { return }
-        if progress[place].match == log.last {
+        guard let successor, let slot = progressSlot(successor.member) else { return }
+        if progress[slot].match == log.last {
             effects.append(.send(RaftMessage(.timeoutNow, from: id, to: successor.member, term: term)))
         }
     }

@@ -27,12 +27,12 @@ extension Consensus {
     }
 
     private func checkConfigurations() {
-        var place = log.base
+        var earliest = log.base
         var count = 0
         for (index, value) in configurations {
-            precondition(index >= place && index <= log.last, "R13: configuration at \(index)")
+            precondition(index >= earliest && index <= log.last, "R13: configuration at \(index)")
             precondition(value.learners.allSatisfy { !value.isVoter($0) }, "R13: a learner votes")
-            place = index.next
+            earliest = index.next
             count += 1
         }
         precondition(count > 0, "R13: no configuration")

@@ -50,14 +50,14 @@ extension Consensus {
     /// Whether a member stores entries as they come; a member that is full or is being sent a snapshot may take long.
     private func keepsUp(_ member: MemberID) -> Bool {
         guard hasSpace(member) else { return false }
-        guard member != id, let place = progressSlot(member) else { return member == id }
-        return !progress[place].isRecovering && progress[place].flow == .replicate
+        guard member != id, let slot = progressSlot(member) else { return member == id }
+        return !progress[slot].isRecovering && progress[slot].flow == .replicate
     }
 
     /// Whether a learner may become a voter: it is responsive, healthy, and has all but the newest entries.
     package func isCaughtUp(_ learner: MemberID) -> Bool {
-        guard let place = progressSlot(learner) else { return false }
-        let member = progress[place]
+        guard let slot = progressSlot(learner) else { return false }
+        let member = progress[slot]
         return member.silence < settings.electionTicks && member.hasRoom && !member.isRecovering && member.match > .zero
             && member.match + settings.promotionLag >= log.last
             && log.weight(after: member.match) <= settings.promotionBytes

@@ -96,16 +96,16 @@ extension Consensus {
         }
         let entries = message.entries
         // Only a conflict truncates: a late, shorter append must not shorten a log that matches.
-        var place = 0
-        while place < entries.count, entries[place].index <= log.last,
-            log.term(at: entries[place].index) == entries[place].term
+        var offset = 0
+        while offset < entries.count, entries[offset].index <= log.last,
+            log.term(at: entries[offset].index) == entries[offset].term
         {
-            place += 1
+            offset += 1
         }
-        if place < entries.count {
-            let start = entries[place].index
+        if offset < entries.count {
+            let start = entries[offset].index
             if start <= log.last { truncateLog(after: start - 1) }
-            appendReceivedEntries(entries, from: place)
+            appendReceivedEntries(entries, from: offset)
         }
         let covered = message.index + UInt64(entries.count)
         // Not past what this append covers: the rest of our log may differ from the leader's.
@@ -146,13 +146,13 @@ extension Consensus {
         if durableTerm == term, !isHardStateDirty { effects.append(.send(answer)) } else { sendOnceDurable(answer) }
     }
 
-    private mutating func appendReceivedEntries(_ entries: [Entry], from place: Int) {
-        if place == 0, pending.entries.isEmpty {
+    private mutating func appendReceivedEntries(_ entries: [Entry], from offset: Int) {
+        if offset == 0, pending.entries.isEmpty {
             pending.entries = entries
         } else {
-            pending.entries.append(contentsOf: entries[place...])
+            pending.entries.append(contentsOf: entries[offset...])
         }
-        for entry in entries[place...] {
+        for entry in entries[offset...] {
             log.append(entry)
             if let configuration = entry.configuration { configurations.append((entry.index, configuration)) }
         }

@@ -39,11 +39,11 @@ extension Consensus {
     /// Lowers a doubt that was set too high because the size of the loss was unknown. In the leader's term no log ever
     /// had more than the leader's has now; only a heartbeat sent after the leader learned of this life counts.
     mutating func lowerDoubt(by heartbeat: RaftMessage) {
-        let most = LogPosition(term: heartbeat.hintTerm, index: heartbeat.hint)
-        guard let lost = doubt, lost.term == heartbeat.term, most.term == heartbeat.term, most < lost,
+        let bound = LogPosition(term: heartbeat.hintTerm, index: heartbeat.hint)
+        guard let lost = doubt, lost.term == heartbeat.term, bound.term == heartbeat.term, bound < lost,
             heartbeat.life == life
         else { return }
-        doubt = most
+        doubt = bound
         isHardStateDirty = true
         endDoubt()
     }
@@ -73,12 +73,12 @@ extension Consensus {
     /// Records the members' committed positions, and forgets former members.
     mutating func learnPositions(_ positions: [MemberPosition]) {
         for told in positions {
-            let place = known.firstIndex { $0.member >= told.member } ?? known.count
-            if place < known.count, known[place].member == told.member {
+            let slot = known.firstIndex { $0.member >= told.member } ?? known.count
+            if slot < known.count, known[slot].member == told.member {
                 // Committed positions only grow: the greater report is the later one, whichever member sent it.
-                known[place].position = max(known[place].position, told.position)
+                known[slot].position = max(known[slot].position, told.position)
             } else if configuration.contains(told.member) {
-                known.insert((told.member, told.position), at: place)
+                known.insert((told.member, told.position), at: slot)
             }
         }
         let members = configuration
@@ -100,9 +100,9 @@ extension Consensus {
 
     /// Tells `member`, to which a channel has just opened, how far its log is known to have gone.
     mutating func sendReminder(_ member: MemberID, _ effects: inout [Effect]) {
-        guard member != id, let place = known.firstIndex(where: { $0.member == member }) else { return }
+        guard member != id, let slot = known.firstIndex(where: { $0.member == member }) else { return }
         var reminder = RaftMessage(.reminder, from: id, to: member, term: max(term, Term(1)))
-        reminder.positions = [MemberPosition(member: member, position: known[place].position)]
+        reminder.positions = [MemberPosition(member: member, position: known[slot].position)]
         effects.append(.send(reminder))
     }
 

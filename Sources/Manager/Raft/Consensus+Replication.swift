@@ -6,7 +6,7 @@ extension Consensus {
 
     /// Iterates by position, so that no element is copied.
     private static func progressSlot(_ member: MemberID, in progress: [Progress]) -> Int? {
-        for place in progress.indices where progress[place].id.rawValue == member.rawValue { return place }
+        for slot in progress.indices where progress[slot].id.rawValue == member.rawValue { return slot }
         return nil
     }
 
@@ -53,17 +53,17 @@ extension Consensus {
     /// Sends each follower the entries that its flow control allows.
     mutating func replicate(_ effects: inout [Effect]) {
         var slice = Slice()
-        for place in progress.indices where progress[place].id != id { replicate(to: place, &slice, &effects) }
+        for slot in progress.indices where progress[slot].id != id { replicate(to: slot, &slice, &effects) }
     }
 
-    private mutating func replicate(to place: Int, _ slice: inout Slice, _ effects: inout [Effect]) {
-        while progress[place].takesAppends(settings) {
-            let previous = progress[place].next - 1
-            guard let previousTerm = log.term(at: previous) else { return replicateSnapshot(to: place, &effects) }
-            let hasEntries = previous < log.last && !progress[place].isFull(settings)
-            let tellsCommit = min(commit, previous) > progress[place].toldCommit
-            guard hasEntries || progress[place].isDue || tellsCommit else { return }
-            var message = RaftMessage(.append, from: id, to: progress[place].id, term: term)
+    private mutating func replicate(to slot: Int, _ slice: inout Slice, _ effects: inout [Effect]) {
+        while progress[slot].takesAppends(settings) {
+            let previous = progress[slot].next - 1
+            guard let previousTerm = log.term(at: previous) else { return replicateSnapshot(to: slot, &effects) }
+            let hasEntries = previous < log.last && !progress[slot].isFull(settings)
+            let tellsCommit = min(commit, previous) > progress[slot].toldCommit
+            guard hasEntries || progress[slot].isDue || tellsCommit else { return }
+            var message = RaftMessage(.append, from: id, to: progress[slot].id, term: term)
             message.index = previous
             message.logTerm = previousTerm
             message.commit = commit
@@ -76,75 +76,75 @@ extension Consensus {
             }
             effects.append(.send(message))
             let through = previous + UInt64(message.entries.count)
-            progress[place].appendSent(through: through, bytes: slice.bytes, commit: commit)
+            progress[slot].appendSent(through: through, bytes: slice.bytes, commit: commit)
         }
     }
 
     /// Sends a snapshot, since the follower's next entry is compacted. A silent follower gets none until it answers.
-    private mutating func replicateSnapshot(to place: Int, _ effects: inout [Effect]) {
-        guard progress[place].silence < settings.electionTicks else { return }
-        progress[place].awaitSnapshot(from: log.base)
-        effects.append(.sendSnapshot(to: progress[place].id))
+    private mutating func replicateSnapshot(to slot: Int, _ effects: inout [Effect]) {
+        guard progress[slot].silence < settings.electionTicks else { return }
+        progress[slot].awaitSnapshot(from: log.base)
+        effects.append(.sendSnapshot(to: progress[slot].id))
     }
 
     mutating func receiveAppendResponse(_ answer: RaftMessage, _ effects: inout [Effect]) {
-        guard let place = recordAnswer(answer) else { return }
+        guard let slot = recordAnswer(answer) else { return }
         if answer.refused {
-            appendRefused(answer, at: place)
+            appendRefused(answer, at: slot)
             return
         }
         guard answer.index <= log.last else { return }
-        let isNews = progress[place].advanceMatch(answer.index)
-        guard isNews || progress[place].match == answer.index else { return }
-        switch progress[place].flow {
-        case .probe: progress[place].becomeReplicating()
+        let isNews = progress[slot].advanceMatch(answer.index)
+        guard isNews || progress[slot].match == answer.index else { return }
+        switch progress[slot].flow {
+        case .probe: progress[slot].becomeReplicating()
         case .snapshot:
             // Any index that connects to this log will do, not just the snapshot's own.
-            if progress[place].match >= log.base { progress[place].becomeReplicating() }
+            if progress[slot].match >= log.base { progress[slot].becomeReplicating() }
         case .replicate: break
         }
         if isNews, successor?.member == answer.from { handOverIfCaughtUp(&effects) }
     }
 
-    private mutating func appendRefused(_ answer: RaftMessage, at place: Int) {
-        switch progress[place].flow {
+    private mutating func appendRefused(_ answer: RaftMessage, at slot: Int) {
+        switch progress[slot].flow {
         case .snapshot: return
-        case .replicate: if answer.index <= progress[place].match { return }
-        case .probe: if answer.index.next != progress[place].next { return }
+        case .replicate: if answer.index <= progress[slot].match { return }
+        case .probe: if answer.index.next != progress[slot].next { return }
         }
         // One probe per term instead of one per entry: the follower named its last index whose term is not past ours,
         // and this finds our last index whose term is not past that one.
         let (hint, _) = log.conflictHint(index: answer.hint, term: answer.hintTerm)
-        progress[place].becomeProbing(from: min(answer.index, hint.next))
-        progress[place].isDue = true
+        progress[slot].becomeProbing(from: min(answer.index, hint.next))
+        progress[slot].isDue = true
     }
 
     /// Records a member's answer and returns its position in the table; `nil` if the answer is from an earlier life.
     private mutating func recordAnswer(_ answer: RaftMessage) -> Int? {
-        guard role == .leader, let place = progressSlot(answer.from), answer.life >= progress[place].life else {
+        guard role == .leader, let slot = progressSlot(answer.from), answer.life >= progress[slot].life else {
             return nil
         }
-        if answer.life > progress[place].life {
-            if progress[place].life > 0 { progress[place].resetAfterRestart(next: log.last.next) }
-            progress[place].life = answer.life
+        if answer.life > progress[slot].life {
+            if progress[slot].life > 0 { progress[slot].resetAfterRestart(next: log.last.next) }
+            progress[slot].life = answer.life
         }
-        progress[place].silence = 0
-        progress[place].hasRoom = !answer.full
-        progress[place].isRecovering = answer.recovering
-        return place
+        progress[slot].silence = 0
+        progress[slot].hasRoom = !answer.full
+        progress[slot].isRecovering = answer.recovering
+        return slot
     }
 
     mutating func receiveHeartbeatResponse(_ answer: RaftMessage) {
-        guard let place = recordAnswer(answer) else { return }
-        progress[place].isPaused = false
-        progress[place].round = max(progress[place].round, min(answer.round, reads.round))
+        guard let slot = recordAnswer(answer) else { return }
+        progress[slot].isPaused = false
+        progress[slot].round = max(progress[slot].round, min(answer.round, reads.round))
         // Every append in flight may be lost: an empty append finds out.
-        if progress[place].match < log.last || progress[place].flow == .probe { progress[place].isDue = true }
+        if progress[slot].match < log.last || progress[slot].flow == .probe { progress[slot].isDue = true }
     }
 
     mutating func memberUnreachable(_ member: MemberID) {
-        guard role == .leader, let place = progressSlot(member), progress[place].flow == .replicate else { return }
-        progress[place].becomeProbing(from: progress[place].match.next)
+        guard role == .leader, let slot = progressSlot(member), progress[slot].flow == .replicate else { return }
+        progress[slot].becomeProbing(from: progress[slot].match.next)
     }
 
     // MARK: - Commit
@@ -168,10 +168,10 @@ extension Consensus {
         precondition(index >= commit, "R4: commit \(index) after \(commit)")
         precondition(index <= log.last, "R4: commit \(index) passed the last entry \(log.last)")
         if role == .leader {
-            var place = commit.next
-            while place <= index {
-                if place > opening { uncommittedBytes -= log.commandBytes(at: place) }
-                place = place.next
+            var cursor = commit.next
+            while cursor <= index {
+                if cursor > opening { uncommittedBytes -= log.commandBytes(at: cursor) }
+                cursor = cursor.next
             }
         }
         commit = index

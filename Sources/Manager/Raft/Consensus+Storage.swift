@@ -37,7 +37,7 @@ extension Consensus {
             isHardStateDirty = false
         }
         var bytes = 0
-        for place in pending.entries.indices { bytes += pending.entries[place].weight }
+        for offset in pending.entries.indices { bytes += pending.entries[offset].weight }
         unstoredBytes += bytes
         tickets.append(Ticket(id: pending.id, term: term, last: position, bytes: bytes))
         issued = log.last
@@ -72,7 +72,7 @@ extension Consensus {
         led = .zero
         // A pending write of truncated entries proves nothing about the entries that will replace them.
         if index < durable { durablePosition = position }
-        for place in tickets.indices where index < tickets[place].last.index { tickets[place].last = position }
+        for slot in tickets.indices where index < tickets[slot].last.index { tickets[slot].last = position }
         pending.entries.removeAll { $0.index > index }
         if index < issued {
             pending.truncateAfter = min(pending.truncateAfter ?? index, index)
@@ -162,7 +162,7 @@ extension Consensus {
         led = .zero
         configurations = [(mark.index, configuration)]
         durablePosition = LogPosition()
-        for place in tickets.indices { tickets[place].last = LogPosition() }
+        for slot in tickets.indices { tickets[slot].last = LogPosition() }
         commit = mark.index
         handed = mark.index
         handedOut.removeAll()
@@ -174,9 +174,9 @@ extension Consensus {
     }
 
     mutating func snapshotSent(to member: MemberID, index: Index?) {
-        guard role == .leader, let place = progressSlot(member), progress[place].flow == .snapshot else { return }
+        guard role == .leader, let slot = progressSlot(member), progress[slot].flow == .snapshot else { return }
         // Only the follower's own acknowledgement resumes replication; until then it is probed with one append.
-        progress[place].becomeProbing(from: index.map { min($0, log.last).next } ?? progress[place].match.next)
-        progress[place].isPaused = true
+        progress[slot].becomeProbing(from: index.map { min($0, log.last).next } ?? progress[slot].match.next)
+        progress[slot].isPaused = true
     }
 }

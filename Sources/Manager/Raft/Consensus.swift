@@ -99,7 +99,7 @@ package struct Consensus: Sendable {
     /// Creates a member from the contents of its disk; a new cluster's first member starts from an empty log.
     ///
     /// - Parameters:
-    ///   - snapshot: the place and configuration of the snapshot that the store was loaded from; index 0 if none.
+    ///   - snapshot: the position and configuration of the snapshot that the store was loaded from; index 0 if none.
     ///   - entries: the log, without gaps; may begin before the snapshot's end.
     ///   - life: greater than at any earlier start, and durable.
     ///   - known: the last stored value of `known`.
@@ -161,9 +161,9 @@ package struct Consensus: Sendable {
             vote = doubt == nil ? .none : id
             isHardStateDirty = true
         }
-        // An only voter has no peer to recover lost entries from: its storage has already judged that disk.
-        if let place = known.firstIndex(where: { $0.member == id }), !configuration.isOnlyVoter(id) {
-            let own = known[place].position
+        // An only voter has no peer to recover lost entries from: its storage has already checked that disk.
+        if let slot = known.firstIndex(where: { $0.member == id }), !configuration.isOnlyVoter(id) {
+            let own = known[slot].position
             if own > max(position, doubt ?? LogPosition()) {
                 if own.term > term {
                     term = own.term

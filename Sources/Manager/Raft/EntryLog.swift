@@ -23,8 +23,8 @@ struct EntryLog {
 
     /// The weight of the entry at `index` if it is a command, else 0.
     func commandBytes(at index: Index) -> Int {
-        let place = arrayOffset(of: index)
-        return entries[place].kind == .command ? entries[place].weight : 0
+        let offset = arrayOffset(of: index)
+        return entries[offset].kind == .command ? entries[offset].weight : 0
     }
 
     /// The total weight of the entries after `index`, in bytes.
@@ -60,13 +60,13 @@ struct EntryLog {
 
     /// The largest index that is not past `index` and whose term is not past `term`.
     func conflictHint(index: Index, term: Term) -> (Index, Term) {
-        var place = min(index, last)
-        while place > base {
-            let held = self.term(at: place)!
-            if held <= term { return (place, held) }
-            place = place - 1
+        var cursor = min(index, last)
+        while cursor > base {
+            let held = self.term(at: cursor)!
+            if held <= term { return (cursor, held) }
+            cursor = cursor - 1
         }
-        return place == base ? (base, baseTerm) : (place, .zero)
+        return cursor == base ? (base, baseTerm) : (cursor, .zero)
     }
 
     mutating func append(_ entry: Entry) {
@@ -81,7 +81,7 @@ struct EntryLog {
     mutating func truncate(after index: Index) {
         precondition(index >= base && index <= last, "log truncated to \(index), holds \(base)…\(last)")
         let term = term(at: index)!
-        for place in entries.count - Int(last - index)..<entries.count { weight -= entries[place].weight }
+        for offset in entries.count - Int(last - index)..<entries.count { weight -= entries[offset].weight }
         entries.removeLast(Int(last - index))
         last = index
         lastTerm = term
@@ -90,7 +90,7 @@ struct EntryLog {
     mutating func compact(through index: Index) {
         guard index > base else { return }
         let term = term(at: index)!
-        for place in dropped..<dropped + Int(index - base) { weight -= entries[place].weight }
+        for offset in dropped..<dropped + Int(index - base) { weight -= entries[offset].weight }
         dropped += Int(index - base)
         base = index
         baseTerm = term

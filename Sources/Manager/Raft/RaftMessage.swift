@@ -151,13 +151,13 @@ public struct RaftMessage: Message {
         var last = index
         var lastTerm = logTerm
         // In place: iterating copies each entry, and counts its references.
-        for place in entries.indices {
-            let index = entries[place].index
-            let term = entries[place].term
+        for offset in entries.indices {
+            let index = entries[offset].index
+            let term = entries[offset].term
             guard index == last.next, term >= lastTerm, term <= self.term else {
                 throw .invalid(field: 14, "the entries leave a gap, or their terms fall")
             }
-            if entries[place].kind == .configuration, Configuration(body: entries[place].body) == nil {
+            if entries[offset].kind == .configuration, Configuration(body: entries[offset].body) == nil {
                 throw .invalid(field: 14, "an entry holds no configuration")
             }
             last = index

@@ -3,9 +3,9 @@ import Model
 /// How a member behaves. Times are ticks, of 50 ms unless the driver says otherwise.
 extension Consensus {
     package struct Settings: Equatable, Sendable {
-        /// The most members in one list of a configuration, so that a hostile entry cannot make it grow without bound.
+        /// The maximum number of members in one list of a configuration, which a hostile entry could otherwise inflate.
         package static let maxMembers = 64
-        /// The most reads that may wait at once; further reads are refused as busy.
+        /// The maximum number of reads that may wait at once; further reads are refused as busy.
         package static let maxReads = 4096
 
         /// Ticks that a follower waits for its leader; each timeout is drawn between this and twice this.

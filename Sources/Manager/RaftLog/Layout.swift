@@ -7,13 +7,13 @@ import Wire
 
 extension [UInt8] {
     mutating func put<T: FixedWidthInteger>(_ value: T, at offset: Int) {
-        precondition(offset >= 0 && offset + MemoryLayout<T>.size <= count, "no place for a number at \(offset)")
+        precondition(offset >= 0 && offset + MemoryLayout<T>.size <= count, "no room for a number at \(offset)")
         unsafe withUnsafeMutableBytes { unsafe $0.storeBytes(of: value.littleEndian, toByteOffset: offset, as: T.self) }
     }
 
     mutating func put(_ value: some FixedBytes, at offset: Int) {
-        let place = offset..<offset + type(of: value).byteCount
-        unsafe value.withUnsafeBytes { unsafe replaceSubrange(place, with: $0) }
+        let range = offset..<offset + type(of: value).byteCount
+        unsafe value.withUnsafeBytes { unsafe replaceSubrange(range, with: $0) }
     }
 
     mutating func put(_ value: Digest, at offset: Int) {

@@ -72,7 +72,7 @@ package struct LogMark: Message {
         try coder.unknown(&unknown)
     }
 
-    /// The snapshot's place in the log, as consensus and other members know it.
+    /// The snapshot's position in the log, as consensus and other members know it.
     package var place: SnapshotMark {
         SnapshotMark(index: index, term: term, configuration: configuration ?? Configuration())
     }

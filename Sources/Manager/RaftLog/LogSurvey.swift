@@ -37,7 +37,7 @@ package struct LogSurvey {
     private let keys: LogKeys?
     private let take: (Item) -> Void
     /// The tail's account of what was durable; unauthenticated without a key.
-    private var witness = Tail()
+    private var tail = Tail()
     /// The last record that was read: its ordinal, tag and file.
     private var ordinal: UInt64 = 0
     private var tag = Bytes()
@@ -67,7 +67,7 @@ package struct LogSurvey {
             }
             return
         }
-        let isWitnessed = try readTail(names, identity) || Bounds.predateTail(files, names)
+        let isTailSound = try readTail(names, identity) || Bounds.predateTail(files, names)
         let segments = LogWriter.withoutVoidSegments(try LogWriter.listSegments(files, names, identity))
         for (number, segment) in segments.enumerated() {
             let before = number > 0 ? segments[number - 1] : nil
@@ -85,8 +85,8 @@ package struct LogSurvey {
                 header, end: next?.predecessor == segment.seq ? next?.previousOrdinal : nil,
                 isLast: number + 1 == segments.count)
         }
-        if segments.isEmpty, witness.ordinal > 0 { take(.damage(file: "log", offset: 0)) }
-        if !isWitnessed, !segments.isEmpty || !names.contains(TailFile.name) {
+        if segments.isEmpty, tail.ordinal > 0 { take(.damage(file: "log", offset: 0)) }
+        if !isTailSound, !segments.isEmpty || !names.contains(TailFile.name) {
             take(.damage(file: TailFile.name, offset: 0))
         }
         if !segments.isEmpty { try checkBounds(names, identity) }
@@ -112,8 +112,8 @@ package struct LogSurvey {
         guard names.contains(TailFile.name), let found = try TailFile.readNewestPage(files, keys, identity) else {
             return false
         }
-        witness = found.content
-        take(.reached(witness.position))
+        tail = found.content
+        take(.reached(tail.position))
         return true
     }
 
@@ -145,7 +145,7 @@ package struct LogSurvey {
                 let later = header.laterRecords(bytes, from: offset, ordinal: next)
                 let isStored =
                     end != nil || isInFirstBatch || later.isProof
-                    || isLast && (witness.ordinal >= next || header.hiddenBytes(bytes, from: offset, unreadable) > 0)
+                    || isLast && (tail.ordinal >= next || header.hiddenBytes(bytes, from: offset, unreadable) > 0)
                 if isStored {
                     take(.damage(file: name, offset: offset))
                 } else if isLast, later.isAny || header.seemsOurs(bytes, at: offset) {

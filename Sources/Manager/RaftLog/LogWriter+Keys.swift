@@ -1,4 +1,4 @@
-// Turning the log key. Each step leaves a log that opens with all keys; after the last, the new key is enough.
+// Rotating the log key. Each step leaves a log that opens with all keys; after the last, the new key is enough.
 
 import Model
 

@@ -33,7 +33,7 @@ extension LogWriter {
         writer.voids = names.filter { $0.hasPrefix("void-") }
         if bounds == nil { try writer.createLogFiles(names) } else { try writer.completePages(names) }
         let predatesTail = Bounds.predateTail(files, names)
-        var scan = Scan(writer: writer, witness: found?.content, needsWitness: !isNew && !predatesTail)
+        var scan = Scan(writer: writer, tail: found?.content, needsTail: !isNew && !predatesTail)
         try scan.scanSegments(withoutVoidSegments(all))
         if !isSure { writer.raiseBounds(to: scan.term) }
         var log = try scan.finishRecovery(snapshots, founding: founding, distrusting: distrusting)

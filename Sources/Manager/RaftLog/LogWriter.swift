@@ -104,7 +104,7 @@ package final class LogWriter: @unchecked Sendable {
 
     /// Durably records the log's position, and the other members' positions as the leader reported them. Called when
     /// the log has gone idle, at least once a second while it is busy, and before a planned stop. Appends since the
-    /// last call are witnessed after a kill, but not after a power cut.
+    /// last call are in the tail after a kill, but not after a power cut.
     package func syncTail(_ known: [MemberID: LogPosition]) throws(LogError) {
         try unlessBroken { () throws(LogError) in
             var content = tail.content

@@ -104,19 +104,21 @@ extension SegmentHeader {
     func nextIntactRecord(_ file: Bytes, from offset: Int) -> (offset: Int, head: RecordHead)? {
         let salt = salt.littleEndian
         let last = file.count - RecordHead.overheadBytes
-        var place = offset
-        while place <= last {
+        var position = offset
+        while position <= last {
             let found: Int? = unsafe file.withUnsafeBytes { bytes in
-                var place = place
-                while place <= last {
-                    if unsafe bytes.loadUnaligned(fromByteOffset: place + 32, as: UInt64.self) == salt { return place }
-                    place += 8
+                var position = position
+                while position <= last {
+                    if unsafe bytes.loadUnaligned(fromByteOffset: position + 32, as: UInt64.self) == salt {
+                        return position
+                    }
+                    position += 8
                 }
                 return nil
             }
             guard let found else { return nil }
             if let head = recordHead(file, at: found) { return (found, head) }
-            place = found + 8
+            position = found + 8
         }
         return nil
     }
@@ -124,12 +126,12 @@ extension SegmentHeader {
     /// Searches this segment's intact records at or after `offset`: whether one of them proves that `ordinal` was
     /// synchronised, and whether there are any.
     func laterRecords(_ file: Bytes, from offset: Int, ordinal: UInt64) -> (isProof: Bool, isAny: Bool) {
-        var place = offset
+        var position = offset
         var isAny = false
-        while let (found, head) = nextIntactRecord(file, from: place) {
+        while let (found, head) = nextIntactRecord(file, from: position) {
             isAny = true
             if head.durable >= ordinal, head.ordinal > head.durable { return (true, true) }
-            place = found + 8
+            position = found + 8
         }
         return (false, isAny)
     }

@@ -31,16 +31,16 @@ struct Remains {
         for entry in replay.entries { trackConfigurationEntry(entry) }
     }
 
-    /// An upper bound on the position of everything that was stored; `witness` is the tail's content.
+    /// An upper bound on the position of everything that was stored; `tail` is the tail's content.
     ///
     /// The tail is exact after a kill. After a power cut it may be a second old, so unreadable bytes since then count
     /// as entries of the smallest size: a bound that is too high costs a wait, but one too low allows a wrong election.
     ///
     /// - Parameter term: the greatest term that the log can contain.
-    func positionBound(_ witness: Tail, term: Term) -> LogPosition {
-        let known = max(position, witness.position, hardState.doubt ?? position)
-        guard unread > 0, witness.ordinal < ordinal else { return known }
-        let reached = max(position.index, witness.position.index).rawValue
+    func positionBound(_ tail: Tail, term: Term) -> LogPosition {
+        let known = max(position, tail.position, hardState.doubt ?? position)
+        guard unread > 0, tail.ordinal < ordinal else { return known }
+        let reached = max(position.index, tail.position.index).rawValue
         let (index, isOver) = reached.addingReportingOverflow(UInt64(unread / Self.entryBytes))
         return max(known, LogPosition(term: max(hardState.term, term), index: Index(isOver ? .max : index)))
     }
@@ -58,15 +58,15 @@ struct Remains {
     mutating func readIntactRecords(
         _ bytes: Bytes, _ seal: SegmentSeal, from offset: Int, after tag: Bytes?, end: UInt64 = .max
     ) {
-        var (place, tag) = (offset, tag)
-        while let (found, head) = seal.header.nextIntactRecord(bytes, from: place), head.ordinal <= end {
+        var (cursor, tag) = (offset, tag)
+        while let (found, head) = seal.header.nextIntactRecord(bytes, from: cursor), head.ordinal <= end {
             ordinal = max(ordinal, head.ordinal)
-            unread += found - place
+            unread += found - cursor
             let size = head.size
-            let tags = found == place && tag != nil ? [tag!] : seal.header.possibleTags(bytes, before: found)
+            let tags = found == cursor && tag != nil ? [tag!] : seal.header.possibleTags(bytes, before: found)
             let record = tags.lazy.compactMap { seal.open(bytes, at: found, head, after: $0) }.first
             if let record { absorbRecord(record.plaintext) } else { unread += size }
-            place = found + size
+            cursor = found + size
             tag = seal.header.tag(bytes, at: found, head)
         }
     }

@@ -68,7 +68,7 @@ package struct RecoveredLog: Sendable {
     package var known: [MemberID: LogPosition] = [:]
     /// A torn tail that was left out: nothing of it was acknowledged by this member.
     package var cut: FilePosition?
-    /// The place where stored data was found damaged. This value holds the part that is left; while that is less than
+    /// Where stored data was found damaged. This value holds the part that is left; while that is less than
     /// the log once had, `hardState.doubt` says how far the log went.
     package var damage: FilePosition?
 

@@ -14,9 +14,9 @@ struct Scan {
 
     private let writer: LogWriter
     /// The tail's account of what was durable.
-    private let witness: Tail
+    private let tail: Tail
     /// Whether the tail could be read, or the log needs none: it is new, or older than tails.
-    private let isWitnessed: Bool
+    private let isTailSound: Bool
     private var replay = Replay()
     private var cut: RecoveredLog.FilePosition?
     private var damage: RecoveredLog.FilePosition?
@@ -27,10 +27,10 @@ struct Scan {
     /// The last batch that counts, and where it is.
     private(set) var newest: (file: String, offset: Int, bytes: Bytes)?
 
-    init(writer: LogWriter, witness: Tail?, needsWitness: Bool) {
+    init(writer: LogWriter, tail: Tail?, needsTail: Bool) {
         self.writer = writer
-        self.witness = witness ?? Tail()
-        isWitnessed = witness != nil || !needsWitness
+        self.tail = tail ?? Tail()
+        isTailSound = tail != nil || !needsTail
     }
 
     /// Reads `segments`, ascending, none of them void.
@@ -53,7 +53,7 @@ struct Scan {
             let follower = next?.header.flatMap { $0.predecessor == segment.seq ? $0 : nil }
             try scanSegment(header, size: segment.size, end: follower?.previousOrdinal, isLast: next == nil)
         }
-        if segments.isEmpty, witness.ordinal > 0 { recordDamage("log", 0) }
+        if segments.isEmpty, tail.ordinal > 0 { recordDamage("log", 0) }
     }
 
     /// The greatest term in the log.
@@ -142,7 +142,7 @@ struct Scan {
         let hidden = isLast ? seal.header.hiddenBytes(bytes, from: offset, unreadable) : 0
         // A segment gets its name when its first batch is stored, and only that batch authenticates the header.
         let isEmpty = isLast && begin == LogLimits.pageBytes
-        if isShort || isEmpty || later.isProof || hidden > 0 || isLast && witness.ordinal > writer.ordinal {
+        if isShort || isEmpty || later.isProof || hidden > 0 || isLast && tail.ordinal > writer.ordinal {
             recordDamage(name, offset)
             // The failed record's tag is still usable if only the record's beginning is damaged.
             remains?.readIntactRecords(bytes, seal, from: offset, after: nil, end: end ?? .max)
@@ -193,7 +193,7 @@ struct Scan {
             if replay.entries.isEmpty { remains?.skipUnreadable(writer.segmentBytes, end: writer.ordinal) }
             isWhole = false
         }
-        if !isWitnessed, damage == nil {
+        if !isTailSound, damage == nil {
             // Without the tail there is no way to tell whether more records followed.
             recordDamage(TailFile.name, 0)
             remains?.skipUnreadable(writer.segmentBytes, end: writer.bounds.ordinal)
@@ -201,7 +201,7 @@ struct Scan {
         if let damage, let remains {
             let configuration = remains.configuration ?? founding
             // A member has peers if it knows their positions, or if it joined and can't read any configuration.
-            let knowsOthers = witness.known.keys.contains { $0 != identity.member }
+            let knowsOthers = tail.known.keys.contains { $0 != identity.member }
             let isAlone =
                 !knowsOthers && configuration?.voters == [identity.member] && configuration?.outgoing.isEmpty == true
             guard !isAlone else { throw .lost(file: damage.file, offset: damage.offset) }
@@ -238,7 +238,7 @@ struct Scan {
         if writer.bounds.term > state.term || state.vote == .none {
             state = HardState(term: writer.bounds.term, vote: writer.identity.member, commit: state.commit)
         }
-        let reached = remains.positionBound(witness, term: writer.bounds.term)
+        let reached = remains.positionBound(tail, term: writer.bounds.term)
         state.doubt = reached <= replay.position ? nil : reached
         return state
     }
@@ -257,7 +257,7 @@ struct Scan {
         log.snapshot = replay.mark
         log.entries = replay.entries
         log.termBound = writer.bounds.term
-        log.known = witness.known
+        log.known = tail.known
         log.cut = cut
         log.damage = damage
         return log

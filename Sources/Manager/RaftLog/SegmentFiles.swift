@@ -34,7 +34,7 @@ package enum FileError: Error, Equatable {
     /// Another error number of the system.
     case failed(code: Int32)
 
-    /// `EIO`: the disk can't read or write at that place.
+    /// `EIO`: the disk can't read or write at that offset.
     package static let unreadableCode: Int32 = 5
     package static let unreadable = FileError.failed(code: unreadableCode)
 }
@@ -52,19 +52,19 @@ extension SegmentFiles {
         }
         let size = try size(name)
         var isThere = false
-        for place in [0, size / 2, max(0, size - 1)] where !isThere {
-            isThere = try readWithRetries(name, at: place, count: 1) != nil
+        for position in [0, size / 2, max(0, size - 1)] where !isThere {
+            isThere = try readWithRetries(name, at: position, count: 1) != nil
         }
         guard isThere else { throw .unreadable }
         var bytes: [UInt8] = []
         var unreadable: [Int] = []
         while bytes.count < min(count, size - offset) {
-            let place = offset + bytes.count
-            let count = min(LogLimits.pageBytes, count - bytes.count, size - place)
-            if let page = try readWithRetries(name, at: place, count: count), page.count == count {
+            let position = offset + bytes.count
+            let count = min(LogLimits.pageBytes, count - bytes.count, size - position)
+            if let page = try readWithRetries(name, at: position, count: count), page.count == count {
                 bytes.append(contentsOf: page)
             } else {
-                unreadable.append(place)
+                unreadable.append(position)
                 bytes.appendZeros(count)
             }
         }

@@ -52,7 +52,7 @@ struct SnapshotChunks {
                 try files.readZeroingBadPages(name, at: start, count: max(count, LogLimits.snapshotReadBytes)).bytes
             }
         }
-        let place = offset - start
-        return place + count <= window.count ? window.slice(place..<place + count) : nil
+        let windowOffset = offset - start
+        return windowOffset + count <= window.count ? window.slice(windowOffset..<windowOffset + count) : nil
     }
 }

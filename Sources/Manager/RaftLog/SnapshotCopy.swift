@@ -32,7 +32,7 @@ package final class SnapshotCopy: @unchecked Sendable {
     /// - Throws: if there is no space, or the snapshot is gone or unreadable; a failed read names the snapshot's own
     ///   file. No copy is left then.
     package func copyNextPortion() throws(LogError) -> Bool {
-        var place = copy
+        var currentFile = copy
         do throws(FileError) {
             if offset == 0 {
                 let names = try files.list()
@@ -40,9 +40,9 @@ package final class SnapshotCopy: @unchecked Sendable {
                 if names.contains(unfinished) { try files.remove(unfinished) }
                 try files.create(unfinished, bytes: 0)
             }
-            place = name
+            currentFile = name
             let portion = try files.read(name, at: offset, count: Self.portionBytes)
-            place = copy
+            currentFile = copy
             guard portion.isEmpty else {
                 try unsafe portion.withUnsafeBytes { (bytes) throws(FileError) in
                     try unsafe files.write(unfinished, at: offset, bytes)
@@ -56,7 +56,7 @@ package final class SnapshotCopy: @unchecked Sendable {
             return true
         } catch {
             _ = try? files.remove(unfinished)
-            throw LogError(error, place)
+            throw LogError(error, currentFile)
         }
     }
 

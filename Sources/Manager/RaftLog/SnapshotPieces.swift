@@ -21,17 +21,17 @@ package struct SnapshotPieces {
     }
 
     private var pending: [UInt8] = []
-    private var place = 0
+    private var cursor = 0
 
     package init() {}
 
     /// Whether the stream so far ends at a boundary between pieces.
-    package var isWhole: Bool { place == pending.count }
+    package var isWhole: Bool { cursor == pending.count }
 
     package mutating func addPortion(_ portion: Bytes) {
-        if place > 0 {
-            pending.removeSubrange(0..<place)
-            place = 0
+        if cursor > 0 {
+            pending.removeSubrange(0..<cursor)
+            cursor = 0
         }
         pending.append(contentsOf: portion)
     }
@@ -40,14 +40,14 @@ package struct SnapshotPieces {
     ///
     /// - Throws: `corrupt` for a piece over the limit, which no Conclave peer sends.
     package mutating func nextPiece() throws(LogError) -> Piece? {
-        guard pending.count - place >= 4 else { return nil }
+        guard pending.count - cursor >= 4 else { return nil }
         var word: UInt32 = 0
-        for offset in 0..<4 { word |= UInt32(pending[place + offset]) << UInt32(8 * offset) }
+        for offset in 0..<4 { word |= UInt32(pending[cursor + offset]) << UInt32(8 * offset) }
         let count = Int(word >> 1)
-        guard count <= LogLimits.pieceBytes else { throw .corrupt(file: "snapshot stream", offset: place) }
-        guard pending.count - place - 4 >= count else { return nil }
-        let start = place + 4
-        place = start + count
-        return Piece(Bytes(pending[start..<place]), isRaw: word & 1 == 1)
+        guard count <= LogLimits.pieceBytes else { throw .corrupt(file: "snapshot stream", offset: cursor) }
+        guard pending.count - cursor - 4 >= count else { return nil }
+        let start = cursor + 4
+        cursor = start + count
+        return Piece(Bytes(pending[start..<cursor]), isRaw: word & 1 == 1)
     }
 }

@@ -79,12 +79,12 @@ package final class SnapshotWriter: @unchecked Sendable {
     private static let worthBytes = 8192
 
     private func gatherIntoChunk(_ bytes: Bytes, isRaw: Bool) throws(LogError) {
-        var place = 0
-        while place < bytes.count {
-            let end = min(bytes.count, place + LogLimits.chunkBytes - gathered.count)
-            gathered.append(contentsOf: bytes.slice(place..<end))
+        var position = 0
+        while position < bytes.count {
+            let end = min(bytes.count, position + LogLimits.chunkBytes - gathered.count)
+            gathered.append(contentsOf: bytes.slice(position..<end))
             hasRaw = hasRaw || isRaw
-            place = end
+            position = end
             if gathered.count == LogLimits.chunkBytes { try flushChunk() }
         }
     }

@@ -31,25 +31,25 @@ final class TailFile {
     private var page: [UInt8]
     private var generation: UInt64
     /// The page that the next writes go to, 0 or 1.
-    private var place: Int
+    private var pageIndex: Int
     private(set) var content: Tail
 
     /// The newest page that opens, and which one it is; `nil`: neither opens or can be read. Without `keys` the page is
     /// not authenticated.
     static func readNewestPage(
         _ files: any SegmentFiles, _ keys: LogKeys?, _ identity: LogIdentity
-    ) throws(LogError) -> (content: Tail, generation: UInt64, place: Int)? {
-        var best: (content: Tail, generation: UInt64, place: Int)?
-        for place in 0..<2 {
+    ) throws(LogError) -> (content: Tail, generation: UInt64, pageIndex: Int)? {
+        var best: (content: Tail, generation: UInt64, pageIndex: Int)?
+        for pageIndex in 0..<2 {
             let page: Bytes
             do throws(FileError) {
-                page = try files.read(name, at: place * LogLimits.pageBytes, count: LogLimits.pageBytes)
+                page = try files.read(name, at: pageIndex * LogLimits.pageBytes, count: LogLimits.pageBytes)
             } catch {
                 guard error == .unreadable else { throw LogError(error, name) }
                 continue
             }
             guard let found = openPage(page, keys, identity), found.generation > best?.generation ?? 0 else { continue }
-            best = (found.content, found.generation, place)
+            best = (found.content, found.generation, pageIndex)
         }
         return best
     }
@@ -57,14 +57,14 @@ final class TailFile {
     /// Continues the file after the page `found`, under the newest key.
     init(
         _ files: any SegmentFiles, _ keys: LogKeys, _ identity: LogIdentity,
-        after found: (content: Tail, generation: UInt64, place: Int)?, random: inout some RandomNumberGenerator
+        after found: (content: Tail, generation: UInt64, pageIndex: Int)?, random: inout some RandomNumberGenerator
     ) {
         let fileID = FileID(random: &random)
         key = LogKeys.deriveFileKey(keys.current, fileID, identity, personal: Self.personal)
         page = Array([UInt8](page: Self.magic, keyID: keys.current.id, identity: identity, fileID: fileID)[..<112])
         page.put(key.commitment, at: 80)
         generation = found?.generation ?? 0
-        place = 1 - (found?.place ?? 1)
+        pageIndex = 1 - (found?.pageIndex ?? 1)
         content = found?.content ?? Tail()
         self.files = files
     }
@@ -102,14 +102,14 @@ final class TailFile {
         // The whole page: to write only a part, the system may have to read the rest, which the disk may fail to do.
         page.appendZeros(LogLimits.pageBytes - page.count)
         try withFileErrors(Self.name) { () throws(FileError) in
-            try page.write(to: files, Self.name, at: place * LogLimits.pageBytes)
+            try page.write(to: files, Self.name, at: pageIndex * LogLimits.pageBytes)
         }
     }
 
     /// Waits until the last write is durable; later writes go to the other page.
     func sync() throws(LogError) {
         try withFileErrors(Self.name) { () throws(FileError) in try files.sync(Self.name) }
-        place = 1 - place
+        pageIndex = 1 - pageIndex
     }
 
     /// A page's content, or `nil` if the page is incomplete, belongs to another log, or its key is gone.

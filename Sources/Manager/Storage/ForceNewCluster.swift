@@ -14,7 +14,8 @@ package enum ForceNewCluster {
         _ store: consuming ReplicatedStore, log: any SegmentFiles, snapshots: any SegmentFiles, identity: LogIdentity,
         keys: LogKeys, random: SecureGenerator
     ) throws(LogError) {
-        precondition(store.configuration.voters == [identity.member], "a beginning with \(store.configuration.voters)")
+        precondition(
+            store.configuration.voters == [identity.member], "a forced new cluster with \(store.configuration.voters)")
         let head = SnapshotMark(index: store.index, term: store.term, configuration: store.configuration)
         var saved = store.snapshot()
         _ = consume store

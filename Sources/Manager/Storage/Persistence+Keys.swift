@@ -2,11 +2,11 @@ import Model
 import Raft
 import RaftLog
 
-// MARK: - Turning the log key
+// MARK: - Rotating the log key
 
 extension Persistence {
-    /// A turn of the log key, from the new key's arrival until no file needs an older one (L8).
-    struct Turn {
+    /// A rotation of the log key, from the new key's arrival until no file needs an older one (L8).
+    struct Rotation {
         /// How far one of the two folders is.
         enum Stage: Equatable {
             /// The driver is asked after this many ticks.
@@ -17,7 +17,7 @@ extension Persistence {
             mutating func tick() { if case .due(let ticks) = self, ticks > 0 { self = .due(ticks - 1) } }
         }
 
-        /// The store's index when the turn began. No state from before it may be sealed with the new key.
+        /// The store's index when the rotation began. No state from before it may be sealed with the new key.
         var floor: Index
         /// The index that a snapshot under the new key must reach; `nil`: the log has not answered yet.
         var goal: Index?
@@ -27,54 +27,54 @@ extension Persistence {
         var snapshots = Stage.due(0)
     }
 
-    /// Whether a turn is in progress, and the snapshot is known to be sealed with the new key.
+    /// Whether a rotation is in progress, and the snapshot is known to be sealed with the new key.
     package func hasNewKey(_ mark: LogMark) -> Bool {
         let name = SnapshotFile.name(mark)
-        return turn != nil && files.contains { $0.name == name && !$0.isOld }
+        return rotation != nil && files.contains { $0.name == name && !$0.isOld }
     }
 
-    mutating func beginTurn(at index: Index) {
-        precondition(turn == nil, "L8: a turn of the log key began during another")
+    mutating func beginRotation(at index: Index) {
+        precondition(rotation == nil, "L8: a rotation of the log key began during another")
         let isTaking = if case .taking = own { true } else { false }
-        turn = Turn(floor: index, isTakingOld: isTaking)
-        for place in files.indices { files[place].isOld = true }
+        rotation = Rotation(floor: index, isTakingOld: isTaking)
+        for file in files.indices { files[file].isOld = true }
         incomingSnapshot?.isOld = true
         pause = min(pause, Self.ticksAfterFailure)
     }
 
     mutating func logRotated(_ progress: LogWriter.KeyProgress?) {
-        guard var turn, turn.log == .asked else { preconditionFailure("L8: the log was turned unasked") }
+        guard var rotation, rotation.log == .asked else { preconditionFailure("L8: the log key was rotated unasked") }
         switch progress {
         case .needsSnapshot(let index)?:
-            turn.goal = max(turn.floor, index)
-            turn.log = .due(1)
+            rotation.goal = max(rotation.floor, index)
+            rotation.log = .due(1)
         case .inDoubt?:
-            turn.goal = turn.floor
-            turn.log = .due(1)
+            rotation.goal = rotation.floor
+            rotation.log = .due(1)
         case .finished?:
-            turn.goal = turn.floor
-            turn.log = .finished
+            rotation.goal = rotation.floor
+            rotation.log = .finished
         // A snapshot is taken all the same, since it may free the segment that is missing.
         case nil:
-            turn.goal = turn.goal ?? turn.floor
-            turn.log = .due(Self.ticksBetweenTries)
+            rotation.goal = rotation.goal ?? rotation.floor
+            rotation.log = .due(Self.ticksBetweenTries)
         }
-        self.turn = turn
+        self.rotation = rotation
     }
 
     mutating func snapshotsSwept(isClean: Bool, _ effects: inout [Effect]) {
-        precondition(turn?.snapshots == .asked, "L8: the snapshots were swept unasked")
+        precondition(rotation?.snapshots == .asked, "L8: the snapshots were swept unasked")
         if isClean {
-            turn = nil
+            rotation = nil
             effects.append(.keyRotated)
         } else {
-            turn?.snapshots = .due(Self.ticksBetweenTries)
+            rotation?.snapshots = .due(Self.ticksBetweenTries)
         }
     }
 
-    mutating func tickTurn(_ effects: inout [Effect]) {
-        turn?.log.tick()
-        turn?.snapshots.tick()
+    mutating func tickRotation(_ effects: inout [Effect]) {
+        rotation?.log.tick()
+        rotation?.snapshots.tick()
         // An interrupted transfer may never be resumed. A loaded snapshot is discarded only at a tick, because by then
         // consensus has decided not to install it.
         if let incomingSnapshot, incomingSnapshot.isOld, incomingSnapshot.isEnded {
@@ -83,27 +83,29 @@ extension Persistence {
         }
     }
 
-    /// Does whatever the turn can do now; called after every event.
-    mutating func advanceTurn(_ effects: inout [Effect]) {
-        guard let turn else { return }
-        // Applied entries may still wait for the disk. They hold what the turn is to destroy, so the log gets the new
+    /// Does whatever the rotation can do now; called after every event.
+    mutating func advanceRotation(_ effects: inout [Effect]) {
+        guard let rotation else { return }
+        // Applied entries may still wait for the disk. They hold what the rotation destroys, so the log gets the new
         // key only when they are written, or covered by a snapshot.
-        if turn.log == .due(0), !waiting.contains(where: { $0.entries.first.map { $0.index <= turn.floor } ?? false }) {
-            self.turn?.log = .asked
+        if rotation.log == .due(0),
+            !waiting.contains(where: { $0.entries.first.map { $0.index <= rotation.floor } ?? false })
+        {
+            self.rotation?.log = .asked
             effects.append(.rotateLog)
         }
         if isSnapshotDueForRotation { takeSnapshotIfDue(&effects) }
         removeOldSnapshots(&effects)
-        guard turn.log == .finished, turn.snapshots == .due(0), namesNewSnapshot(reaching: turn.floor),
-            !turn.isTakingOld, incomingSnapshot?.isOld != true, !files.contains(where: \.isOld)
+        guard rotation.log == .finished, rotation.snapshots == .due(0), namesNewSnapshot(reaching: rotation.floor),
+            !rotation.isTakingOld, incomingSnapshot?.isOld != true, !files.contains(where: \.isOld)
         else { return }
-        self.turn?.snapshots = .asked
+        self.rotation?.snapshots = .asked
         effects.append(.sweepSnapshots(keeping: files.map(\.name)))
     }
 
-    /// Whether the turn needs a snapshot, and one taken now would reach far enough and not be overtaken by a leader's.
+    /// Whether the rotation needs a snapshot, and one taken now reaches far enough and is not overtaken by a leader's.
     var isSnapshotDueForRotation: Bool {
-        guard let goal = turn?.goal, applied >= goal, installing == nil, incomingSnapshot?.isEnded ?? true else {
+        guard let goal = rotation?.goal, applied >= goal, installing == nil, incomingSnapshot?.isEnded ?? true else {
             return false
         }
         return !namesNewSnapshot(reaching: goal)

@@ -47,8 +47,8 @@ extension Persistence {
         // Entries that a leader's snapshot makes void are not written, however many there are.
         let begin = batches.lastIndex { $0.snapshot != nil } ?? batches.startIndex
         var (count, bytes) = (0, 0)
-        for (place, batch) in zip(batches.indices, batches) {
-            if place > begin, bytes > Self.writeBytes { break }
+        for (index, batch) in zip(batches.indices, batches) {
+            if index > begin, bytes > Self.writeBytes { break }
             if let state = batch.hardState { joined.hardState = state }
             if batch.snapshot != nil {
                 joined.snapshot = installing
@@ -70,7 +70,7 @@ extension Persistence {
     mutating func writeCompleted(_ effects: inout [Effect]) {
         guard let done = out else { preconditionFailure("a write was reported that is not out") }
         out = nil
-        witness.isDue = true
+        tailSchedule.isDue = true
         switch done {
         case .batches(let count, let mark):
             if isFull {
@@ -122,9 +122,9 @@ extension Persistence {
 
     /// Writes votes and snapshot marks ahead of refused entries: they need almost no space, and must not wait.
     private mutating func writeAhead(_ effects: inout [Effect]) {
-        if let place = waiting.lastIndex(where: { $0.snapshot != nil }) {
+        if let index = waiting.lastIndex(where: { $0.snapshot != nil }) {
             // A leader's snapshot makes all entries before it void.
-            return writeBatches(waiting[...place], nil, &effects)
+            return writeBatches(waiting[...index], nil, &effects)
         }
         let mark = dueMark()
         let state = waiting.last { $0.hardState != nil }?.hardState
@@ -136,10 +136,10 @@ extension Persistence {
     /// Releases the messages of the oldest `count` batches that waited only for the hard state, which is now on disk.
     private mutating func reportPromised(_ state: HardState, of count: Int, _ effects: inout [Effect]) {
         var messages: [RaftMessage] = []
-        for place in 0..<count {
-            waiting[place].hardState = nil
-            messages += waiting[place].messages.filter { !$0.waitsForEntries }
-            waiting[place].messages.removeAll { !$0.waitsForEntries }
+        for index in 0..<count {
+            waiting[index].hardState = nil
+            messages += waiting[index].messages.filter { !$0.waitsForEntries }
+            waiting[index].messages.removeAll { !$0.waitsForEntries }
         }
         effects.append(.promised(state.term, messages))
     }
@@ -163,12 +163,12 @@ extension Persistence {
         if pause > 0 { pause -= 1 }
         if copyPause > 0 { copyPause -= 1 }
         if refusal > 0 { refusal -= 1 }
-        witness.age += 1
+        tailSchedule.age += 1
         let isIdle = out == nil && waiting.isEmpty
-        witness.idle = isIdle ? witness.idle + 1 : 0
+        tailSchedule.idle = isIdle ? tailSchedule.idle + 1 : 0
         // Once the log is idle, or else once a second: a power cut leaves at most a second of writes in doubt.
-        if witness.isDue, witness.idle > 1 || witness.age >= Self.ticksBetweenTries {
-            witness = Witness()
+        if tailSchedule.isDue, tailSchedule.idle > 1 || tailSchedule.age >= Self.ticksBetweenTries {
+            tailSchedule = TailSchedule()
             effects.append(.witness)
         }
         if isFull {
@@ -177,7 +177,7 @@ extension Persistence {
         } else {
             copyIfAlone(&effects)
         }
-        tickTurn(&effects)
+        tickRotation(&effects)
         scrubIfDue(&effects)
         // An idle cluster applies no entry that would trigger the retry after a failure.
         takeSnapshotIfDue(&effects)

@@ -63,8 +63,8 @@ extension Persistence {
 
     mutating func snapshotTaken(_ mark: LogMark, _ effects: inout [Effect]) {
         guard case .taking = own else { preconditionFailure("L5: a snapshot of \(mark.index) that nobody asked for") }
-        files.append(File(mark, isOld: turn?.isTakingOld == true))
-        turn?.isTakingOld = false
+        files.append(File(mark, isOld: rotation?.isTakingOld == true))
+        rotation?.isTakingOld = false
         own = .taken(mark)
         startWriteIfIdle(&effects)
     }
@@ -72,9 +72,9 @@ extension Persistence {
     mutating func snapshotFailed() {
         guard case .taking = own else { preconditionFailure("L5: a snapshot failed that nobody asked for") }
         own = .none
-        turn?.isTakingOld = false
-        // Removed secrets stay on the disk until a turn has its snapshot, so the pause does not grow meanwhile.
-        pause = Self.ticksAfterFailure << (turn == nil ? min(failures, 3) : 0)
+        rotation?.isTakingOld = false
+        // Removed secrets stay on the disk until a rotation has its snapshot, so the pause does not grow meanwhile.
+        pause = Self.ticksAfterFailure << (rotation == nil ? min(failures, 3) : 0)
         failures += 1
     }
 
@@ -95,12 +95,12 @@ extension Persistence {
         }
         if firstWaiting <= mark.index {
             mark.reset = true
-            for place in waiting.indices {
-                waiting[place].entries.removeAll { $0.index <= mark.index }
-                guard let cut = waiting[place].truncateAfter, cut <= mark.index else { continue }
+            for index in waiting.indices {
+                waiting[index].entries.removeAll { $0.index <= mark.index }
+                guard let cut = waiting[index].truncateAfter, cut <= mark.index else { continue }
                 // The entries that this truncation removes are past the snapshot, and must not be written after it.
-                for earlier in waiting.indices.prefix(upTo: place) { waiting[earlier].entries = [] }
-                waiting[place].truncateAfter = nil
+                for earlier in waiting.indices.prefix(upTo: index) { waiting[earlier].entries = [] }
+                waiting[index].truncateAfter = nil
             }
         }
         own = .taken(mark)
@@ -113,7 +113,7 @@ extension Persistence {
         named = mark
         failures = 0
         // The mark may have freed the old segments, or a spare.
-        if case .due? = turn?.log { turn?.log = .due(0) }
+        if case .due? = rotation?.log { rotation?.log = .due(0) }
         if ticksUnscrubbed != nil { ticksUnscrubbed = 0 }
         // The local snapshot is now named, or a leader's has overtaken it.
         if case .taken(let own) = own, own.file == mark.file || own.index < mark.index { self.own = .none }
@@ -158,10 +158,10 @@ extension Persistence {
 
     mutating func changeReaders(_ mark: LogMark, by change: Int) {
         let name = SnapshotFile.name(mark)
-        guard let place = files.firstIndex(where: { $0.name == name }) else {
+        guard let index = files.firstIndex(where: { $0.name == name }) else {
             preconditionFailure("L5: the snapshot of \(mark.index) is read and is not there")
         }
-        files[place].readers += change
+        files[index].readers += change
     }
 }
 

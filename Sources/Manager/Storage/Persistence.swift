@@ -11,7 +11,7 @@ import RaftLog
 ///     own snapshot  none ──due──▶ taking ──written, read back──▶ taken ──named by the log on disk──▶ none
 ///     arriving one  none ──offered──▶ receiving ──whole──▶ loading ──read back──▶ loaded ──installed──▶ none
 ///                                     └─cut─▶ waits to be offered again, and resumes where it stopped
-///     the log key   none ──added──▶ turning ──old segments recycled, old snapshots removed──▶ sweeping ──swept──▶ none
+///     the log key   none ──added──▶ rotating ──old segments and old snapshots gone──▶ sweeping ──swept──▶ none
 ///                                   ⟲ the log is asked at each tick; one snapshot, once it would cover the old segments
 ///
 /// Consensus issues batches; those still waiting are written as one, without the entries that later ones undo. A local
@@ -19,7 +19,7 @@ import RaftLog
 /// it does cover no longer need to be written.
 ///
 /// There is one rule for files: **a snapshot's file is removed only when the log on disk names a newer snapshot that
-/// was read back** (L5), and never while it has readers. Only a turn of the log key also removes snapshots that the
+/// was read back** (L5), and never while it has readers. Only a rotation of the log key also removes snapshots that the
 /// log will never name. Drivers only act: every decision about files is made here.
 package struct Persistence: Sendable {
     package enum Event: Sendable {
@@ -123,7 +123,7 @@ package struct Persistence: Sendable {
     var out: Writing?
     package internal(set) var isFull = false
     var ticksFull = 0
-    var witness = Witness()
+    var tailSchedule = TailSchedule()
 
     // Snapshots.
 
@@ -157,8 +157,8 @@ package struct Persistence: Sendable {
     /// Whether this member is the only voter, with no peer to recover lost data from.
     package var isAlone = false
 
-    /// The turn of the log key that is in progress.
-    var turn: Turn?
+    /// The rotation of the log key that is in progress.
+    var rotation: Rotation?
 
     /// The number of entries after which a snapshot is due; set from the cluster's spec.
     package var snapshotEntries: UInt64 = 10_000
@@ -179,7 +179,7 @@ package struct Persistence: Sendable {
     }
 
     /// The schedule for the tail, which records outside the log how far the log is durable.
-    struct Witness {
+    struct TailSchedule {
         /// Whether anything was written since the tail was last synchronised.
         var isDue = false
         /// Ticks since the tail was last synchronised, and since the log was last busy.
@@ -197,7 +197,7 @@ package struct Persistence: Sendable {
         var offer: UInt64?
         var offset: UInt64 = 0
         var stage = Stage.receiving
-        /// Whether the transfer began before the log key was turned.
+        /// Whether the transfer began before the log key was rotated.
         var isOld = false
 
         /// Whether the snapshot is neither being received nor being loaded.
@@ -212,7 +212,7 @@ package struct Persistence: Sendable {
         var name: String
         var index: Index
         var readers = 0
-        /// Whether the file was begun before the log key was turned.
+        /// Whether the file was begun before the log key was rotated.
         var isOld: Bool
 
         init(_ mark: LogMark, isOld: Bool = false) {
@@ -262,14 +262,14 @@ package struct Persistence: Sendable {
         case .read(let mark):
             changeReaders(mark, by: -1)
             removeOldSnapshots(&effects)
-        case .keyAdded(let index): beginTurn(at: index)
+        case .keyAdded(let index): beginRotation(at: index)
         case .logRotated(let progress): logRotated(progress)
         case .logNotRotated: logRotated(nil)
         case .swept(let isClean): snapshotsSwept(isClean: isClean, &effects)
         case .tick: tickTimers(&effects)
-        case .closing: if witness.isDue { effects.append(.witness) }
+        case .closing: if tailSchedule.isDue { effects.append(.witness) }
         }
-        advanceTurn(&effects)
+        advanceRotation(&effects)
     }
 
     /// Checks the invariants that hold between two steps.
@@ -279,6 +279,6 @@ package struct Persistence: Sendable {
             precondition(files.contains { $0.name == name }, "L5: the snapshot of \(named.index) is gone")
         }
         for file in files { precondition(file.readers >= 0, "L5: \(file.name) has \(file.readers) readers") }
-        precondition(turn != nil || !files.contains(where: \.isOld), "L8: a snapshot has outlived its key")
+        precondition(rotation != nil || !files.contains(where: \.isOld), "L8: a snapshot has outlived its key")
     }
 }

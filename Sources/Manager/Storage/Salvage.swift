@@ -9,7 +9,7 @@ import Store
 /// entries from the first. Uncommitted entries are included: one member can't know that they were not committed.
 package struct Salvage {
     package private(set) var store = ReplicatedStore()
-    /// The first place that is damaged or missing; `nil`: everything is intact.
+    /// The first position that is damaged or missing; `nil`: everything is intact.
     package private(set) var damage: LogSummary.FilePosition?
     /// The last index of which any trace is left.
     package private(set) var reached = Index.zero

@@ -28,7 +28,7 @@ final class Observer: SiteSource {
 
     init(host: String) { client = ClusterClient(undialled: host, timeout: .seconds(2)) }
 
-    func readState() -> DaemonState { statuses.value(fetchStatuses).standing }
+    func readState() -> DaemonState { statuses.value(fetchStatuses).state }
 
     func readCluster() -> ClusterSample { lists.value(fetchLists) }
 
@@ -96,7 +96,7 @@ final class Observer: SiteSource {
         try client.sendRequest(operation, stale: sample.cluster == nil).result
     }
 
-    /// Records a failure in the reading, and gives up the connection with whatever is still open on it.
+    /// Records a failure in the sample, and gives up the connection with whatever is still open on it.
     private func attempt(_ sample: inout ClusterSample, _ body: (inout ClusterSample) throws(Failure) -> Void) {
         do throws(Failure) { try body(&sample) } catch {
             sample.failure = error
@@ -111,7 +111,7 @@ struct RecentEvents {
     /// Where the next watch begins; never zero, which would mean only new events.
     private(set) var lastTime = Timestamp(seconds: 1)
 
-    private static let most = 15
+    private static let maxEvents = 15
 
     mutating func append(_ events: [ClusterEvent]) {
         for event in events {
@@ -123,7 +123,7 @@ struct RecentEvents {
             if let last = all.first, last.id == event.id, last.event == event.event, last.state == event.state {
                 all.removeFirst()
             }
-            all = [event] + all.prefix(Self.most - 1)
+            all = [event] + all.prefix(Self.maxEvents - 1)
         }
     }
 }

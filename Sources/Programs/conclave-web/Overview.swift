@@ -30,7 +30,7 @@ struct Overview {
     var json: JSON {
         let problems = problems
         return [
-            "node": .string(sample.own?.name ?? ""), "standing": .string(sample.standing.rawValue),
+            "node": .string(sample.own?.name ?? ""), "standing": .string(sample.state.rawValue),
             "version": .string(sample.own?.version ?? ""), "summary": .array(summary),
             "problems": .array(
                 problems.prefix(Self.maxProblems).map {
@@ -38,7 +38,7 @@ struct Overview {
                 }),
             "moreProblems": JSON(max(0, problems.count - Self.maxProblems)),
             "tables": .array(
-                sample.own?.role == .manager && sample.standing != .locked
+                sample.own?.role == .manager && sample.state != .locked
                     ? [sourceTable, serviceTable, nodeTable, taskTable, eventTable] : []),
         ]
     }
@@ -84,7 +84,7 @@ extension Overview {
     }
 
     private var daemonProblems: [Problem] {
-        switch sample.standing {
+        switch sample.state {
         case .down:
             [
                 Problem(

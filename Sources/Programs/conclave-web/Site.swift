@@ -62,11 +62,11 @@ struct Site {
         case "/page.css": return Answer(type: "text/css", PackageResources.page_css)
         case "/page.js": return Answer(type: "text/javascript", PackageResources.page_js)
         case "/healthz":
-            let standing = source.readState()
-            return Answer(standing == .down ? 502 : 200, standing.rawValue)
+            let state = source.readState()
+            return Answer(state == .down ? 502 : 200, state.rawValue)
         case "/readyz":
-            let standing = source.readState()
-            return Answer(Self.readiness(standing), standing.rawValue)
+            let state = source.readState()
+            return Answer(Self.readiness(state), state.rawValue)
         case "/metrics":
             if case .loopback = access {
                 return Answer(403, "metrics on a port need a token: conclave-web --token-file PATH")
@@ -80,8 +80,8 @@ struct Site {
     }
 
     /// A standby serves every request, so it is ready; its code is its own all the same.
-    private static func readiness(_ standing: DaemonState) -> UInt32 {
-        switch standing {
+    private static func readiness(_ state: DaemonState) -> UInt32 {
+        switch state {
         case .leader, .worker: 200
         case .standby: 202
         case .locked: 423

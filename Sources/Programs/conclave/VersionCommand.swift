@@ -21,7 +21,7 @@ enum VersionCommand {
         session.awaitsRestart = false
         var object: JSONObject = ["Client": ["Version": .string(programVersion)]]
         var lines = [("Client version", programVersion)]
-        var trouble: Failure?
+        var failure: Failure?
         do throws(Failure) {
             let status = try session.client().localStatus()
             let skew = skew(client: programVersion, daemon: status.version, nodes: nodes(session))
@@ -31,7 +31,7 @@ enum VersionCommand {
             if status.level > 0 { lines.append(("Feature level", "\(status.level)")) }
             lines += (skew.isEmpty ? ["none"] : skew).map { ("Skew", $0) }
         } catch {
-            trouble = error
+            failure = error
         }
         switch session.parsed.text("format") {
         case nil:
@@ -41,8 +41,8 @@ enum VersionCommand {
         case "json": session.print(JSON.object(object).text)
         case let format: try session.showObjects([.object(object)], format)
         }
-        if let trouble { session.reportFailure(trouble) }
-        return trouble?.code.exitCode ?? 0
+        if let failure { session.reportFailure(failure) }
+        return failure?.code.exitCode ?? 0
     }
 
     /// The nodes that the daemon knows of, also without a leader; none at a worker.

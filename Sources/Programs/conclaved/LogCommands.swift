@@ -46,7 +46,7 @@ enum LogCommands {
         if parsed.text("format") == "json" {
             Tools.printText(JSON.object(findings(summary)).indentedText + "\n")
         } else {
-            for place in summary.damage { Tools.printText("\(place.file): damaged at byte \(place.offset)\n") }
+            for location in summary.damage { Tools.printText("\(location.file): damaged at byte \(location.offset)\n") }
             if let torn = summary.torn {
                 Tools.printText(
                     "\(torn.file): an unfinished write at byte \(torn.offset), which the next start discards\n")
@@ -62,7 +62,7 @@ enum LogCommands {
     private static func stat(_ parsed: Parsed<Work>) throws(Failure) -> Int32 {
         let summary = try summary(parsed)
         if parsed.text("format") == "json" {
-            Tools.printText(JSON.object(figures(summary)).indentedText + "\n")
+            Tools.printText(JSON.object(statistics(summary)).indentedText + "\n")
         } else {
             Tools.printText(table(summary))
         }
@@ -70,9 +70,9 @@ enum LogCommands {
     }
 
     private static func summary(_ parsed: Parsed<Work>) throws(Failure) -> LogSummary {
-        let place = try LogLocation(parsed.arguments[0])
+        let location = try LogLocation(parsed.arguments[0])
         do throws(LogError) {
-            return try LogSummary(log: place.log, snapshots: place.snapshots, keys: place.keys)
+            return try LogSummary(log: location.log, snapshots: location.snapshots, keys: location.keys)
         } catch {
             throw failure(error)
         }
@@ -97,19 +97,20 @@ enum LogCommands {
         }
     }
 
-    private static func places(_ places: [LogSummary.FilePosition]) -> JSON {
-        .array(places.map { ["File": .string($0.file), "Offset": .integer(Int64($0.offset))] })
+    private static func locations(_ locations: [LogSummary.FilePosition]) -> JSON {
+        .array(locations.map { ["File": .string($0.file), "Offset": .integer(Int64($0.offset))] })
     }
 
     private static func findings(_ summary: LogSummary) -> JSONObject {
         [
-            "Whole": .bool(summary.damage.isEmpty), "Opened": .bool(summary.isOpen), "Damage": places(summary.damage),
-            "Unfinished": places(summary.torn.map { [$0] } ?? []), "Segments": .integer(Int64(summary.segments)),
+            "Whole": .bool(summary.damage.isEmpty), "Opened": .bool(summary.isOpen),
+            "Damage": locations(summary.damage),
+            "Unfinished": locations(summary.torn.map { [$0] } ?? []), "Segments": .integer(Int64(summary.segments)),
             "Records": .integer(Int64(summary.records)), "Snapshots": .integer(Int64(summary.snapshots.count)),
         ]
     }
 
-    private static func figures(_ summary: LogSummary) -> JSONObject {
+    private static func statistics(_ summary: LogSummary) -> JSONObject {
         var object = findings(summary)
         object["SegmentBytes"] = .integer(Int64(summary.segmentBytes))
         object["RecordBytes"] = .integer(Int64(summary.recordBytes))
@@ -162,18 +163,18 @@ enum LogCommands {
         for snapshot in summary.snapshots {
             lines.append(["Snapshot:", "entry \(snapshot.index), \(size(snapshot.bytes))"])
         }
-        for place in summary.damage { lines.append(["Damage:", "\(place.file) at byte \(place.offset)"]) }
+        for location in summary.damage { lines.append(["Damage:", "\(location.file) at byte \(location.offset)"]) }
         return Table.layOut(lines)
     }
 
     // MARK: - dump
 
     private static func dump(_ parsed: Parsed<Work>) throws(Failure) -> Int32 {
-        let place = try LogLocation(parsed.arguments[0])
+        let location = try LogLocation(parsed.arguments[0])
         let isJSON = parsed.text("format") == "json"
         let output = Lines()
         do throws(LogError) {
-            try LogSurvey.walk(place.log, keys: place.keys) { item in
+            try LogSurvey.walk(location.log, keys: location.keys) { item in
                 if case .damage = item { output.damages += 1 }
                 output.appendLine(isJSON ? JSON.object(object(item)).text + "\n" : text(item))
             }
@@ -225,7 +226,7 @@ enum LogCommands {
     }
 
     private static func object(_ item: LogSurvey.Item) -> JSONObject {
-        func place(_ what: String, _ file: String, _ offset: Int) -> JSONObject {
+        func located(_ what: String, _ file: String, _ offset: Int) -> JSONObject {
             ["What": .string(what), "File": .string(file), "Offset": .integer(Int64(offset))]
         }
         switch item {
@@ -234,12 +235,12 @@ enum LogCommands {
                 "What": "segment", "File": .string(segment.name), "First": number(segment.firstIndex.rawValue),
                 "Key": .integer(Int64(segment.keyID)),
             ]
-        case .damage(let file, let offset): return place("damage", file, offset)
-        case .torn(let file, let offset): return place("unfinished", file, offset)
+        case .damage(let file, let offset): return located("damage", file, offset)
+        case .torn(let file, let offset): return located("unfinished", file, offset)
         case .reached(let position):
             return ["What": "tail", "Last": number(position.index.rawValue), "Term": number(position.term.rawValue)]
         case .record(let record):
-            var object = place("record", record.file, record.offset)
+            var object = located("record", record.file, record.offset)
             object["Ordinal"] = number(record.ordinal)
             object["Bytes"] = .integer(Int64(record.bytes))
             guard let content = record.content else { return object }

@@ -36,8 +36,8 @@ struct LogLocation {
         log = ReadOnlyFolder(logPath)
         guard let names = try? log.list(), names.contains(where: { $0.hasPrefix("meta-") || $0.hasPrefix("seg-") })
         else {
-            let orphaned = [path, state].first { place in
-                (try? ReadOnlyFolder("\(place)/snapshots").list())?.contains { $0.hasSuffix(".csnap") } == true
+            let orphaned = [path, state].first { directory in
+                (try? ReadOnlyFolder("\(directory)/snapshots").list())?.contains { $0.hasSuffix(".csnap") } == true
             }
             if let orphaned {
                 throw Failure(
@@ -52,13 +52,13 @@ struct LogLocation {
         keys = Self.keys(ReadOnlyFolder(state))
     }
 
-    private static func lock(_ path: String, _ place: String) throws(Failure) -> Lock? {
+    private static func lock(_ path: String, _ directory: String) throws(Failure) -> Lock? {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return nil }
         let lock = Lock(descriptor)
         guard flock(descriptor, LOCK_SH | LOCK_NB) == 0 else {
             throw Failure(
-                .conflict, "a daemon is using \(place)", why: "its log could change while it is being read",
+                .conflict, "a daemon is using \(directory)", why: "its log could change while it is being read",
                 try: "stop that daemon first, or look at a copy")
         }
         return lock

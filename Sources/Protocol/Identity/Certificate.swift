@@ -13,7 +13,7 @@ package struct Certificate: Message {
     package var signature = Bytes()
     package var unknown = UnknownFields()
 
-    /// The most bytes that an encoded certificate may have.
+    /// The maximum number of bytes that an encoded certificate may have.
     package static let maxBytes = 1024
     static let prefix: StaticString = "conclave/cert/v1\0"
 

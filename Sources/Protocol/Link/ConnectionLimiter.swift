@@ -27,7 +27,7 @@ package struct ConnectionLimiter {
     private var sources: [String: Source] = [:]
     private var current: Set<Bytes> = []
     private var previous: Set<Bytes> = []
-    private var turned: Moment?
+    private var generationStart: Moment?
     private var told: [String: Moment] = [:]
 
     package init() {}
@@ -61,12 +61,12 @@ package struct ConnectionLimiter {
 
     /// Whether an opening's ephemeral key is new; remembers it.
     package mutating func isFreshOpening(_ ephemeral: Bytes, at now: Moment) -> Bool {
-        if now - (turned ?? now) >= Self.generation || current.count >= Self.rememberedOpenings {
+        if now - (generationStart ?? now) >= Self.generation || current.count >= Self.rememberedOpenings {
             previous = current
             current = []
-            turned = now
+            generationStart = now
         }
-        turned = turned ?? now
+        generationStart = generationStart ?? now
         guard !previous.contains(ephemeral) else { return false }
         return current.insert(ephemeral.copied()).inserted
     }

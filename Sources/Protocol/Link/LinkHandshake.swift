@@ -35,7 +35,7 @@ package struct LinkHandshake: Sendable {
     }
 
     private enum Stage: Equatable {
-        case hello, key, first, opened, second, third, judged
+        case hello, key, first, opened, second, third, authorizing
         /// The handshake has failed, or is complete.
         case over
     }
@@ -44,9 +44,9 @@ package struct LinkHandshake: Sendable {
     static let firstBytes = 256
     static let laterBytes = 4096
     static let paddingBytes = 512
-    /// The most bytes buffered for a peer that has proven nothing: a hello and the first message.
+    /// The maximum number of bytes buffered for a peer that has proven nothing: a hello and the first message.
     static let strangerBytes = 512
-    /// The most bytes buffered beyond the last message, after which a dialler may send at once.
+    /// The maximum number of bytes buffered beyond the last message, after which a dialler may send at once.
     static let earlyBytes = 3 * Limits.sentFrameBytes
 
     private var stage: Stage
@@ -95,12 +95,12 @@ package struct LinkHandshake: Sendable {
         return try nextQuestion()
     }
 
-    /// The most bytes that may be buffered, given what the peer has proven and may send at this stage.
+    /// The maximum number of bytes that may be buffered, given what the peer has proven and may send at this stage.
     package var maxBytes: Int {
         switch stage {
         case .hello, .key, .first, .opened: Self.strangerBytes
         case .second, .over: 2 + Self.laterBytes
-        case .third, .judged: 2 + Self.laterBytes + Self.earlyBytes
+        case .third, .authorizing: 2 + Self.laterBytes + Self.earlyBytes
         }
     }
 
@@ -117,7 +117,7 @@ package struct LinkHandshake: Sendable {
             self.hello = hello
             stage = .key
             return .key(hello)
-        case .key, .opened, .judged: return nil
+        case .key, .opened, .authorizing: return nil
         case .first:
             guard let message = try takeMessage(Self.firstBytes) else { return nil }
             _ = try readNoiseMessage(message)
@@ -126,12 +126,12 @@ package struct LinkHandshake: Sendable {
         case .second:
             guard let message = try takeMessage(Self.laterBytes) else { return nil }
             let payload: ResponderPayload = try decodePadded(try readNoiseMessage(message))
-            stage = .judged
+            stage = .authorizing
             return .responder(payload, try remoteKey())
         case .third:
             guard let message = try takeMessage(Self.laterBytes) else { return nil }
             let payload: InitiatorPayload = try decodePadded(try readNoiseMessage(message))
-            stage = .judged
+            stage = .authorizing
             return .initiator(payload, try remoteKey())
         case .over: throw .damaged
         }
@@ -160,14 +160,14 @@ package struct LinkHandshake: Sendable {
 
     /// The dialler's answer to `responder`, which opens the link at this end.
     package mutating func acceptResponder(_ payload: InitiatorPayload) throws(LinkError) -> Established {
-        precondition(stage == .judged, "an answer that nobody asked for")
+        precondition(stage == .authorizing, "an answer that nobody asked for")
         try writeNoiseMessage(padded(payload.encoded()))
         return try established()
     }
 
     /// The acceptor's answer to `initiator`, which opens the link at this end.
     package mutating func acceptInitiator() throws(LinkError) -> Established {
-        precondition(stage == .judged, "an answer that nobody asked for")
+        precondition(stage == .authorizing, "an answer that nobody asked for")
         return try established()
     }
 
@@ -182,10 +182,10 @@ package struct LinkHandshake: Sendable {
 // MARK: - Messages
 
 extension LinkHandshake {
-    private mutating func takeMessage(_ most: Int) throws(LinkError) -> Bytes? {
+    private mutating func takeMessage(_ maxBytes: Int) throws(LinkError) -> Bytes? {
         guard buffer.count >= 2 else { return nil }
         let length = Int(buffer[0]) << 8 | Int(buffer[1])
-        guard length <= most else { throw .tooLarge }
+        guard length <= maxBytes else { throw .tooLarge }
         guard buffer.count >= 2 + length else { return nil }
         defer { buffer.removeFirst(2 + length) }
         return Bytes(buffer[2..<(2 + length)])

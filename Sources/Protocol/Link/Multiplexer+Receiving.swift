@@ -62,7 +62,7 @@ extension Multiplexer {
             return false
         }
         if type.isOpening, partial[partialKey(stream, type)] == nil {
-            switch try streams.acceptPeerStream(type, stream, most: isFull ? 0 : maxRequests) {
+            switch try streams.acceptPeerStream(type, stream, maxRequests: isFull ? 0 : maxRequests) {
             case .open: break
             case .busy:
                 refuseAsBusy(type, stream)

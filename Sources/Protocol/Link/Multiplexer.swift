@@ -55,7 +55,7 @@ package struct Multiplexer: Sendable {
     let maxPartialBytes: Int
     /// The largest frame body that this end sends: smaller on a worker, from which managers accept less.
     package var sentFrameBytes = Limits.sentFrameBytes
-    /// The most requests and programs that the peer may have under way; any more are answered "busy".
+    /// The maximum number of requests and programs that the peer may have under way; any more are answered "busy".
     package var maxRequests = Self.requestsOfOne
     var windows: [UInt32: SendingWindow] = [:]
     var streams: StreamTable
@@ -83,21 +83,21 @@ package struct Multiplexer: Sendable {
     /// Beyond this many queued bytes a well-behaved sender waits, and the peer's new requests are answered "busy";
     /// heartbeats and consensus continue.
     package static let fullBytes = 4 * 1024 * 1024
-    /// The most that a peer may leave unread: all values of one worker, or a window of consensus, with room to spare.
+    /// The maximum that a peer may leave unread: all values of one worker, or a consensus window, with room to spare.
     package static let maxQueuedBytes = 64 * 1024 * 1024
-    /// The most that a driver hands over ahead of the kernel: consensus waits behind no more than this plus the
+    /// The maximum that a driver hands over ahead of the kernel: consensus waits behind no more than this plus the
     /// socket's buffer, which is as small.
     package static let aheadBytes = 128 * 1024
-    /// The most incomplete messages at once; a peer with more is trying to exhaust memory.
+    /// The maximum number of incomplete messages at once; a peer with more is trying to exhaust memory.
     static let maxPartial = 16
-    /// The most parts of one message: 2 KiB on average for the largest message.
+    /// The maximum number of parts of one message: 2 KiB on average for the largest message.
     static let maxParts = 1024
-    /// The most bytes of all incomplete messages; a worker is allowed one message's worth.
+    /// The maximum number of bytes of all incomplete messages; a worker is allowed one message's worth.
     static let partialBytes = 4 * Limits.messageBytes
-    /// The most requests in flight from one client, and from a manager, which forwards for many clients.
+    /// The maximum number of requests in flight from one client, and from a manager, which forwards for many clients.
     package static let requestsOfOne = 256
     package static let requestsOfManager = 4096
-    /// The most credit that a peer may grant on one stream; no correct peer comes near it.
+    /// The maximum credit that a peer may grant on one stream; no correct peer comes near it.
     static let maxCredit = 1 << 30
     /// After `quiet` of silence the peer is pinged; after `dead` it is given up.
     package static let quiet = Duration.seconds(5)

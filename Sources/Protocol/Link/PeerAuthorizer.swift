@@ -69,7 +69,7 @@ package struct PeerAuthorizer {
 
     package init(own: NodeIdentity) { self.own = own }
 
-    /// Judges the manager that this node dialled.
+    /// Authorizes the manager that this node dialled.
     ///
     /// - Parameter expected: the node that was meant; none: any manager.
     package func authorizeResponder(
@@ -100,12 +100,12 @@ package struct PeerAuthorizer {
     /// The roots that this node trusts before a peer offers newer ones.
     package func anchor(_ table: some NodeTable) -> Anchor { Anchor(own).extended(by: table.tableRoots) }
 
-    /// Checks the signatures of a dialler's chain: most of a judgement's work, and none that needs the table.
+    /// Checks the signatures of a dialler's chain: most of an authorization's work, and none that needs the table.
     package static func checkChain(of payload: InitiatorPayload, _ anchor: Anchor, at time: Timestamp) -> Chain {
         checkChain(payload.certificate, payload.issuer, anchor.extended(by: payload.roots), at: time)
     }
 
-    /// Judges a node that dialled this manager with the link ticket `ticket`.
+    /// Authorizes a node that dialled this manager with the link ticket `ticket`.
     ///
     /// - Parameter chain: the result of `checkChain` for this payload, if that was done off the loop.
     package func authorizeInitiator(

@@ -53,13 +53,14 @@ struct StreamTable: Sendable {
     /// Opens a stream of the peer.
     ///
     /// - Throws: `FrameError.malformed` for a number that is not the peer's to open, or is already open.
-    mutating func acceptPeerStream(_ type: FrameType, _ stream: UInt32, most: Int) throws(FrameError) -> Verdict {
+    mutating func acceptPeerStream(_ type: FrameType, _ stream: UInt32, maxRequests: Int) throws(FrameError) -> Verdict
+    {
         guard stream != 0, stream.isMultiple(of: 2) == isDialler, !isOpen(stream) else {
             throw .malformed("stream \(stream) is not the peer's to open")
         }
         let isRequest = type != .snapshotOffer
         if isRequest {
-            guard requests < most else { return .busy }
+            guard requests < maxRequests else { return .busy }
             requests += 1
         } else {
             if let snapshot { removeStream(snapshot) }

@@ -30,14 +30,14 @@ package struct WorkItem: Hashable, Sendable {
         self.revision = revision ?? .zero
     }
 
-    /// A duty for the spec that a task was made from: the task's successor would do the same harm.
+    /// A work item for the spec that a task was made from: the task's successor would do the same harm.
     package init(_ kind: Kind, _ task: StoredTask) { self.init(kind, task.serviceID, task.serviceRevision) }
 
     package var service: ServiceID { ID(high: object.high, low: object.low) }
     package var node: NodeID { ID(high: object.high, low: object.low) }
 }
 
-/// A crash of the process during a duty.
+/// A crash of the process during a work item.
 package struct Crash: Equatable, Sendable {
     package var workItem: WorkItem
     package var moment: Moment
@@ -48,17 +48,17 @@ package struct Crash: Equatable, Sendable {
     }
 }
 
-/// The duties that a daemon skips because they crashed it repeatedly, and a way to record the current duty.
+/// The work items that a daemon skips because they crashed it repeatedly, and a way to record the current work item.
 ///
 /// Cores are given a `CrashQuarantine`. Only `omitted` affects their decisions.
 package struct CrashQuarantine: Sendable {
-    /// Sets the calling thread's duty and returns the previous one.
+    /// Sets the calling thread's work item and returns the previous one.
     package typealias Exchange = @Sendable (WorkItem?) -> WorkItem?
 
     package private(set) var omitted: [WorkItem] = []
     private let exchange: Exchange
 
-    /// This many crashes in one duty within `window` are no accident.
+    /// This many crashes in one work item within `window` are no accident.
     package static let crashes = 3
     package static let window = Duration.seconds(600)
 
@@ -77,7 +77,7 @@ package struct CrashQuarantine: Sendable {
 
     package func omits(_ workItem: WorkItem) -> Bool { omitted.contains(workItem) }
 
-    /// Runs `body` so that a crash in it counts against `workItem`. When duties are nested, the innermost counts.
+    /// Runs `body` so that a crash in it counts against `workItem`. When work items are nested, the innermost counts.
     package func during<Value, Failed>(_ workItem: WorkItem?, _ body: () throws(Failed) -> Value) throws(Failed)
         -> Value
     {
@@ -86,7 +86,7 @@ package struct CrashQuarantine: Sendable {
         return try body()
     }
 
-    /// Like `during`, but returns `nil` without running `body` if the duty is skipped.
+    /// Like `during`, but returns `nil` without running `body` if the work item is skipped.
     package func performUnlessOmitted<Value>(_ workItem: WorkItem, _ body: () -> Value) -> Value? {
         omits(workItem) ? nil : during(workItem, body)
     }

@@ -51,12 +51,12 @@ extension ID: CustomStringConvertible {
         var high = high
         var low = low
         var digits = [UInt8](repeating: UInt8(ascii: "0"), count: 25)
-        for place in stride(from: 24, through: 0, by: -1) {
+        for index in stride(from: 24, through: 0, by: -1) {
             let (top, rest) = high.quotientAndRemainder(dividingBy: 36)
             let (bottom, digit) = UInt64(36).dividingFullWidth((rest, low))
             high = top
             low = bottom
-            digits[place] = digit < 10 ? UInt8(ascii: "0") + UInt8(digit) : UInt8(ascii: "a") + UInt8(digit - 10)
+            digits[index] = digit < 10 ? UInt8(ascii: "0") + UInt8(digit) : UInt8(ascii: "a") + UInt8(digit - 10)
         }
         return String(decoding: digits, as: UTF8.self)
     }

@@ -10,7 +10,7 @@ public struct Term: RawRepresentable, Hashable, Comparable, Sendable, CustomStri
     @inlinable public var next: Term { Term(rawValue + 1) }
 }
 
-/// A place in the log, from 1; 0 is before the first entry.
+/// A position in the log, from 1; 0 is before the first entry.
 @frozen
 public struct Index: RawRepresentable, Hashable, Comparable, Sendable, CustomStringConvertible {
     public var rawValue: UInt64

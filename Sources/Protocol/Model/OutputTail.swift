@@ -26,11 +26,11 @@ package struct OutputTail {
         var isHidden = bytes.indices.map { isCut && $0 < Self.window }
         for value in values where !bytes.isEmpty { unsafe value.borrow { unsafe markParts(of: $0, in: &isHidden) } }
         var shown: [UInt8] = []
-        for place in bytes.indices where !isHidden[place] || place == 0 || !isHidden[place - 1] {
-            shown += isHidden[place] ? Array("***".utf8) : [bytes[place] < 0x20 ? 0x20 : bytes[place]]
+        for position in bytes.indices where !isHidden[position] || position == 0 || !isHidden[position - 1] {
+            shown += isHidden[position] ? Array("***".utf8) : [bytes[position] < 0x20 ? 0x20 : bytes[position]]
         }
         bytes += repeatElement(0, count: bytes.capacity - bytes.count)
-        for place in bytes.indices { bytes[place] = 0 }
+        for position in bytes.indices { bytes[position] = 0 }
         bytes.removeAll(keepingCapacity: true)
         return String(decoding: shown, as: UTF8.self).split(separator: " ").joined(separator: " ")
             .prefix(bytes: Self.maxBytes)
@@ -57,7 +57,7 @@ package struct OutputTail {
             guard offset + 1 >= width, isPossible[slot(run)], let found = ends.removeValue(forKey: run) else {
                 continue
             }
-            for end in found { for place in end + 1 - width...end { isHidden[place] = true } }
+            for end in found { for position in end + 1 - width...end { isHidden[position] = true } }
         }
     }
 }

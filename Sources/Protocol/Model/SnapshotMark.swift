@@ -1,6 +1,6 @@
 import Wire
 
-/// A snapshot's place in the log. `SnapshotMark` in `proto/raft.proto`.
+/// A snapshot's position in the log. `SnapshotMark` in `proto/raft.proto`.
 @frozen
 public struct SnapshotMark: Message {
     public var index = Index.zero

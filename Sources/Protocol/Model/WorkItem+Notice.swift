@@ -1,7 +1,7 @@
 extension WorkItem {
-    /// The notice to an operator about a skipped duty: the cause, the consequence and the remedy.
+    /// The notice to an operator about a skipped work item: the cause, the consequence and the remedy.
     ///
-    /// - Parameter name: of the duty's service or node; `nil`: only its ID is known.
+    /// - Parameter name: of the work item's service or node; `nil`: only its ID is known.
     package func notice(of daemon: String, naming name: String? = nil) -> String {
         let service = "service \(name ?? service.description)"
         let node = "node \(name ?? node.description)"

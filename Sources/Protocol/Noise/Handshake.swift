@@ -70,8 +70,8 @@ package struct Handshake: Sendable {
 
     /// Reads the peer's message and returns its payload. Precondition: it is the peer's turn.
     package mutating func readMessage(_ message: Bytes) throws(NoiseError) -> Bytes {
-        let place = try readTokens(message)
-        let field = message.slice(place..<message.count)
+        let offset = try readTokens(message)
+        let field = message.slice(offset..<message.count)
         var payload = [UInt8](repeating: 0, count: field.count - symmetric.overhead)
         var failure: NoiseError?
         unsafe payload.withUnsafeMutableBytes { output in
@@ -83,8 +83,8 @@ package struct Handshake: Sendable {
 
     /// Reads a message whose payload is secret; an empty payload is refused.
     package mutating func readSecret(_ message: Bytes) throws(NoiseError) -> SecretBytes {
-        let place = try readTokens(message)
-        let field = message.slice(place..<message.count)
+        let offset = try readTokens(message)
+        let field = message.slice(offset..<message.count)
         guard field.count > symmetric.overhead else { throw failHandshake(.length) }
         return try unsafe SecretBytes(count: field.count - symmetric.overhead) {
             (output: UnsafeMutableRawBufferPointer) throws(NoiseError) in
@@ -152,33 +152,33 @@ extension Handshake {
         guard !hasFailed else { throw .forged }
         precondition(done < pattern.messages.count && !writesNext, "a message out of turn")
         guard message.count <= Self.maxMessageBytes else { throw failHandshake(.length) }
-        var place = 0
+        var offset = 0
         do throws(NoiseError) {
             for token in pattern.messages[done] {
                 switch token {
                 case .e:
-                    guard message.count - place >= 32 else { throw NoiseError.length }
-                    let key = message.slice(place..<place + 32)
+                    guard message.count - offset >= 32 else { throw NoiseError.length }
+                    let key = message.slice(offset..<offset + 32)
                     remoteEphemeral = PublicKey(key)
                     unsafe key.withUnsafeBytes { unsafe mixEphemeral($0) }
-                    place += 32
+                    offset += 32
                 case .s:
                     let count = 32 + symmetric.overhead
-                    guard message.count - place >= count else { throw NoiseError.length }
-                    let field = message.slice(place..<place + count)
+                    guard message.count - offset >= count else { throw NoiseError.length }
+                    let field = message.slice(offset..<offset + count)
                     remoteKey = try unsafe PublicKey { (output: UnsafeMutableRawBufferPointer) throws(NoiseError) in
                         try unsafe symmetric.open(field, into: output)
                     }
-                    place += count
+                    offset += count
                 case .psk: mixShared()
                 case .ee, .es, .se, .ss: try mixAgreement(token)
                 }
             }
-            guard message.count - place >= symmetric.overhead else { throw NoiseError.length }
+            guard message.count - offset >= symmetric.overhead else { throw NoiseError.length }
         } catch {
             throw failHandshake(error)
         }
-        return place
+        return offset
     }
 
     private mutating func openPayload(_ field: Bytes, into output: UnsafeMutableRawBufferPointer) throws(NoiseError) {

@@ -11,7 +11,7 @@ struct SymmetricState: Sendable {
     private var counter: UInt64 = 0
 
     init(name: String) {
-        for (place, byte) in name.utf8.enumerated() { hash[place] = byte }
+        for (offset, byte) in name.utf8.enumerated() { hash[offset] = byte }
         chainingKey = unsafe hash.span.withUnsafeBytes { unsafe SecretBox(SecretBytes(copying: $0)) }
     }
 

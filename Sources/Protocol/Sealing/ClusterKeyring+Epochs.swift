@@ -91,7 +91,7 @@ extension ClusterKeyring {
         digestKey = digestKey ?? other.digestKey
     }
 
-    /// The key of the requests' digests. It never turns: a request that is sent again must give the same digest.
+    /// The key of the requests' digests. It never rotates: a request that is sent again must give the same digest.
     package var requestKey: SecretBox? {
         if let digestKey, digestKey.count == 32 { return digestKey }
         return payloadKeys.key(of: 1).map { first in

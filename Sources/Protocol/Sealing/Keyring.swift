@@ -43,11 +43,11 @@ extension [EpochKey] {
 package struct ClusterKeyring: Message {
     /// The keys that wrap secret keys, by ascending epoch.
     package var payloadKeys: [EpochKey] = []
-    /// The epoch at the cluster's founding; the store says which one is in use.
+    /// The epoch at the cluster's bootstrap; the store says which one is in use.
     package var payloadEpoch: UInt32 = 0
     /// The keys from which link tickets derive, by ascending epoch.
     package var linkKeys: [EpochKey] = []
-    /// The epoch at the cluster's founding; the store says which one is in use.
+    /// The epoch at the cluster's bootstrap; the store says which one is in use.
     package var linkEpoch: UInt32 = 0
     /// Ed25519 seed of the cluster's first root, until it is retired.
     package var rootSeed: SecretBox?
@@ -109,7 +109,7 @@ package struct Keyring: Message {
     package var identity: NodeIdentity?
     /// Managers only.
     package var lock: LockPolicy?
-    /// The index that the manager had applied when its last finished turn of the log key began.
+    /// The index that the manager had applied when its last finished rotation of the log key began.
     package var purged = Index.zero
     /// The public key that the daemon's unlock file stands for; empty: it has none.
     package var fileKey = Bytes()

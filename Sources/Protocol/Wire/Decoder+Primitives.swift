@@ -105,13 +105,13 @@ extension Decoder {
         var value: UInt64 = 0
         var shift: UInt64 = 0
         let last = unsafe min(10, end - next)
-        var place = 0
-        while place < last {
-            let byte = unsafe next.load(fromByteOffset: place, as: UInt8.self)
+        var cursor = 0
+        while cursor < last {
+            let byte = unsafe next.load(fromByteOffset: cursor, as: UInt8.self)
             value |= UInt64(byte & 0x7f) &<< shift
-            place &+= 1
+            cursor &+= 1
             if byte < 0x80 {
-                unsafe next += place
+                unsafe next += cursor
                 return value
             }
             shift &+= 7
@@ -209,25 +209,26 @@ extension Decoder {
     /// and stops at malformed input.
     @usableFromInline
     func runLength(_ mine: UInt32) -> Int {
-        var place = unsafe next
+        var cursor = unsafe next
         var count = 0
         repeat {
             count &+= 1
-            guard let length = unsafe Self.peekVarint(&place, end), unsafe UInt64(length) <= UInt64(end - place) else {
+            guard let length = unsafe Self.peekVarint(&cursor, end), unsafe UInt64(length) <= UInt64(end - cursor)
+            else {
                 break
             }
-            unsafe place += Int(length)
-        } while unsafe Self.peekVarint(&place, end) == mine
+            unsafe cursor += Int(length)
+        } while unsafe Self.peekVarint(&cursor, end) == mine
         return count
     }
 
     /// Reads a varint of at most four bytes; `nil` if it is longer or truncated.
-    private static func peekVarint(_ place: inout UnsafeRawPointer, _ end: UnsafeRawPointer) -> UInt32? {
+    private static func peekVarint(_ cursor: inout UnsafeRawPointer, _ end: UnsafeRawPointer) -> UInt32? {
         var value: UInt32 = 0
         var shift: UInt32 = 0
-        while shift < 28, unsafe place < end {
-            let byte = unsafe place.load(as: UInt8.self)
-            unsafe place += 1
+        while shift < 28, unsafe cursor < end {
+            let byte = unsafe cursor.load(as: UInt8.self)
+            unsafe cursor += 1
             value |= UInt32(byte & 0x7f) &<< shift
             if byte < 0x80 { return value }
             shift &+= 7

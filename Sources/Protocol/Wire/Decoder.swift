@@ -166,7 +166,7 @@ public struct Decoder: Coder, OneOfCoder {
     @inlinable
     static func countVarints(_ base: UnsafeRawPointer, _ count: Int) -> Int {
         var ends = 0
-        for place in 0..<count { unsafe ends &+= Int(~base.load(fromByteOffset: place, as: UInt8.self) >> 7) }
+        for offset in 0..<count { unsafe ends &+= Int(~base.load(fromByteOffset: offset, as: UInt8.self) >> 7) }
         return ends
     }
 

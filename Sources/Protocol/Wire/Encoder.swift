@@ -58,9 +58,9 @@ public struct Encoder: Coder, OneOfCoder {
         // Elements in place: iterating an array copies and retains each.
         unsafe value.withUnsafeBufferPointer { elements in
             guard let first = elements.baseAddress else { return }
-            for place in elements.indices {
+            for index in elements.indices {
                 if !isPacked { tag(number, K.wire) }
-                unsafe K.write(first + place, to: &self)
+                unsafe K.write(first + index, to: &self)
             }
         }
     }
@@ -71,14 +71,14 @@ public struct Encoder: Coder, OneOfCoder {
         _ value: inout SortedMap<K.Value, V.Value>
     ) throws(WireError) where K.Value: MapKey {
         unsafe value.pairs.withUnsafeBufferPointer { pairs in
-            for place in pairs.indices {
+            for index in pairs.indices {
                 tag(number, WireType.length)
                 unsafe varint(
-                    UInt64(truncatingIfNeeded: nextRecordedLength() ?? Self.mapEntrySize(key, element, pairs[place])))
+                    UInt64(truncatingIfNeeded: nextRecordedLength() ?? Self.mapEntrySize(key, element, pairs[index])))
                 tag(1, K.wire)
-                unsafe withUnsafePointer(to: pairs[place].key) { unsafe K.write($0, to: &self) }
+                unsafe withUnsafePointer(to: pairs[index].key) { unsafe K.write($0, to: &self) }
                 tag(2, V.wire)
-                unsafe withUnsafePointer(to: pairs[place].value) { unsafe V.write($0, to: &self) }
+                unsafe withUnsafePointer(to: pairs[index].value) { unsafe V.write($0, to: &self) }
             }
         }
     }

@@ -18,9 +18,9 @@ extension Generator {
     package mutating func stretched<M: Message>(_ message: M, to bytes: Int) -> M {
         var counter = Stretcher(generator: self)
         _ = counter.walked(message)
-        guard counter.places > 0 else { return message }
+        guard counter.candidates > 0 else { return message }
         let stretcher = Stretcher(
-            generator: self, chosen: below(counter.places), maxElements: Limits.elements >> below(3) - 128)
+            generator: self, chosen: below(counter.candidates), maxElements: Limits.elements >> below(3) - 128)
         func grown(by units: Int) -> M {
             var copy = stretcher
             copy.units = max(0, units)
@@ -45,7 +45,7 @@ private struct Stretcher: Coder, OneOfCoder {
     /// Bytes or elements to add.
     var units = 0
     var maxElements = 0
-    var places = 0
+    var candidates = 0
 
     mutating func walked<M: Message>(_ message: M) -> M {
         var copy = message
@@ -54,8 +54,8 @@ private struct Stretcher: Coder, OneOfCoder {
     }
 
     private mutating func isChosen() -> Bool {
-        places += 1
-        return places - 1 == chosen && units > 0
+        candidates += 1
+        return candidates - 1 == chosen && units > 0
     }
 
     private func zeros(_ count: Int) -> Bytes {
@@ -98,8 +98,8 @@ private struct Stretcher: Coder, OneOfCoder {
             value[last.key] = last.value
         }
         guard isChosen() else { return }
-        for place in 0..<min(units, maxElements) {
-            if let key = "z\(100_000 + place)" as? K.Value { value[key] = V.zero }
+        for index in 0..<min(units, maxElements) {
+            if let key = "z\(100_000 + index)" as? K.Value { value[key] = V.zero }
         }
     }
 

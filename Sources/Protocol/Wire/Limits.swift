@@ -6,7 +6,7 @@ public enum Limits {
     public static let frameBytes = 1 << 20
     /// A frame's payload from a worker, which has nothing large to say and may be hostile.
     public static let workerFrameBytes = 1 << 16
-    /// The most that a sender puts into one frame: 1 ms at 1 Gbit/s, so that consensus never waits long behind it.
+    /// The maximum that a sender puts into one frame: 1 ms at 1 Gbit/s, so that consensus never waits long behind it.
     public static let sentFrameBytes = 1 << 17
     /// One message in `MORE` frames: the largest secret, config or batch of entries with room to spare.
     public static let messageBytes = 1 << 21

@@ -1,5 +1,5 @@
 extension Message {
-    /// The most bytes that the message adds to another as a field: its encoding, a tag and a length.
+    /// The maximum number of bytes that the message adds to another as a field: its encoding, a tag and a length.
     package var fieldBytes: Int { encodedSize + 8 }
 }
 

@@ -35,13 +35,13 @@ public struct Sizer: Coder, OneOfCoder {
     /// Returns and records the size of `message`, without adding it to `size`.
     @inlinable
     mutating func nestedMessageSize<M: Message>(_ message: UnsafePointer<M>) -> Int {
-        let place = reserveLength()
+        let slot = reserveLength()
         let outer = size
         size = 0
         unsafe M.walk(message, &self)
         let inner = size
         size = outer
-        recordLength(place, inner)
+        recordLength(slot, inner)
         return inner
     }
 
@@ -54,9 +54,9 @@ public struct Sizer: Coder, OneOfCoder {
 
     @inlinable
     @inline(__always)
-    func recordLength(_ place: Int, _ length: Int) {
+    func recordLength(_ slot: Int, _ length: Int) {
         // Truncation is harmless: a length of more than 32 bits is never encoded.
-        if unsafe place < notes.count { unsafe notes[place] = UInt32(truncatingIfNeeded: length) }
+        if unsafe slot < notes.count { unsafe notes[slot] = UInt32(truncatingIfNeeded: length) }
     }
 
     // MARK: Positions
@@ -90,9 +90,9 @@ public struct Sizer: Coder, OneOfCoder {
     ) throws(WireError) {
         if value.isEmpty { return }
         if K.isNumber && packed {
-            let place = reserveLength()
+            let slot = reserveLength()
             let run = elementsSize(kind, value)
-            recordLength(place, run)
+            recordLength(slot, run)
             size &+= Self.tagSize(number) &+ Varint.sizeWithLength(run)
         } else {
             let run = elementsSize(kind, value)
@@ -107,7 +107,7 @@ public struct Sizer: Coder, OneOfCoder {
         unsafe value.withUnsafeBufferPointer { elements in
             var run = 0
             guard let first = elements.baseAddress else { return run }
-            for place in elements.indices { unsafe run &+= K.size(first + place, in: &self) }
+            for slot in elements.indices { unsafe run &+= K.size(first + slot, in: &self) }
             return run
         }
     }
@@ -118,10 +118,10 @@ public struct Sizer: Coder, OneOfCoder {
         _ value: inout SortedMap<K.Value, V.Value>
     ) throws(WireError) where K.Value: MapKey {
         unsafe value.pairs.withUnsafeBufferPointer { pairs in
-            for place in pairs.indices {
+            for slot in pairs.indices {
                 let note = reserveLength()
-                let key = unsafe withUnsafePointer(to: pairs[place].key) { unsafe K.size($0, in: &self) }
-                let value = unsafe withUnsafePointer(to: pairs[place].value) { unsafe V.size($0, in: &self) }
+                let key = unsafe withUnsafePointer(to: pairs[slot].key) { unsafe K.size($0, in: &self) }
+                let value = unsafe withUnsafePointer(to: pairs[slot].value) { unsafe V.size($0, in: &self) }
                 let length = 2 &+ key &+ value
                 recordLength(note, length)
                 size &+= Self.tagSize(number) &+ Varint.sizeWithLength(length)

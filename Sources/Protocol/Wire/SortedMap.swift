@@ -67,19 +67,19 @@ public struct SortedMap<Key: MapKey, Value: Equatable & Sendable>: Equatable, Se
     @inlinable
     public subscript(key: Key) -> Value? {
         get {
-            let place = place(of: key)
-            return holds(key, at: place) ? pairs[place].value : nil
+            let index = insertionIndex(of: key)
+            return holds(key, at: index) ? pairs[index].value : nil
         }
         set {
             // Pairs arrive sorted from every canonical encoder.
             if let newValue, sorted.isEmpty || Key.precedes(sorted[sorted.count - 1].key, key) {
                 return sorted.append((key: key, value: newValue))
             }
-            let place = place(of: key)
-            switch (newValue, holds(key, at: place)) {
-            case (let value?, true): sorted[place].value = value
-            case (let value?, false): sorted.insert((key: key, value: value), at: place)
-            case (nil, true): sorted.remove(at: place)
+            let index = insertionIndex(of: key)
+            switch (newValue, holds(key, at: index)) {
+            case (let value?, true): sorted[index].value = value
+            case (let value?, false): sorted.insert((key: key, value: value), at: index)
+            case (nil, true): sorted.remove(at: index)
             case (nil, false): break
             }
         }
@@ -87,7 +87,7 @@ public struct SortedMap<Key: MapKey, Value: Equatable & Sendable>: Equatable, Se
 
     /// The first index whose key is not before `key`.
     @inlinable
-    func place(of key: Key) -> Int {
+    func insertionIndex(of key: Key) -> Int {
         var low = 0
         var high = pairs.count
         while low < high {
@@ -98,8 +98,8 @@ public struct SortedMap<Key: MapKey, Value: Equatable & Sendable>: Equatable, Se
     }
 
     @inlinable
-    func holds(_ key: Key, at place: Int) -> Bool {
-        place < pairs.count && !Key.precedes(key, pairs[place].key)
+    func holds(_ key: Key, at index: Int) -> Bool {
+        index < pairs.count && !Key.precedes(key, pairs[index].key)
     }
 }
 

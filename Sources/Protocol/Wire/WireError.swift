@@ -45,10 +45,10 @@ public final class WireError: Error, Sendable {
     @usableFromInline
     func located<M: Message>(in type: M.Type, field: UInt32, offset: Int) -> WireError {
         guard message.isEmpty else { return self }
-        var place = (field: field, offset: self.offset)
-        if case .invalid = reason { place = (self.field, offset) }
-        let name = MessageSchema(type).fields.first { $0.number == place.field }?.name ?? ""
-        return WireError(reason, message: M.messageName, field: place.field, name: name, offset: place.offset)
+        var location = (field: field, offset: self.offset)
+        if case .invalid = reason { location = (self.field, offset) }
+        let name = MessageSchema(type).fields.first { $0.number == location.field }?.name ?? ""
+        return WireError(reason, message: M.messageName, field: location.field, name: name, offset: location.offset)
     }
 }
 
@@ -60,10 +60,10 @@ extension WireError: Equatable {
 }
 
 extension WireError: CustomStringConvertible {
-    public var description: String { "\(place) \(what) at byte \(offset)" }
+    public var description: String { "\(location) \(what) at byte \(offset)" }
 
     /// `Heartbeat.session (field 1)`.
-    private var place: String {
+    private var location: String {
         let message = message.isEmpty ? "message" : message
         if field == 0 { return "a tag of \(message)" }
         return name.isEmpty ? "\(message), field \(field)," : "\(message).\(name) (field \(field))"

@@ -58,13 +58,13 @@ package struct History {
 
     /// Records that a client sends a request about the secret `key`.
     package mutating func recordRequest(_ key: String, client: Int, _ request: Request) -> Ticket {
-        let place = keys[key] ?? names.count
-        if place == names.count {
-            keys[key] = place
+        let index = keys[key] ?? names.count
+        if index == names.count {
+            keys[key] = index
             names.append(key)
         }
         events += 1
-        operations.append((place, Operation(client: client, request: request, begin: events)))
+        operations.append((index, Operation(client: client, request: request, begin: events)))
         return Ticket(number: operations.count - 1)
     }
 

@@ -28,21 +28,21 @@ struct Search {
         }
     }
 
-    private typealias Way = (place: SearchState, spent: Spent)
+    private typealias Way = (state: SearchState, spent: Spent)
 
-    /// The ways worth following: a way that has spent more than another to reach the same place is redundant.
+    /// The ways worth following: a way that has spent more than another to reach the same state is redundant.
     private struct Ways {
         private(set) var all: [SearchState: [Spent]] = [:]
 
         /// - Returns: whether the way was kept.
         mutating func insert(_ way: Way) -> Bool {
-            let others = all[way.place] ?? []
+            let others = all[way.state] ?? []
             guard !others.contains(where: { $0.isWithin(way.spent) }) else { return false }
-            all[way.place] = others.filter { !way.spent.isWithin($0) } + [way.spent]
+            all[way.state] = others.filter { !way.spent.isWithin($0) } + [way.spent]
             return true
         }
 
-        var list: [Way] { all.flatMap { place, spent in spent.map { (place, $0) } } }
+        var list: [Way] { all.flatMap { state, spent in spent.map { (state, $0) } } }
     }
 
     /// The ways that the search of one secret may follow (some seconds' work), and how many more per answer.
@@ -75,17 +75,17 @@ struct Search {
             .sorted { operations[$0].end < operations[$1].end }
         var bits: [Int: Int] = [:]
         var next = 0
-        for place in answered {
-            let operation = operations[place]
+        for index in answered {
+            let operation = operations[index]
             while next < operations.count, operations[next].begin < operation.end {
                 if let bit = beginOperation(operations[next]) { bits[next] = bit }
                 next += 1
             }
             let before = ways.all.keys.map(\.register)
-            guard let bit = bits.removeValue(forKey: place), endOperation(bit) else {
+            guard let bit = bits.removeValue(forKey: index), endOperation(bit) else {
                 return .undecided("\(name): \(followed) ways, with \(creates + updates + removes) writes unanswered")
             }
-            if ways.all.isEmpty { return .contradiction(describeContradiction(place, before)) }
+            if ways.all.isEmpty { return .contradiction(describeContradiction(index, before)) }
         }
         return .linearizable
     }
@@ -99,7 +99,7 @@ struct Search {
             waiting[bit] = operation
             let all = ways.list
             ways = Ways()
-            for way in all { _ = ways.insert((settled(way.place), way.spent)) }
+            for way in all { _ = ways.insert((settled(way.state), way.spent)) }
             return bit
         }
         switch operation.request {
@@ -128,8 +128,8 @@ struct Search {
             next += 1
             followed += 1
             guard followed < limit else { return false }
-            if way.place.placed & mark != 0 {
-                way.place.placed &= ~mark
+            if way.state.placed & mark != 0 {
+                way.state.placed &= ~mark
                 _ = done.insert(way)
                 continue
             }
@@ -148,8 +148,8 @@ struct Search {
     /// The ways that extend `way` by one request.
     private func successors(of way: Way) -> [Way] {
         var all: [Way] = []
-        let register = way.place.register
-        var rest = inUse & ~way.place.placed
+        let register = way.state.register
+        var rest = inUse & ~way.state.placed
         var (isStuck, needsUpdate) = (false, false)
         while rest != 0 {
             let bit = rest.trailingZeroBitCount
@@ -160,13 +160,13 @@ struct Search {
                 needsUpdate = needsUpdate || register.isBehind(operation.request, operation.answer)
                 continue
             }
-            all.append((settled(SearchState(register: after, placed: way.place.placed | 1 << UInt128(bit))), way.spent))
+            all.append((settled(SearchState(register: after, placed: way.state.placed | 1 << UInt128(bit))), way.spent))
         }
         func add(_ request: History.Request, _ spend: (inout Spent) -> Void) {
             guard let after = register.applying(request, .unknown) else { return }
             var spent = way.spent
             spend(&spent)
-            all.append((settled(SearchState(register: after, placed: way.place.placed)), spent))
+            all.append((settled(SearchState(register: after, placed: way.state.placed)), spent))
         }
         guard isStuck else { return all }
         if way.spent.creates < creates { add(.create) { $0.creates += 1 } }
@@ -178,30 +178,30 @@ struct Search {
     }
 
     /// Places every pending request that changes nothing and whose answer fits.
-    private func settled(_ place: SearchState) -> SearchState {
-        var place = place
-        var rest = inUse & ~place.placed
+    private func settled(_ state: SearchState) -> SearchState {
+        var state = state
+        var rest = inUse & ~state.placed
         while rest != 0 {
             let bit = rest.trailingZeroBitCount
             rest &= rest - 1
             guard let operation = waiting[bit],
-                place.register.applying(operation.request, operation.answer) == place.register
+                state.register.applying(operation.request, operation.answer) == state.register
             else { continue }
-            place.placed |= 1 << UInt128(bit)
+            state.placed |= 1 << UInt128(bit)
         }
-        return place
+        return state
     }
 
-    private func describeContradiction(_ place: Int, _ before: [Register]) -> String {
+    private func describeContradiction(_ index: Int, _ before: [Register]) -> String {
         let registers = Set(before).map { register in
             let revision = "\(register.isExact ? "at" : "above") revision \(register.revision)"
             return register.version == 0 ? "there is none, \(revision)" : "version \(register.version) \(revision)"
         }
         // The operations that overlap or just precede the unexplained one.
-        let near = operations[max(0, place - 12)...].prefix { $0.begin < operations[place].end }
+        let near = operations[max(0, index - 12)...].prefix { $0.begin < operations[index].end }
         return """
             \(name): no order of the requests explains an answer
-                \(operations[place])
+                \(operations[index])
             before it: \(registers.sorted().prefix(4).joined(separator: "; or "))
             \(near.map { "    \($0)" }.joined(separator: "\n"))
             """

@@ -105,18 +105,18 @@ package final class SimulatedDisk: SegmentFiles {
         let sectors = file.pending.reduce(0) { $0 + ($1.count + Self.sectorBytes - 1) / Self.sectorBytes }
         let cut = Int.random(in: 0...sectors, using: &generator)
         let style = Int.random(in: 0..<5, using: &generator)
-        var place = 0
+        var index = 0
         for written in file.pending {
             for start in stride(from: 0, to: written.count, by: Self.sectorBytes) {
                 let isKept =
                     switch style {
                     case 0: false
                     case 1: true
-                    case 2: place < cut
-                    case 3: place >= cut
+                    case 2: index < cut
+                    case 3: index >= cut
                     default: Bool.random(using: &generator)
                     }
-                place += 1
+                index += 1
                 guard isKept else { continue }
                 let end = min(written.count, start + Self.sectorBytes)
                 Self.storeSectors(written, start..<end, file)

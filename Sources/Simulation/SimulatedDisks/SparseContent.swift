@@ -19,8 +19,8 @@ struct SparseContent {
         var done = 0
         while done < data.count {
             let page = (offset + done) / Self.pageBytes
-            let place = (offset + done) % Self.pageBytes
-            let length = min(Self.pageBytes - place, data.count - done)
+            let pageOffset = (offset + done) % Self.pageBytes
+            let length = min(Self.pageBytes - pageOffset, data.count - done)
             let part = unsafe UnsafeRawBufferPointer(rebasing: data[done..<done + length])
             done += length
             if pages[page] == nil {
@@ -28,7 +28,8 @@ struct SparseContent {
                 pages[page] = [UInt8](repeating: 0, count: Self.pageBytes)
             }
             unsafe pages[page]!.withUnsafeMutableBytes { page in
-                unsafe UnsafeMutableRawBufferPointer(rebasing: page[place..<place + length]).copyMemory(from: part)
+                unsafe UnsafeMutableRawBufferPointer(rebasing: page[pageOffset..<pageOffset + length]).copyMemory(
+                    from: part)
             }
         }
     }
@@ -38,13 +39,14 @@ struct SparseContent {
         unsafe [UInt8](unsafeUninitializedCapacity: range.count) { buffer, length in
             var done = 0
             while done < range.count {
-                let place = (range.lowerBound + done) % Self.pageBytes
-                let part = min(Self.pageBytes - place, range.count - done)
+                let pageOffset = (range.lowerBound + done) % Self.pageBytes
+                let part = min(Self.pageBytes - pageOffset, range.count - done)
                 let target = unsafe UnsafeMutableRawBufferPointer(
                     rebasing: UnsafeMutableRawBufferPointer(buffer)[done..<done + part])
                 if let page = pages[(range.lowerBound + done) / Self.pageBytes] {
                     unsafe page.withUnsafeBytes { page in
-                        unsafe target.copyMemory(from: UnsafeRawBufferPointer(rebasing: page[place..<place + part]))
+                        unsafe target.copyMemory(
+                            from: UnsafeRawBufferPointer(rebasing: page[pageOffset..<pageOffset + part]))
                     }
                 } else {
                     unsafe memset(target.baseAddress!, 0, part)
@@ -59,9 +61,9 @@ struct SparseContent {
 
     mutating func resize(_ size: Int) {
         if size < count, size % Self.pageBytes != 0, pages[size / Self.pageBytes] != nil {
-            let place = size % Self.pageBytes
+            let pageOffset = size % Self.pageBytes
             pages[size / Self.pageBytes]!.replaceSubrange(
-                place..., with: repeatElement(0, count: Self.pageBytes - place))
+                pageOffset..., with: repeatElement(0, count: Self.pageBytes - pageOffset))
         }
         let needed = (size + Self.pageBytes - 1) / Self.pageBytes
         if needed < pages.count { pages.removeLast(pages.count - needed) }

@@ -27,9 +27,9 @@ extension FuzzTarget {
             var file = SomeBackup.file
             if kind & 1 == 0 {
                 while !input.isEmpty {
-                    let place = input.word()
+                    let offset = input.word()
                     let value = input.byte()
-                    if place < file.count { file[place] ^= value }
+                    if offset < file.count { file[offset] ^= value }
                 }
                 let isRead = SomeBackup.read(file, portion: file.count) != nil
                 try Broken.unless(isRead == (file == SomeBackup.file), "a changed backup was accepted")

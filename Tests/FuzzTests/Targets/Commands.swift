@@ -99,7 +99,7 @@ private struct StoreLife {
         case 16, 17: .changeTasks(make { $0.updates = [drawProgress()] })
         case 18, 19: .stagePiece(make { ($0.deployment, $0.piece) = (drawID(), drawPiece()) })
         case 20, 21: .renewNode(drawRenewal())
-        case 22...26: .turnKeys(drawTurn())
+        case 22...26: .turnKeys(drawKeyRotation())
         case 27, 28: .changeCluster(drawSettings())
         case 29, 30: .rotateToken(make { $0.token = drawToken() })
         default:
@@ -228,26 +228,28 @@ private struct StoreLife {
         return renew
     }
 
-    private mutating func drawTurn() -> TurnKeys {
-        var turn = TurnKeys()
+    private mutating func drawKeyRotation() -> TurnKeys {
+        var rotation = TurnKeys()
         guard let state = cluster.keyState else {
-            turn.listed = Self.kinds.dropLast().map { KeyEpoch($0, epoch: 1, commitment: drawKey()) }
-            return turn
+            rotation.listed = Self.kinds.dropLast().map { KeyEpoch($0, epoch: 1, commitment: drawKey()) }
+            return rotation
         }
         switch below(4) {
         case 0:
             let epoch = near(state.lastEpoch + 1)
-            turn.staged = (state.wanted + [pick(Self.kinds)]).map { KeyEpoch($0, epoch: epoch, commitment: drawKey()) }
+            rotation.staged = (state.wanted + [pick(Self.kinds)]).map {
+                KeyEpoch($0, epoch: epoch, commitment: drawKey())
+            }
         case 1:
-            (turn.activated, turn.unlockKey) = (near(state.stagedEpoch), drawKey())
-            turn.root = make { ($0.epoch, $0.key) = (near(state.stagedEpoch), drawKey()) }
+            (rotation.activated, rotation.unlockKey) = (near(state.stagedEpoch), drawKey())
+            rotation.root = make { ($0.epoch, $0.key) = (near(state.stagedEpoch), drawKey()) }
         case 2:
-            turn.rewraps = [
+            rotation.rewraps = [
                 make { ($0.secretID, $0.valueID, $0.epoch) = (drawID(), drawID(), near(cluster.payloadEpoch)) }
             ]
-        default: turn.retired = [pick(cluster.oldKeys + state.keys)]
+        default: rotation.retired = [pick(cluster.oldKeys + state.keys)]
         }
-        return turn
+        return rotation
     }
 
     private mutating func drawSettings() -> ChangeCluster {

@@ -11,7 +11,7 @@ import Wire
 import Worker
 
 extension FuzzTarget {
-    /// A greedy user's requests and a hostile worker's messages, through gateway, store, planner, dispatcher and agent.
+    /// A greedy user's requests and a hostile worker's messages, from `RequestPlanner` all the way to the agent.
     ///
     /// Every resulting message and entry fits its limit, and the store can be saved and loaded again.
     static let greed = FuzzTarget(

@@ -112,10 +112,10 @@ extension FuzzTarget {
     /// The text as `JoinSecret.text` would write it, if it is a token: only the role letter is in lower case.
     private static func normal(_ text: Bytes) -> [UInt8] {
         let trimmed = text.drop { $0 <= 0x20 }.reversed().drop { $0 <= 0x20 }.reversed()
-        return trimmed.enumerated().map { place, unit in
+        return trimmed.enumerated().map { index, unit in
             let upper = (0x61...0x7a).contains(unit) ? unit - 0x20 : unit
-            if place == 8 { return upper | 0x20 }
-            guard place >= 10 else { return upper }
+            if index == 8 { return upper | 0x20 }
+            guard index >= 10 else { return upper }
             switch upper {
             case UInt8(ascii: "O"): return UInt8(ascii: "0")
             case UInt8(ascii: "I"), UInt8(ascii: "L"): return UInt8(ascii: "1")

@@ -33,7 +33,7 @@ extension FuzzTarget {
     /// A log's folder that was tampered with, by changing bytes and optionally repairing the checksums.
     ///
     /// Recovery finds the written entries or a prefix of them, or refuses; never anything else. It detects a loss
-    /// unless both witnesses were changed: the tail, and the records or the header fields that identify them.
+    /// unless both sources were changed: the tail, and the records or the header fields that identify them.
     static let segment = FuzzTarget(
         name: "segment",
         seeds: {
@@ -48,16 +48,16 @@ extension FuzzTarget {
             var (hasTail, hasRecords) = (true, true)
             while !input.isEmpty {
                 let name = names[Int(input.byte()) % names.count]
-                let place = input.word()
+                let offset = input.word()
                 let value = input.byte()
-                guard var content = disk.content(name), place < content.count - 8 else { continue }
+                guard var content = disk.content(name), offset < content.count - 8 else { continue }
                 if name == TailFile.name { hasTail = false }
-                if name.hasPrefix("seg-"), kind & 3 != 0 || place + 8 > LogLimits.pageBytes { hasRecords = false }
+                if name.hasPrefix("seg-"), kind & 3 != 0 || offset + 8 > LogLimits.pageBytes { hasRecords = false }
                 if kind & 4 == 4 {
                     // Overwrites a whole 64-bit number, for example with its minimum or maximum.
-                    content.replaceSubrange(place..<place + 8, with: repeatElement(value, count: 8))
+                    content.replaceSubrange(offset..<offset + 8, with: repeatElement(value, count: 8))
                 } else {
-                    content[place] ^= value
+                    content[offset] ^= value
                 }
                 if kind & 1 == 1 { Member.mendSum(&content) }
                 if kind & 1 == 1, name.hasPrefix("seg-") { Member.mendRecords(&content) }
@@ -88,9 +88,9 @@ extension FuzzTarget {
             if input.byte() & 1 == 0 {
                 guard var content = disk.content(TailFile.name) else { throw Broken("no tail") }
                 while !input.isEmpty {
-                    let place = input.word()
+                    let offset = input.word()
                     let value = input.byte()
-                    if place < content.count { content[place] ^= value }
+                    if offset < content.count { content[offset] ^= value }
                 }
                 disk.replace(TailFile.name, with: content)
             } else {
@@ -121,9 +121,9 @@ extension FuzzTarget {
                 let folder = Member.newSnapshots()
                 guard var content = folder.content(Member.snapshotName) else { throw Broken("no snapshot") }
                 while !input.isEmpty {
-                    let place = input.word()
+                    let offset = input.word()
                     let value = input.byte()
-                    if place < content.count { content[place] ^= value }
+                    if offset < content.count { content[offset] ^= value }
                 }
                 if kind & 2 == 2 { Member.mendSum(&content) }
                 folder.replace(Member.snapshotName, with: content)
@@ -225,15 +225,15 @@ private enum Member {
 
     /// Repairs the checksums of a segment's records, as far as their lengths can be followed.
     static func mendRecords(_ content: inout [UInt8]) {
-        var place = LogLimits.pageBytes
-        while place + RecordHead.overheadBytes <= content.count {
-            let length = Int(Bytes(content[place..<place + 4]).number(at: 0, as: UInt32.self))
-            let end = place + RecordHead.recordBytes(length)
+        var offset = LogLimits.pageBytes
+        while offset + RecordHead.overheadBytes <= content.count {
+            let length = Int(Bytes(content[offset..<offset + 4]).number(at: 0, as: UInt32.self))
+            let end = offset + RecordHead.recordBytes(length)
             guard length > 0, end <= content.count else { return }
-            let record = Array(content[place..<end])
+            let record = Array(content[offset..<end])
             let sum = unsafe record.withUnsafeBytes { unsafe RecordHead.checksum($0) }
-            content.put(sum, at: place + 4)
-            place = end
+            content.put(sum, at: offset + 4)
+            offset = end
         }
     }
 

@@ -138,13 +138,13 @@ private enum SavedStream {
     static let fixture: (bytes: [UInt8], records: [[UInt8]]) = {
         guard let bytes = try? someStore.stream().array else { preconditionFailure("the seed can't be saved") }
         var records: [[UInt8]] = []
-        var place = 0
-        while place < bytes.count {
-            let length = Int(bytes[place]) | Int(bytes[place + 1]) << 8
-            let kind = bytes[place + 4]
-            let body = Bytes(bytes[place + 8..<place + 8 + length])
+        var offset = 0
+        while offset < bytes.count {
+            let length = Int(bytes[offset]) | Int(bytes[offset + 1]) << 8
+            let kind = bytes[offset + 4]
+            let body = Bytes(bytes[offset + 8..<offset + 8 + length])
             if UInt32(kind) != SavedKind.end.rawValue { records.append([kind] + Input.piece(body)) }
-            place += 8 + length
+            offset += 8 + length
         }
         return (bytes, records)
     }()

@@ -50,7 +50,7 @@ final class Age {
     }
 
     private func measureOperations() throws(Failure) {
-        try startStandingTask()
+        try startLongLivedTask()
         Show.print("")
         Show.print("age: three managers and a worker, never restarted, asked at a follower; each cell is start > end,")
         Show.print("the heap's start > middle > end; CPU is for one operation, in the first and the last tenth")
@@ -80,15 +80,15 @@ final class Age {
             cluster.pause(.milliseconds(300))
             marks.append(try footprints())
         }
-        for (place, daemon) in daemons.enumerated() {
-            let all = marks.map { $0[place] }
+        for (index, daemon) in daemons.enumerated() {
+            let all = marks.map { $0[index] }
             func ends(_ figure: (Footprint) -> Int) -> String { "\(figure(all[1])) > \(figure(all[Self.parts]))" }
             let heap = [1, Self.parts / 2, Self.parts].map { Show.fixed(Double(all[$0].heapKiB) / 1024, 1) }
             let processor = [0, Self.parts - 1].map {
                 Show.fixed(Double(all[$0 + 1].nanoseconds - all[$0].nanoseconds) / Double(counts[$0]) / 1000, 1)
             }
             Show.row(
-                (place == 0 ? [name, "\(counts.reduce(0, +))"] : ["", ""]) + [
+                (index == 0 ? [name, "\(counts.reduce(0, +))"] : ["", ""]) + [
                     daemon.role, ends(\.stackKiB), heap.joined(separator: " > "), ends(\.descriptors), ends(\.mounts),
                     processor.joined(separator: " > "),
                 ], Self.widths)
@@ -99,7 +99,7 @@ final class Age {
 // MARK: - The operations
 
 extension Age {
-    /// A daemon answers each SIGHUP with a line. The lines about the cluster's events are rationed, so writes can't serve.
+    /// A daemon answers each SIGHUP with a line. Lines about cluster events are rate-limited, so writes can't serve.
     private func writeLogLines(_ count: Int) throws(Failure) -> Int {
         let nodes = daemons.map(\.node)
         func logBytes(_ node: Cluster.Node) -> Int {
@@ -164,7 +164,7 @@ extension Age {
         return services * Self.tasksOfService
     }
 
-    /// Each value is verified in the standing task, and its rollout completes before the next begins.
+    /// Each value is verified in the long-lived task, and its rollout completes before the next begins.
     private func completeRollouts(_ count: Int) throws(Failure) -> Int {
         let pace = UpdateConfig { $0.monitorMilliseconds = 0 }
         let rollout = RolloutSpec { $0.pace = pace }
@@ -218,7 +218,7 @@ extension Age {
 // MARK: - Helpers
 
 extension Age {
-    private func startStandingTask() throws(Failure) {
+    private func startLongLivedTask() throws(Failure) {
         try cluster.start("w1")
         try cluster.join(cluster.nodes[3])
         for name in Self.labelled + ["rotated"] { try Rotate.putSecret(name, Rotate.secret("first"), cluster) }

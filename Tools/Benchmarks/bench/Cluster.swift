@@ -198,7 +198,7 @@ extension Cluster {
         return try answer.get()
     }
 
-    /// The standing connection to a daemon, opened on demand.
+    /// The long-lived connection to a daemon, opened on demand.
     func connection(to node: Node) throws(Failure) -> ControlConnection {
         if let connection = node.connection, connection.isOpen { return connection }
         let made = try ControlConnection(loop, socket: node.socket)

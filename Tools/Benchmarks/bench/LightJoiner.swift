@@ -53,7 +53,7 @@ final class LightJoiner: GuestAuthority {
         -> InitiatorPayload
     {
         do throws(IdentityError) {
-            return try joiner.judgeManager(payload, key: key, at: host.time.wallClock)
+            return try joiner.authorizeManager(payload, key: key, at: host.time.wallClock)
         } catch {
             throw .unauthorised("\(error)")
         }

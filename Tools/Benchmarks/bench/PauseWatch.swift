@@ -5,7 +5,7 @@ import Synchronization
 
 /// Finds the times in which a processor of this machine ran nothing at all.
 ///
-/// The host of a virtual machine takes processors away, often for 100 ms, and the guest may book that as processor time
+/// The host of a virtual machine takes processors away, often for 100 ms; the guest may count that as processor time
 /// of whichever thread it hit. A real-time thread on each processor wakes every millisecond; no daemon can delay it.
 final class PauseWatch: Sendable {
     private let isStopped = Atomic(false)

@@ -68,9 +68,9 @@ final class Reconnect {
             Show.note("\(seconds) s: \(tally.sessions.values.reduce(0, +)) sessions, \(shaken) handshakes")
             if Duration.seconds(seconds) >= LightFleet.timeout { break }
         }
-        guard let place = newLeader() else { throw Failure(.timedOut, "not all workers have a session again") }
-        let (leader, follower) = (survivors[place], survivors[1 - place])
-        let used = Clock.processor(of: leader.pid) - usedBefore[place]
+        guard let index = newLeader() else { throw Failure(.timedOut, "not all workers have a session again") }
+        let (leader, follower) = (survivors[index], survivors[1 - index])
+        let used = Clock.processor(of: leader.pid) - usedBefore[index]
         let shaken = [leader, follower].map { tally.handshakes[$0.id, default: 0] - shakenBefore[$0.id, default: 0] }
         show("all have a session again after", Clock.nanoseconds - begin)
         show("processor time of the workers until then", Clock.ownProcessor - own)

@@ -50,7 +50,9 @@ struct Secrets {
         // Not a secret: bytes that don't compress to nothing.
         let value = SecretBox(
             unsafe SecretBytes(count: count) { buffer in
-                for place in 0..<buffer.count { unsafe buffer[place] = UInt8(truncatingIfNeeded: place &* 167 &+ 13) }
+                for offset in 0..<buffer.count {
+                    unsafe buffer[offset] = UInt8(truncatingIfNeeded: offset &* 167 &+ 13)
+                }
             })
         return { number in
             let spec = SecretSpec { $0.name = "bench-\(number)" }

@@ -16,7 +16,7 @@ struct Page {
     static let path = "Sources/README.md"
 
     private(set) var rows: [Row] = []
-    private var places: [String: Int] = [:]
+    private var indexes: [String: Int] = [:]
 
     /// Reads the first fenced block whose first line is `Sources/`.
     ///
@@ -35,7 +35,7 @@ struct Page {
         }
         if rows.isEmpty { report.wrong(Self.path, 1, "there is no fenced tree that begins with Sources/") }
         for row in rows {
-            for arrow in row.arrows where places[arrow] == nil {
+            for arrow in row.arrows where indexes[arrow] == nil {
                 report.wrong(Self.path, row.line, "\(row.name) → \(arrow) points to no module")
             }
             let reached = closure(of: row.name)
@@ -47,12 +47,12 @@ struct Page {
     }
 
     private mutating func add(_ row: Row, _ report: inout Report) {
-        if places[row.name] != nil { report.wrong(Self.path, row.line, "\(row.name) is listed twice") }
-        places[row.name] = rows.count
+        if indexes[row.name] != nil { report.wrong(Self.path, row.line, "\(row.name) is listed twice") }
+        indexes[row.name] = rows.count
         rows.append(row)
     }
 
-    func row(_ name: String) -> Row? { places[name].map { rows[$0] } }
+    func row(_ name: String) -> Row? { indexes[name].map { rows[$0] } }
 
     /// The modules that `name` may import: its arrows and, transitively, theirs.
     func closure(of name: String) -> Set<String> {

@@ -26,20 +26,20 @@ enum Damage {
         let used = usedBytes(of: file)
         guard used > 0 else { return "nothing, since \(path) is empty" }
         // The end is the most sensitive part: it may have been acknowledged a moment ago.
-        let place = chance.below(2) == 0 ? max(0, used - 1 - chance.below(min(used, 20_000))) : chance.below(used)
+        let offset = chance.below(2) == 0 ? max(0, used - 1 - chance.below(min(used, 20_000))) : chance.below(used)
         if chance.below(3) == 0 {
-            let start = place & ~4095
+            let start = offset & ~4095
             let page = [UInt8](repeating: 0, count: min(4096, used - start))
             _ = unsafe pwrite(file, page, page.count, off_t(start))
             fsync(file)
             return "a cleared page at \(start) of \(used) in \(path)"
         }
         var byte: UInt8 = 0
-        _ = unsafe pread(file, &byte, 1, off_t(place))
+        _ = unsafe pread(file, &byte, 1, off_t(offset))
         byte ^= 1 << UInt8(chance.below(8))
-        _ = unsafe pwrite(file, &byte, 1, off_t(place))
+        _ = unsafe pwrite(file, &byte, 1, off_t(offset))
         fsync(file)
-        return "a flipped bit at \(place) of \(used) in \(path)"
+        return "a flipped bit at \(offset) of \(used) in \(path)"
     }
 
     /// The sorted paths of a folder's segments, snapshots and `tail`, without the spare files that wait for reuse.

@@ -125,7 +125,7 @@ extension Torture {
 
     private func fill(_ manager: Manager) throws(Failure) {
         note("the disk of \(manager.name) is full")
-        manager.troubles += 1
+        manager.activeFaults += 1
         let filler = "\(manager.state)/filler"
         let file = unsafe open(filler, O_CREAT | O_WRONLY | O_CLOEXEC, 0o600)
         // In ever smaller pieces, until not one block is left.
@@ -140,14 +140,14 @@ extension Torture {
             fsync(file)
             close(file)
             _ = unsafe unlink(filler)
-            loop.after(.seconds(5)) { manager.troubles -= 1 }
+            loop.after(.seconds(5)) { manager.activeFaults -= 1 }
         }
     }
 
     /// Makes the disk fail every write; the daemon exits, and restarts on a read-only disk.
     private func fail(_ manager: Manager) throws(Failure) {
         note("the disk of \(manager.name) fails")
-        manager.troubles += 1
+        manager.activeFaults += 1
         try onDisk { try manager.disk?.fail() }
         mend(manager, after: 500 + chance.below(2000)) { [self] () throws(Failure) in
             try manager.end()
@@ -164,7 +164,7 @@ extension Torture {
                     try manager.disk?.mount()
                 }
                 note("the disk of \(manager.name) works again")
-                manager.troubles -= 1
+                manager.activeFaults -= 1
                 manager.wake()
             }
         }
@@ -187,9 +187,9 @@ extension Torture {
         // A killed process's writes are all in the files, synchronised or not.
         try manager.end(chance.below(3) == 0 ? SIGTERM : SIGKILL)
         let times = chance.below(4) == 0 ? 3 : 1
-        for turn in 0..<times {
+        for round in 0..<times {
             // Each identity file has only two copies, so at most one is damaged.
-            let what = try Damage.strike(manager.state, mayHitIdentity: turn == 0, &chance)
+            let what = try Damage.strike(manager.state, mayHitIdentity: round == 0, &chance)
             note("\(manager.name) finds \(what)")
         }
         lossy = manager

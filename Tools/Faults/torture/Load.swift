@@ -72,9 +72,9 @@ final class Load {
         values = [40, 100, 300, 1000, 1000, 3000, 20_000].map { size in
             SecretBox(
                 unsafe SecretBytes(count: canary.count + size) { buffer in
-                    for place in 0..<buffer.count {
-                        unsafe buffer[place] =
-                            place < canary.count ? canary[place] : UInt8(truncatingIfNeeded: place &* 167 &+ size)
+                    for offset in 0..<buffer.count {
+                        unsafe buffer[offset] =
+                            offset < canary.count ? canary[offset] : UInt8(truncatingIfNeeded: offset &* 167 &+ size)
                     }
                 })
         }

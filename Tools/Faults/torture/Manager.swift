@@ -20,7 +20,7 @@ final class Manager {
     private(set) var isWanted = false
     private(set) var isPaused = false
     /// The number of disk faults that give the daemon reason to exit: one may begin before another has passed.
-    var troubles = 0
+    var activeFaults = 0
     /// The time of the next start, by the loop's clock; valid only while the daemon is wanted and not running.
     private var due = Moment(milliseconds: 0)
     /// The daemon's unexpected exit, if no injected fault explains it.
@@ -89,7 +89,7 @@ final class Manager {
         guard isWanted else { return }
         // One second, as in the systemd unit. Crashes and exit codes 0, 2 and 9 are unexpected even with a disk fault.
         due = loop.now + .seconds(1)
-        let isWeather = troubles > 0 && status.code.map { ![0, 2, 9].contains($0) && $0 < 128 } == true
+        let isWeather = activeFaults > 0 && status.code.map { ![0, 2, 9].contains($0) && $0 < 128 } == true
         if !isWeather { fault = "\(name) ended by itself: \(status)" }
     }
 
@@ -165,8 +165,8 @@ final class Manager {
     @discardableResult
     func ask(_ operation: Operation, timeout: Duration = .seconds(5)) throws(Failure) -> Reply {
         let connection: ControlConnection
-        if let standing = self.connection, standing.isOpen {
-            connection = standing
+        if let existing = self.connection, existing.isOpen {
+            connection = existing
         } else {
             connection = try ControlConnection(loop, socket: socket)
             self.connection = connection

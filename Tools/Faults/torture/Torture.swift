@@ -69,7 +69,7 @@ final class Torture {
         summarize()
         tearDown(keepsFiles: false)
         if let undecided {
-            say("UNDECIDED: all that was acknowledged is there, but not every answer could be judged: \(undecided)")
+            say("UNDECIDED: all that was acknowledged is there, but not every answer could be checked: \(undecided)")
             return false
         }
         say("all that was acknowledged is there, and every answer fits one order of the requests")
@@ -104,8 +104,8 @@ final class Torture {
             }
             load?.lookAfter()
             if let fault = load?.fault { throw Failure(.integrity, fault) }
-            while let place = plans.firstIndex(where: { $0.at <= loop.now }) {
-                let plan = plans.remove(at: place)
+            while let index = plans.firstIndex(where: { $0.at <= loop.now }) {
+                let plan = plans.remove(at: index)
                 busy.remove(plan.host)
                 try plan.body()
             }
@@ -304,7 +304,7 @@ final class Torture {
         case .contradiction(let what): throw Failure(.integrity, "an answer was wrong", why: what)
         }
         try pass(.zero)
-        note("\(load.history.count) requests were judged in \((loop.now - start).milliseconds) ms")
+        note("\(load.history.count) requests were checked in \((loop.now - start).milliseconds) ms")
         // Files that appear and vanish would make the search fail.
         for manager in managers { manager.send(SIGTERM) }
         for manager in managers { try manager.awaitEnd() }

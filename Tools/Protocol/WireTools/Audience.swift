@@ -62,9 +62,9 @@ struct Audience {
             parts.append("\(people), in \(here.map { "\($0.0) (frame type \($0.1))" }.joined(separator: ", "))")
         }
         if !reached.isDisjoint(with: Self.handshake) { parts.append("both ends of a link, in its handshake") }
-        let places = Set(reached.compactMap { Self.atRest[$0] }).sorted()
-        if !places.isEmpty {
-            parts.append("a node that reads what another version wrote: \(places.joined(separator: ", "))")
+        let locations = Set(reached.compactMap { Self.atRest[$0] }).sorted()
+        if !locations.isEmpty {
+            parts.append("a node that reads what another version wrote: \(locations.joined(separator: ", "))")
         }
         return parts.isEmpty ? "no reader that this tool knows of" : parts.joined(separator: "; ")
     }

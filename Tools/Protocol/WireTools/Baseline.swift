@@ -95,11 +95,11 @@ extension Baseline {
             let known = Set(lines(Self.reasons, in: step.before))
             let added = lines(Self.reasons, in: step.after).filter { !known.contains($0) }
             for each in changes.breaks where !added.contains(where: { $0.contains("`\(each.element)`") }) {
-                let place = step.after.map { "commit \($0.prefix(12))" } ?? "the working tree"
+                let location = step.after.map { "commit \($0.prefix(12))" } ?? "the working tree"
                 findings.append(
                     Finding(
                         subject: each.element,
-                        what: "broken in \(place) without a reason in \(Self.reasons): \(each.what)"))
+                        what: "broken in \(location) without a reason in \(Self.reasons): \(each.what)"))
             }
         }
         return findings

@@ -81,13 +81,13 @@ extension BreakingChanges {
         }
         type(field, now, element, name)
         cardinality(field, now, element, name)
-        let place = { (oneof: String?) in oneof.map { "oneof \($0)" } ?? "no oneof" }
+        let location = { (oneof: String?) in oneof.map { "oneof \($0)" } ?? "no oneof" }
         let there = before.oneof(of: field)
         let here = after.oneof(of: now)
         if there != here {
             report(
                 element,
-                "it was in \(place(there)) and is in \(place(here))",
+                "it was in \(location(there)) and is in \(location(here))",
                 why: "one version clears the other members, the other keeps them", in: name)
         }
     }

@@ -46,8 +46,8 @@ extension MessageDeclaration {
 
     /// The `oneof` of a field; `nil` if it has none, or only the one that protoc generates for `optional`.
     func oneof(of field: FieldDeclaration) -> String? {
-        guard let place = field.oneof, !field.isOptional, oneofs.indices.contains(Int(place)) else { return nil }
-        return oneofs[Int(place)].name
+        guard let index = field.oneof, !field.isOptional, oneofs.indices.contains(Int(index)) else { return nil }
+        return oneofs[Int(index)].name
     }
 }
 

@@ -40,8 +40,8 @@ package struct DeclaredSchemas {
                 key: self.type(entry.fields[0], package: package), value: self.type(entry.fields[1], package: package))
         } else if field.label == 3 {
             label = .repeated(packed: field.options?.packed ?? true)
-        } else if let place = field.oneof, !field.isOptional {
-            label = .oneof(message.oneofs[Int(place)].name)
+        } else if let index = field.oneof, !field.isOptional {
+            label = .oneof(message.oneofs[Int(index)].name)
         } else if field.isOptional, field.type != 11 {
             label = .optional
         }

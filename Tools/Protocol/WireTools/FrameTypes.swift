@@ -8,22 +8,22 @@ package struct FrameTypes: Equatable {
     /// Names of messages by type.
     package var messages: [UInt32: String] = [:]
     /// The source's name, for reports.
-    package let place: String
+    package let location: String
 
-    init(place: String) {
-        self.place = place
+    init(location: String) {
+        self.location = location
     }
 
     /// The table of `FrameType`.
     package static var swift: FrameTypes {
-        var types = FrameTypes(place: "FrameType.swift")
+        var types = FrameTypes(location: "FrameType.swift")
         for type in FrameType.allCases { types.messages[UInt32(type.rawValue)] = type.messageName }
         return types
     }
 
     /// The enum `FrameType`, whose values are named after the messages: `FRAME_TYPE_REPORT_TASKS` is `ReportTasks`.
     package static func declared(_ schemas: DeclaredSchemas) -> FrameTypes {
-        var types = FrameTypes(place: "proto/link.proto")
+        var types = FrameTypes(location: "proto/link.proto")
         let names = Dictionary(schemas.messages.keys.map { (constant($0), $0) }) { one, _ in one }
         for value in schemas.enums[enumName]?.values ?? [] where value.number != 0 {
             types.messages[UInt32(value.number)] = names[value.name] ?? value.name
@@ -71,14 +71,14 @@ extension FrameTypes {
     }
 
     static func page(_ rows: [Row]) -> FrameTypes {
-        var types = FrameTypes(place: "proto/README.md")
+        var types = FrameTypes(location: "proto/README.md")
         for row in rows { types.messages[row.type] = row.message }
         return types
     }
 
     /// The messages whose comment says `Type 32.`
     static func comments(_ text: String) -> FrameTypes {
-        var types = FrameTypes(place: "a message's comment")
+        var types = FrameTypes(location: "a message's comment")
         var said: UInt32?
         for line in text.split(separator: "\n", omittingEmptySubsequences: false) {
             if line.hasPrefix("//") {

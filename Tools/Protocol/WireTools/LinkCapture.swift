@@ -11,15 +11,15 @@ package enum LinkCapture {
     ///
     /// - Throws: `Failure` if the bytes are not a link, its key is missing, or a record does not open.
     package static func open(_ bytes: Bytes, _ keys: KeyLog) throws(Failure) -> Bytes {
-        var place = 0
+        var offset = 0
         let key: Bytes?
         if isDiallers(bytes) {
-            place = 32
-            let first = try piece(bytes, &place).prefix(32)
+            offset = 32
+            let first = try piece(bytes, &offset).prefix(32)
             key = keys.lines.first { $0.dialler.elementsEqual(first) }?.diallerKey
-            _ = try piece(bytes, &place)
+            _ = try piece(bytes, &offset)
         } else {
-            let second = try piece(bytes, &place).prefix(32)
+            let second = try piece(bytes, &offset).prefix(32)
             key = keys.lines.first { $0.acceptor.elementsEqual(second) }?.acceptorKey
         }
         guard let key else {
@@ -29,9 +29,9 @@ package enum LinkCapture {
         }
         var cipher = TransportCipher(key: SecretBox(SecretBytes(copying: key)))
         var plain: [UInt8] = []
-        while place < bytes.count {
-            let start = place
-            let record = try piece(bytes, &place)
+        while offset < bytes.count {
+            let start = offset
+            let record = try piece(bytes, &offset)
             guard record.count > TransportCipher.tagBytes else { throw damaged(start, "it is too short") }
             let count = record.count - TransportCipher.tagBytes
             do throws(NoiseError) {
@@ -49,15 +49,15 @@ package enum LinkCapture {
     }
 
     /// Reads a big-endian u16 length, then that many bytes.
-    private static func piece(_ bytes: Bytes, _ place: inout Int) throws(Failure) -> Bytes {
-        guard bytes.count - place >= 2 else { throw damaged(place, "the capture ends") }
-        let length = Int(bytes[place]) << 8 | Int(bytes[place + 1])
-        guard bytes.count - place - 2 >= length else { throw damaged(place, "the capture ends") }
-        defer { place += 2 + length }
-        return bytes.slice(place + 2..<place + 2 + length)
+    private static func piece(_ bytes: Bytes, _ offset: inout Int) throws(Failure) -> Bytes {
+        guard bytes.count - offset >= 2 else { throw damaged(offset, "the capture ends") }
+        let length = Int(bytes[offset]) << 8 | Int(bytes[offset + 1])
+        guard bytes.count - offset - 2 >= length else { throw damaged(offset, "the capture ends") }
+        defer { offset += 2 + length }
+        return bytes.slice(offset + 2..<offset + 2 + length)
     }
 
-    private static func damaged(_ place: Int, _ why: String) -> Failure {
-        Failure(.integrity, "there is no record at byte \(place) of the capture", why: why)
+    private static func damaged(_ offset: Int, _ why: String) -> Failure {
+        Failure(.integrity, "there is no record at byte \(offset) of the capture", why: why)
     }
 }

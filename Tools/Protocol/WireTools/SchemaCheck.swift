@@ -134,7 +134,7 @@ extension SchemaCheck {
             let there = other.messages[type] ?? "nothing"
             if here == there { return nil }
             return Finding(
-                subject: "frame type \(type)", what: "\(here) in \(one.place), \(there) in \(other.place)")
+                subject: "frame type \(type)", what: "\(here) in \(one.location), \(there) in \(other.location)")
         }
     }
 

@@ -71,14 +71,14 @@ package struct SchemaSource {
         try Self.decode(try compiled(folder), folder.path)
     }
 
-    static func decode(_ data: Data, _ place: String) throws(Failure) -> FileSet {
+    static func decode(_ data: Data, _ location: String) throws(Failure) -> FileSet {
         let set: FileSet
         do throws(WireError) {
             set = try FileSet.decode(Bytes([UInt8](data)))
         } catch {
-            throw Failure(.integrity, "\(place) is not a descriptor set", why: "\(error)")
+            throw Failure(.integrity, "\(location) is not a descriptor set", why: "\(error)")
         }
-        guard !set.files.isEmpty else { throw Failure(.integrity, "\(place) declares nothing") }
+        guard !set.files.isEmpty else { throw Failure(.integrity, "\(location) declares nothing") }
         for file in set.files where file.syntax != "proto3" {
             throw Failure(.invalid, "\(file.name) is not proto3", why: "Conclave's messages are")
         }

@@ -162,8 +162,8 @@ private struct Evaluation {
         var result: JSON?
         // `json` does its own escaping of everything that reaches it.
         let lastJSON = pipeline.calls.lastIndex { $0.function == "json" } ?? -1
-        for (place, call) in pipeline.calls.enumerated() {
-            let escaping = escaping && place > lastJSON
+        for (index, call) in pipeline.calls.enumerated() {
+            let escaping = escaping && index > lastJSON
             var arguments: [JSON] = []
             for operand in call.operands { arguments.append(try evaluate(operand, value, lenient, escaping)) }
             if let result { arguments.append(result) }

@@ -40,7 +40,7 @@ enum TemplateFunctions {
         }
     }
 
-    /// The most bytes that a function produces from its arguments, or reads.
+    /// The maximum number of bytes that a function produces from its arguments, or reads.
     static func maxBytes(_ name: String, _ arguments: [JSON]) -> Int {
         // `index` scans only keys.
         if name == "index" { return arguments.reduce(0) { $0 + ($1.object?.count ?? 1) } }
@@ -128,11 +128,11 @@ enum TemplateFunctions {
         var value = arguments[0]
         for key in arguments.dropFirst() {
             switch (value, key) {
-            case (.array(let values), .integer(let place)):
-                guard let place = Int(exactly: place), values.indices.contains(place) else {
-                    throw .template("index \(place) is out of range; there are \(values.count)")
+            case (.array(let values), .integer(let position)):
+                guard let position = Int(exactly: position), values.indices.contains(position) else {
+                    throw .template("index \(position) is out of range; there are \(values.count)")
                 }
-                value = values[place]
+                value = values[position]
             // A missing label is the empty string, as in Go.
             case (.object(let object), .string(let name)): value = object[name] ?? ""
             default: throw .template("index can't take \(goText(key)) of \(goText(value).truncated(to: 40))")

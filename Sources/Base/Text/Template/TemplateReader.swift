@@ -19,7 +19,7 @@ struct TemplateReader {
     }
 
     private let pieces: [Piece]
-    private var place = 0
+    private var cursor = 0
 
     init(_ text: String) throws(TextError) {
         pieces = try Self.splitIntoPieces(text)
@@ -66,19 +66,19 @@ struct TemplateReader {
     /// The position of the action's `}}`, outside quotes.
     private static func actionEnd(of text: Substring) -> String.Index? {
         var quote: Character?
-        var place = text.startIndex
-        while place < text.endIndex {
-            let character = text[place]
+        var cursor = text.startIndex
+        while cursor < text.endIndex {
+            let character = text[cursor]
             if let open = quote {
-                if character == "\\", open == "\"" { place = text.index(after: place) }
+                if character == "\\", open == "\"" { cursor = text.index(after: cursor) }
                 if character == open { quote = nil }
-                if place == text.endIndex { return nil }
+                if cursor == text.endIndex { return nil }
             } else if character == "\"" || character == "`" {
                 quote = character
-            } else if text[place...].hasPrefix("}}") {
-                return place
+            } else if text[cursor...].hasPrefix("}}") {
+                return cursor
             }
-            place = text.index(after: place)
+            cursor = text.index(after: cursor)
         }
         return nil
     }
@@ -88,9 +88,9 @@ struct TemplateReader {
     private mutating func readNodes(depth: Int) throws(TextError) -> ([Template.Node], End) {
         guard depth <= Template.Limits.depth else { throw .template("blocks are nested too deeply") }
         var nodes: [Template.Node] = []
-        while place < pieces.count {
-            defer { place += 1 }
-            switch pieces[place] {
+        while cursor < pieces.count {
+            defer { cursor += 1 }
+            switch pieces[cursor] {
             case .text(let text): nodes.append(.text(text))
             case .action(let action):
                 let trimmed = action.trimmed
@@ -101,9 +101,9 @@ struct TemplateReader {
                 case "end": return (nodes, .end)
                 case "else": return (nodes, .otherwise(rest))
                 case "if", "with", "range":
-                    place += 1
+                    cursor += 1
                     nodes.append(try readBlock(String(keyword), rest, depth: depth + 1))
-                    place -= 1
+                    cursor -= 1
                 case "define", "template", "block", "break", "continue":
                     throw .template("{{\(keyword)}} is not supported")
                 default: nodes.append(.output(try Self.pipeline(trimmed)))
@@ -113,7 +113,7 @@ struct TemplateReader {
         return (nodes, .text)
     }
 
-    /// The rest of a block whose first action was just passed; leaves `place` after its `{{end}}`.
+    /// The rest of a block whose first action was just passed; leaves `cursor` after its `{{end}}`.
     private mutating func readBlock(
         _ keyword: String, _ condition: String, depth: Int
     ) throws(TextError) -> Template.Node {
@@ -289,10 +289,10 @@ extension String {
 extension Substring {
     /// The range of the first occurrence of `text`.
     fileprivate func range(of text: String) -> Range<String.Index>? {
-        var place = startIndex
-        while place < endIndex {
-            if self[place...].hasPrefix(text) { return place..<index(place, offsetBy: text.count) }
-            place = index(after: place)
+        var cursor = startIndex
+        while cursor < endIndex {
+            if self[cursor...].hasPrefix(text) { return cursor..<index(cursor, offsetBy: text.count) }
+            cursor = index(after: cursor)
         }
         return nil
     }

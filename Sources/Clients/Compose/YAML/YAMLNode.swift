@@ -98,22 +98,22 @@ package struct YAMLMapping: Hashable, Sendable {
     }
 
     package private(set) var pairs: [Pair] = []
-    private var places: [String: Int] = [:]
+    private var indexes: [String: Int] = [:]
 
     package init() {}
 
-    package subscript(key: String) -> YAMLNode? { places[key].map { pairs[$0].value } }
+    package subscript(key: String) -> YAMLNode? { indexes[key].map { pairs[$0].value } }
 
     /// The pair for a key, including the key's position.
-    package func pair(_ key: String) -> Pair? { places[key].map { pairs[$0] } }
+    package func pair(_ key: String) -> Pair? { indexes[key].map { pairs[$0] } }
 
     /// Replaces the value in place, or appends the pair.
     package mutating func set(_ key: String, _ value: YAMLNode, at mark: Mark) {
-        if let place = places[key] {
-            pairs[place].value = value
-            pairs[place].mark = mark
+        if let index = indexes[key] {
+            pairs[index].value = value
+            pairs[index].mark = mark
         } else {
-            places[key] = pairs.count
+            indexes[key] = pairs.count
             pairs.append(Pair(key: key, mark: mark, value: value))
         }
     }

@@ -145,8 +145,8 @@ private struct YAMLReader {
             switch event {
             case .end: return found
             case .start:
-                let (first, place) = try nextEvent()
-                let node = try node(first, place, depth: 0)
+                let (first, location) = try nextEvent()
+                let node = try node(first, location, depth: 0)
                 if case .scalar(let scalar) = node.content, scalar.isNull { continue }
                 guard found == nil else { throw ComposeError(mark, "a file can contain only one YAML document") }
                 found = node
@@ -198,8 +198,8 @@ private struct YAMLReader {
             guard case .scalar(let key) = try node(event, mark, depth: depth + 1).content else {
                 throw ComposeError(mark, "a key must be a string")
             }
-            let (second, place) = try nextEvent()
-            let value = try node(second, place, depth: depth + 1)
+            let (second, location) = try nextEvent()
+            let value = try node(second, location, depth: depth + 1)
             if key.isPlain, key.text == "<<" {
                 try inherit(value, into: &inherited)
                 continue

@@ -4,7 +4,7 @@ import Store
 /// Decides whether a manager's folder needs a backup at once, because its newest one can't take the workers back.
 ///
 /// A manager can't open its backups, so it remembers the keys of the last one that it knows. A backup of another manager
-/// counts if it appeared in the folder after the turn, and the cluster has recorded one that is new enough.
+/// counts if it appeared in the folder after the rotation, and the cluster has recorded one that is new enough.
 package struct BackupCoverage {
     /// The keys that workers come in with, as of an entry.
     package struct Keys: Equatable, Sendable {
@@ -22,7 +22,7 @@ package struct BackupCoverage {
             self.index = index
         }
 
-        /// Whether the store has turned a key since. A store that is still replaying its log has older keys, not newer.
+        /// Whether the store has rotated a key since. A store that still replays its log has older keys, not newer.
         package func areOutdated(in store: ReplicatedStore) -> Bool {
             guard let cluster = store.cluster else { return false }
             return cluster.linkEpoch > link || cluster.rootEpoch > root || cluster.keyState?.turned ?? .zero > index
@@ -50,7 +50,7 @@ package struct BackupCoverage {
         package var text: String { "\(name) \(keys.link) \(keys.root) \(keys.index.rawValue)" }
     }
 
-    /// A turn that no backup covers yet, and the newest backup when it was noticed.
+    /// A rotation that no backup covers yet, and the newest backup when it was noticed.
     private struct Gap {
         var keys: Keys
         var newest: String
@@ -60,7 +60,7 @@ package struct BackupCoverage {
     /// File names have whole seconds, and the new backup must sort after the outdated one.
     private static let pause = Duration.seconds(1)
     /// How long each manager of a shared folder gives the one before it.
-    private static let turn = Duration.seconds(3)
+    private static let stagger = Duration.seconds(3)
 
     package var known: Known?
     private var gap: Gap?
@@ -74,7 +74,7 @@ package struct BackupCoverage {
     ///   - rank: how many managers go first; 0 for the one that stored `newest`.
     package mutating func timeUntilDue(newest: String, rank: Int, _ store: ReplicatedStore, at now: Moment) -> Duration?
     {
-        // Every backup has the founding keys.
+        // Every backup has the cluster's first keys.
         let covered = known.flatMap { $0.name <= newest ? $0.keys : nil } ?? Keys(link: 1, root: 1, index: .zero)
         guard covered.areOutdated(in: store) else {
             gap = nil
@@ -89,7 +89,7 @@ package struct BackupCoverage {
             return nil
         }
         gap = open
-        let due = open.since + Self.pause + Self.turn * rank
+        let due = open.since + Self.pause + Self.stagger * rank
         return due > now ? due - now : .zero
     }
 }

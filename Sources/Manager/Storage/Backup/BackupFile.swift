@@ -14,13 +14,13 @@ package struct BackupHeader: Equatable, Sendable {
     static let magic = Bytes(utf8: "CNCLBAK1")
     static let newestVersion: UInt32 = 2
     /// Where the checksum is, from version 2 on.
-    private static let sumPlace = 20..<24
+    private static let checksumRange = 20..<24
     /// The bytes that precede the commitment, and to which the key is bound.
     private static let boundBytes = 104
 
     /// - Throws: `BackupError`: `cut` for fewer bytes than a header has.
     package init(_ bytes: Bytes) throws(BackupError) {
-        let isSummed = bytes.count >= Self.byteCount && bytes.slice(Self.sumPlace).array == Self.checksum(bytes)
+        let isSummed = bytes.count >= Self.byteCount && bytes.slice(Self.checksumRange).array == Self.checksum(bytes)
         guard isSummed || bytes.prefix(8).elementsEqual(Self.magic.prefix(bytes.count)) else { throw .foreign }
         guard bytes.count >= Self.byteCount else { throw .cut }
         version = bytes.word(at: 8)
@@ -50,14 +50,15 @@ package struct BackupHeader: Equatable, Sendable {
         bytes += recipient.salt.isEmpty ? Bytes([UInt8](repeating: 0, count: 16)) : recipient.salt
         bytes += recipient.key
         bytes += ephemeral.bytes
-        if version > 1 { bytes.replaceSubrange(Self.sumPlace, with: Self.checksum(Bytes(bytes))) }
+        if version > 1 { bytes.replaceSubrange(Self.checksumRange, with: Self.checksum(Bytes(bytes))) }
         return Bytes(bytes)
     }
 
     /// The checksum of the bytes between magic and commitment, excluding the checksum itself.
     private static func checksum(_ header: Bytes) -> [UInt8] {
         let covered =
-            header.slice(magic.count..<sumPlace.lowerBound).array + header.slice(sumPlace.upperBound..<boundBytes).array
+            header.slice(magic.count..<checksumRange.lowerBound).array
+            + header.slice(checksumRange.upperBound..<boundBytes).array
         var sum: [UInt8] = []
         sum.append(word: CRC32C.of(Bytes(covered)))
         return sum

@@ -63,7 +63,7 @@ package struct BackupTimetable {
     private var failures = 0
     /// Consecutive attempts at a due backup that found no leader, or no complete state.
     private var missed = 0
-    /// Whether keys have turned since the state was read for the backup that is being stored.
+    /// Whether keys have rotated since the state was read for the backup that is being stored.
     private var isOvertaken = false
 
     package init(every: Duration, nodeName: String) {

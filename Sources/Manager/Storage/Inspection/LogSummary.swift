@@ -34,7 +34,7 @@ package struct LogSummary: Sendable {
     /// Bytes of spare segments, kept to be overwritten, and of void ones, kept until a doubt has ended.
     package private(set) var spareBytes = 0
     package private(set) var voidBytes = 0
-    /// The damaged places, in the order of the log; an unfinished write at its end is not damage.
+    /// The damaged positions, in the order of the log; an unfinished write at its end is not damage.
     package private(set) var damage: [FilePosition] = []
     package private(set) var torn: FilePosition?
     /// The snapshots that open to their end, ascending.
@@ -96,10 +96,10 @@ package struct LogSummary: Sendable {
             if first == .zero { first = entry.index }
             last = entry.index
             let name = Self.name(of: entry.kind)
-            let place = kinds.firstIndex { $0.name == name } ?? kinds.count
-            if place == kinds.count { kinds.append(Kind(name: name)) }
-            kinds[place].count += 1
-            kinds[place].bytes += entry.body.count + entry.sealed.count
+            let index = kinds.firstIndex { $0.name == name } ?? kinds.count
+            if index == kinds.count { kinds.append(Kind(name: name)) }
+            kinds[index].count += 1
+            kinds[index].bytes += entry.body.count + entry.sealed.count
         }
     }
 

@@ -171,7 +171,7 @@ enum BackupCommands {
         examples: [
             Example("conclave backup restore --advertise-addr 10.0.0.1 cluster.backup", "Restore on a new host")
         ],
-        flags: [keyFile, passphraseFile] + SwarmCommands.placeFlags, arguments: [Argument("FILE|-", offering: [.files])]
+        flags: [keyFile, passphraseFile] + SwarmCommands.nodeFlags, arguments: [Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in
         let input = try BackupInput(session.parsed.arguments[0])
         let first = try input.nextChunk() ?? Bytes()

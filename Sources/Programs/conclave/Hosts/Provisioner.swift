@@ -153,7 +153,8 @@ final class Provisioner {
                     "conclave swarm unlock || [ $? = 5 ]", on: host, reading: session.parsed.text("unlock-file") ?? "")
             }
         case .found(let host):
-            try runScript("conclave swarm init \(Self.place(host)) >/dev/null", on: host, "creating the cluster")
+            try runScript(
+                "conclave swarm init \(Self.nodeFlags(host)) >/dev/null", on: host, "creating the cluster")
         case .join(let hosts, let manager): try joinHosts(hosts, through: manager)
         case .changeNode(let words, let manager, let text):
             try runScript("conclave node " + words.map(\.shellQuoted).joined(separator: " "), on: manager, text)
@@ -175,7 +176,7 @@ final class Provisioner {
         try work(text, on: [host]) { host throws(Failure) in try shell.startScript(script, on: host) }
     }
 
-    private static func place(_ host: Host) -> String { "--name \(host.name) --advertise-addr \(host.address)" }
+    private static func nodeFlags(_ host: Host) -> String { "--name \(host.name) --advertise-addr \(host.address)" }
 
     /// Each token admits one node, and goes from one ssh to the other without passing through this process.
     private func joinHosts(_ hosts: [Host], through manager: Host) throws(Failure) {
@@ -189,7 +190,7 @@ final class Provisioner {
                             "conclave swarm join-token --quiet --expires 5m --uses 1 \(role)", on: manager,
                             output: write)
                         return try shell.startScript(
-                            "conclave swarm join --token - \(Self.place(host)) \(manager.address):\(Preflight.port)",
+                            "conclave swarm join --token - \(Self.nodeFlags(host)) \(manager.address):\(Preflight.port)",
                             on: host, input: read)
                     }
                 }

@@ -3,7 +3,7 @@ import Glibc
 import Model
 import Text
 
-/// The progress of a rotation of the cluster's keys, judged from one status of the leader after another.
+/// The progress of a rotation of the cluster's keys, derived from one status of the leader after another.
 struct KeyProgress {
     /// The kinds of keys that were asked for.
     let kinds: [KeyKind]

@@ -92,7 +92,7 @@ enum StatusCommands {
         }
         head += [("Role", status.roleWord), ("Address", status.address)]
         if !status.state.isEmpty { head.append(("State", status.state)) }
-        head += status.careful.map { ("Careful", $0) } + warnings
+        head += status.careful.map { ("Safe mode", $0) } + warnings
         head.append(("Version", status.version))
         if status.certificateEnd != .zero {
             head.append(("Certificate expires", certificateExpiryText(status, session)))
@@ -167,7 +167,7 @@ enum StatusCommands {
     /// The epochs in use, and what each old key waits for.
     static func keysText(_ keys: KeyStatus) -> String {
         var parts = ["root \(keys.rootEpoch), payload \(keys.payloadEpoch), link \(keys.linkEpoch)"]
-        if keys.turning { parts.append("turning") }
+        if keys.turning { parts.append("rotating") }
         for key in keys.oldKeys {
             let name = "old \(key.kind.word) key \(key.epoch)"
             switch key.kind {

@@ -25,7 +25,7 @@ enum SwarmCommands {
     private static let name = Flag.text("name", nil, "string", "Name of the node (default the host name)")
 
     /// The options that describe a node when it enters a cluster.
-    static let placeFlags = [advertise, availability, name]
+    static let nodeFlags = [advertise, availability, name]
 
     private static let initialise: Verb = Verb(
         "init", "Create a cluster with this node as its first manager",
@@ -39,7 +39,7 @@ enum SwarmCommands {
             that this command prints.
             """,
         examples: [Example("conclave swarm init --autolock", "Keep no key on a manager's disk in the clear")],
-        flags: placeFlags + ClusterSettings.flags,
+        flags: nodeFlags + ClusterSettings.flags,
         refused: DockerHabits.settingFlags.merging([
             "force-new-cluster": "stop conclaved, then run conclaved recover --force-new-cluster"
         ]) { first, _ in first }
@@ -114,7 +114,7 @@ enum SwarmCommands {
             input instead.
             """,
         examples: [Example("conclave swarm join --token CNCLT-1-w-… 10.0.0.11:7377", "Join as a worker")],
-        flags: placeFlags + [
+        flags: nodeFlags + [
             .text("token", nil, "string", "Join token; \"-\" reads it from standard input")
         ],
         arguments: [Argument("HOST:PORT", .several)]

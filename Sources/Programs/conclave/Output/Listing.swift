@@ -144,8 +144,8 @@ extension Session {
                         + "'\(text.printable)'", try: "write it as name=value")
             }
             let isLabel = ["label", "node.label"].contains(parts[0])
-            if !isLabel, let place = filters.firstIndex(where: { $0.key == parts[0] }) {
-                filters[place].values.append(parts[1])
+            if !isLabel, let index = filters.firstIndex(where: { $0.key == parts[0] }) {
+                filters[index].values.append(parts[1])
             } else {
                 let filter = Filter {
                     $0.key = parts[0]

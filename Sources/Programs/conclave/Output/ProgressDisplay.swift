@@ -28,7 +28,7 @@ struct ProgressDisplay {
     private var overall: [String: String] = [:]
     private var verifying: Set<String> = []
 
-    /// The most tasks, or services, that are listed one by one.
+    /// The maximum number of tasks, or services, that are listed one by one.
     static let maxLines = 20
     /// Columns of the longest state, and of a bar.
     private static let stateWidth = 10
@@ -75,11 +75,11 @@ struct ProgressDisplay {
             if lines.count <= rows { return lines }
         }
         let lines = sections.flatMap { Self.lines($0, showsTasks: false, columns: terminal.columns) }
-        let most = min(maxLines, rows)
-        guard sections.count > 1, lines.count > most else { return Array(lines.prefix(rows)) }
+        let limit = min(maxLines, rows)
+        guard sections.count > 1, lines.count > limit else { return Array(lines.prefix(rows)) }
         let isOver = sections.allSatisfy(\.isOver)
         let shown = sections.filter { isOver || !$0.isOver }
-        return shown.prefix(most).map { $0.prefix + overall($0.progress) }
+        return shown.prefix(limit).map { $0.prefix + overall($0.progress) }
     }
 
     private static func lines(_ section: Section, showsTasks: Bool, columns: Int) -> [String] {
@@ -92,14 +92,16 @@ struct ProgressDisplay {
             lines += progress.lines.map { line($0, headWidth: width, hasBar: hasBars) }
         }
         if !section.note.isEmpty { lines.append("verify: \(section.note)") }
-        guard showsTasks else { return (lines + troubles(progress).prefix(1).map(text)).map { section.prefix + $0 } }
+        guard showsTasks else {
+            return (lines + failingLines(progress).prefix(1).map(text)).map { section.prefix + $0 }
+        }
         // The user needs the whole reason, so lines are wrapped, not truncated.
         return (lines + (section.isOver ? [] : hints(progress))).map { section.prefix + $0 }.flatMap { line in
             line.displayWidth <= columns ? [line] : Wrap.lines(line, width: columns)
         }
     }
 
-    private static func troubles(_ progress: ServiceProgress) -> [ServiceProgress.Line] {
+    private static func failingLines(_ progress: ServiceProgress) -> [ServiceProgress.Line] {
         progress.lines.filter { !$0.reason.isEmpty }
     }
 
@@ -147,8 +149,8 @@ struct ProgressDisplay {
         if !progress.rollback.isEmpty { writeLine("\(prefix)rollback: \(progress.rollback)") }
         let line = Self.overall(progress)
         if overall.updateValue(line, forKey: prefix) != line { write("\(prefix)\(line)\n") }
-        // With many tasks, only those in trouble are listed; a countdown is written once.
-        for line in progress.lines.count <= Self.maxLines ? progress.lines : Self.troubles(progress) {
+        // With many tasks, only the failing ones are listed; a countdown is written once.
+        for line in progress.lines.count <= Self.maxLines ? progress.lines : Self.failingLines(progress) {
             writeLine(prefix + Self.text(line), once: "\(line.task) \(line.state) \(line.reason)")
         }
         if !section.isOver { for hint in Self.hints(progress) { writeLine(prefix + hint) } }

@@ -38,8 +38,8 @@ struct RolloutWatch {
             throw Failure(
                 .timedOut, "the rollout of \(last.name) is not over yet, and goes on", why: missing, try: inspect)
         }
-        for trouble in last.troubles where !last.message.hasSuffix(trouble.reason) {
-            session.printWarning(describe(trouble))
+        for failure in last.troubles where !last.message.hasSuffix(failure.reason) {
+            session.printWarning(describe(failure))
         }
         for lost in last.unreachable {
             session.printWarning("\(describe(lost)); it may still run, with either version")
@@ -73,8 +73,8 @@ struct RolloutWatch {
         }
     }
 
-    static func describe(_ trouble: TaskTrouble) -> String {
-        "task \(trouble.task)\(trouble.node.isEmpty ? "" : " on \(trouble.node)"): \(trouble.reason)"
+    static func describe(_ failure: TaskTrouble) -> String {
+        "task \(failure.task)\(failure.node.isEmpty ? "" : " on \(failure.node)"): \(failure.reason)"
     }
 
     private mutating func showRollout(_ shown: ShownRollout, _ session: Session) {

@@ -53,9 +53,9 @@ struct Convergence {
         var display = ProgressDisplay.standard(session)
         var followed = references.map { Convergence($0, isRollback: isRollback) }
         while true {
-            for place in followed.indices { try followed[place].pollService(session) }
+            for index in followed.indices { try followed[index].pollService(session) }
             if let limit, now() - start >= limit {
-                for place in followed.indices { followed[place].failOnTimeout(limit) }
+                for index in followed.indices { followed[index].failOnTimeout(limit) }
             }
             display.showProgress(followed.compactMap { $0.section(isNamed: followed.count > 1) })
             if followed.allSatisfy({ $0.verdict != nil }) { break }

@@ -94,8 +94,8 @@ enum ProgramInputs {
     static func merged(_ variables: [String], _ added: [String], without removed: [String] = []) -> [String] {
         var result = variables.filter { !removed.contains(name($0)) }
         for variable in added {
-            if let place = result.firstIndex(where: { name($0) == name(variable) }) {
-                result[place] = variable
+            if let index = result.firstIndex(where: { name($0) == name(variable) }) {
+                result[index] = variable
             } else {
                 result.append(variable)
             }

@@ -48,15 +48,15 @@ enum ReactionFlags {
 }
 
 extension Reaction {
-    mutating func setOnChange(_ text: String, in place: String) throws(Failure) {
+    mutating func setOnChange(_ text: String, in context: String) throws(Failure) {
         guard try !readOnChange(text, split: ReactionCommand.words) else { return }
         throw Failure(
-            .invalid, "invalid on-change in \(place): \(text.printable)",
+            .invalid, "invalid on-change in \(context): \(text.printable)",
             try: "none, restart, signal:NAME (such as HUP or USR1), or exec:PATH ARG…")
     }
 
-    mutating func setVerify(_ text: String, in place: String) throws(Failure) {
+    mutating func setVerify(_ text: String, in context: String) throws(Failure) {
         guard try !readVerify(text, split: ReactionCommand.words) else { return }
-        throw Failure(.invalid, "invalid verify in \(place): \(text.printable)", try: "verify=PATH ARG…")
+        throw Failure(.invalid, "invalid verify in \(context): \(text.printable)", try: "verify=PATH ARG…")
     }
 }

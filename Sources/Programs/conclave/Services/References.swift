@@ -12,7 +12,7 @@ struct FileReference {
     /// The part of the source after `@`; 0: follow the rollouts.
     var version: UInt64 = 0
     var target = FileTarget()
-    /// A warning about a mode that has two readings.
+    /// A warning about a mode that has two interpretations.
     private var doubt: String?
     private var reaction = Reaction()
 

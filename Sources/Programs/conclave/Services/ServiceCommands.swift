@@ -61,8 +61,8 @@ enum ServiceCommands {
 
     /// `1/3 (max 1 per node)`.
     static func replicas(_ shown: ShownService) -> String {
-        let most = shown.service?.spec?.task?.placement?.maxReplicas ?? 0
-        return "\(shown.running)/\(shown.desired)" + (most > 0 ? " (max \(most) per node)" : "")
+        let maxReplicas = shown.service?.spec?.task?.placement?.maxReplicas ?? 0
+        return "\(shown.running)/\(shown.desired)" + (maxReplicas > 0 ? " (max \(maxReplicas) per node)" : "")
     }
 
     private static let tasks: Verb = Verb(

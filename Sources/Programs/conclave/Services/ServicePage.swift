@@ -97,7 +97,9 @@ struct ServicePage {
         }
         let spread = (placement["Preferences"]?.array ?? []).compactMap { $0["Spread"]?["SpreadDescriptor"]?.string }
         if !spread.isEmpty { line(" Preferences:   [\(spread.map { "spread=\($0)" }.joined(separator: " "))]") }
-        if let most = placement["MaxReplicas"]?.integer, most > 0 { line(" Max Replicas Per Node:   \(most)") }
+        if let maxReplicas = placement["MaxReplicas"]?.integer, maxReplicas > 0 {
+            line(" Max Replicas Per Node:   \(maxReplicas)")
+        }
     }
 
     /// Adds the restart policy only where it differs from the default, since Docker's page omits it.

@@ -48,9 +48,9 @@ enum SpecFlags {
         task.program = program
         try applyResources(&task, session)
         try applyRestart(&task, session)
-        if let most = parsed.number("replicas-max-per-node") {
+        if let maxReplicas = parsed.number("replicas-max-per-node") {
             var placement = task.placement ?? Placement()
-            placement.maxReplicas = most
+            placement.maxReplicas = maxReplicas
             task.placement = placement
         }
         switch parsed.text("on-partition") {

@@ -100,12 +100,12 @@ struct StackFiles {
 
     private static func variables() -> [String: String] {
         var variables: [String: String] = [:]
-        var place = 0
-        while let line = unsafe environ[place] {
+        var index = 0
+        while let line = unsafe environ[index] {
             let parts = unsafe String(cString: line).split(
                 separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             if parts.count == 2 { variables[String(parts[0])] = String(parts[1]) }
-            place += 1
+            index += 1
         }
         return variables
     }

@@ -74,7 +74,7 @@ enum StatsCommand {
 
     // MARK: - The table
 
-    /// A task's resource usage between two readings.
+    /// A task's resource usage between two samples.
     struct Row {
         let task: StoredTask
         let node: String

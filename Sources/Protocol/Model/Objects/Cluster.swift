@@ -147,7 +147,7 @@ public struct Cluster: Message {
     /// Stands for the keys in `keyState` and for `lock`; a new manager must acknowledge it; 32 bytes.
     public var keyringCommitment = Bytes()
     public var backups: BackupRecord?
-    /// Absent until a leader has listed the keys of a cluster that an earlier version founded.
+    /// Absent until a leader has listed the keys of a cluster that an earlier version bootstrapped.
     public var keyState: KeyState?
     /// The latest roots, oldest first; empty until the root is first rotated.
     public var roots: [RootTransition] = []

@@ -1,6 +1,6 @@
 /// The levels of what managers store. A cluster works at one level, which rises once every manager has a higher one.
 ///
-/// Level 2 renews certificates and turns keys, level 3 has rollouts, level 4 has the audit trail, level 5 keeps the
+/// Level 2 renews certificates and rotates keys, level 3 has rollouts, level 4 has the audit trail, level 5 keeps the
 /// user IDs of the first release's services, and level 6 keeps sets together. `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.

@@ -14,18 +14,18 @@ package struct FileLocation: Equatable, Sendable {
     /// The absolute path at which the file is mounted into a container; `nil`: the tree's folder shows it.
     package var mountPoint: String?
 
-    /// The most path components in one target. Wiping descends recursively, so the depth is bounded.
+    /// The maximum number of path components in one target. Wiping descends recursively, so the depth is bounded.
     package static let maxParts = 32
     /// The folder of each tree that holds the files with a mount point.
     package static let mountedFolder = ".root"
 
-    /// The places of the normalised `target` of a secret or a config, whose usual tree is `own`.
+    /// The locations of the normalised `target` of a secret or a config, whose usual tree is `own`.
     ///
-    /// A target below `/var/run/secrets` or `/var/run/configs` has two places. In most images `/var/run` is a link to
+    /// A target below `/var/run/secrets` or `/var/run/configs` has two locations. In most images `/var/run` links to
     /// `/run`, so the mount point is in a read-only folder of ours, where the engine can't create it.
     package static func all(of target: String, in own: FileTree) -> [FileLocation] {
         guard target.utf8.starts(with: "/".utf8) else { return [FileLocation(tree: own, path: target)] }
-        func places(below root: String) -> [FileLocation] {
+        func locations(below root: String) -> [FileLocation] {
             FileTree.allCases.compactMap { tree in
                 let prefix = "\(root)\(tree.folder)/".utf8
                 guard target.utf8.starts(with: prefix) else { return nil }
@@ -33,8 +33,8 @@ package struct FileLocation: Equatable, Sendable {
                     tree: tree, path: String(decoding: target.utf8.dropFirst(prefix.count), as: UTF8.self))
             }
         }
-        if let shown = places(below: "").first { return [shown] }
-        return [FileLocation(tree: own, path: mountedFolder + target, mountPoint: target)] + places(below: "/var")
+        if let shown = locations(below: "").first { return [shown] }
+        return [FileLocation(tree: own, path: mountedFolder + target, mountPoint: target)] + locations(below: "/var")
     }
 }
 

@@ -48,9 +48,9 @@ extension Cluster {
     package mutating func recommitKeys() {
         var sum = [UInt8](repeating: 0, count: 32)
         for key in keyState?.keys ?? [] {
-            for (place, byte) in key.commitment.prefix(32).enumerated() { sum[place] ^= byte }
+            for (index, byte) in key.commitment.prefix(32).enumerated() { sum[index] ^= byte }
         }
-        for place in 0..<8 { sum[place] ^= UInt8(truncatingIfNeeded: (lock?.revision.rawValue ?? 0) >> (8 * place)) }
+        for index in 0..<8 { sum[index] ^= UInt8(truncatingIfNeeded: (lock?.revision.rawValue ?? 0) >> (8 * index)) }
         keyringCommitment = Bytes(sum)
     }
 }

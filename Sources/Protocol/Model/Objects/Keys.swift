@@ -1,7 +1,7 @@
 import Bytes
 import Wire
 
-/// The purpose of a key that a cluster can turn.
+/// The purpose of a key that a cluster can rotate.
 @frozen
 public struct KeyKind: WireEnum {
     public var rawValue: Int32
@@ -27,18 +27,18 @@ public struct KeyKind: WireEnum {
     ]
 }
 
-/// The cluster keys that managers must hold, and the turn that is under way. `KeyState` in `proto/model.proto`.
+/// The cluster keys that managers must hold, and the rotation that is under way. `KeyState` in `proto/model.proto`.
 @frozen
 public struct KeyState: Message {
     /// Every key that is staged, in use, or still named by an envelope or a row.
     public var keys: [KeyEpoch] = []
-    /// The highest epoch ever staged; the keys of one turn share an epoch.
+    /// The highest epoch ever staged; the keys of one rotation share an epoch.
     public var lastEpoch: UInt32 = 0
     /// The epoch whose keys are being handed out and are not in use yet; 0: none.
     public var stagedEpoch: UInt32 = 0
-    /// The kinds that the next turn replaces.
+    /// The kinds that the next rotation replaces.
     public var wanted: [KeyKind] = []
-    /// Each manager turns its log key once it has applied this entry, which made something obsolete.
+    /// Each manager rotates its log key once it has applied this entry, which made something obsolete.
     public var purge = Index.zero
     /// The entry that last put a link key or a root in use: an older backup can't take the workers back. Level 6.
     public var turned = Index.zero

@@ -81,7 +81,7 @@ extension ProgramSpec {
     }
 
     private mutating func editReactions(_ edit: (inout Reaction?) -> Reaction?) {
-        for place in secrets.indices { secrets[place].reaction = edit(&secrets[place].reaction) }
-        for place in configs.indices { configs[place].reaction = edit(&configs[place].reaction) }
+        for index in secrets.indices { secrets[index].reaction = edit(&secrets[index].reaction) }
+        for index in configs.indices { configs[index].reaction = edit(&configs[index].reaction) }
     }
 }

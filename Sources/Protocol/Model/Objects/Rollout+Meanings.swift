@@ -25,7 +25,7 @@ extension Rollout {
     /// The message of a rollout that is rolled back because a user asked for the old version.
     package static let askedBack = "the completed version was asked for again"
 
-    /// How the reason of a trouble begins if the task failed to return to the completed version.
+    /// How the reason of a failure begins if the task failed to return to the completed version.
     package static let failedBack = "while rolling back"
 
     /// The names of the first secrets and configs, for people.
@@ -39,7 +39,7 @@ extension Rollout {
     package mutating func forgetBatches() {
         batches = []
         reached = []
-        for place in steps.indices { steps[place].deployed = [] }
+        for index in steps.indices { steps[index].deployed = [] }
     }
 
     /// The batch that has reached a position; `nil`: none has.
@@ -51,11 +51,11 @@ extension Rollout {
     }
 
     private func listed(_ position: RolloutPosition) -> RolloutPosition? {
-        let place = place(of: position)
-        return place < reached.count && !(position < reached[place]) ? reached[place] : nil
+        let index = place(of: position)
+        return index < reached.count && !(position < reached[index]) ? reached[index] : nil
     }
 
-    /// The place in `reached` that has or would have the position.
+    /// The index in `reached` that has or would have the position.
     package func place(of position: RolloutPosition) -> Int {
         var (low, high) = (0, reached.count)
         while low < high {

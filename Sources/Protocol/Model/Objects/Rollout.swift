@@ -171,7 +171,7 @@ public struct RolloutPosition: Message {
     public var slot: UInt64 = 0
     /// For a global service.
     public var nodeID = NodeID.none
-    /// The place in `Rollout.batches`.
+    /// The index in `Rollout.batches`.
     public var batch: UInt32 = 0
     public var unknown = UnknownFields()
 

@@ -40,8 +40,8 @@ extension Array where Element: NamesSource {
         get { first { $0.source == source } }
         set {
             switch (firstIndex { $0.source == source }, newValue) {
-            case (let place?, let element?): self[place] = element
-            case (let place?, nil): remove(at: place)
+            case (let index?, let element?): self[index] = element
+            case (let index?, nil): remove(at: index)
             case (nil, let element?): append(element)
             case (nil, nil): break
             }
@@ -91,7 +91,7 @@ extension TaskSpec? {
             (self?.program?.secrets ?? []).map(SourceReference.init)
             + (self?.program?.configs ?? []).map(SourceReference.init)
         guard let shared = self?.program?.reaction else { return files }
-        for place in files.indices { files[place].reaction = shared.overridden(by: files[place].reaction) }
+        for index in files.indices { files[index].reaction = shared.overridden(by: files[index].reaction) }
         return files
     }
 

@@ -32,7 +32,7 @@ package enum StoreLimits {
     package static let configBytes = 1_024_000
     /// Keys and values of an object's labels.
     package static let labelBytes = 65_536
-    /// Versions kept of a secret by default, and the most that its spec may ask for.
+    /// Versions kept of a secret by default, and the maximum that its spec may ask for.
     package static let versionsKept = 10
     package static let maxVersionsKept = 100
     /// Versions of a secret, including those that services pin: their list must fit in one record.

@@ -98,7 +98,7 @@ public struct Placement: Message {
     public var constraints: [String] = []
     /// Labels to spread over, most important first: `node.labels.zone`.
     public var spread: [String] = []
-    /// The most tasks of the service on one node; 0: no limit.
+    /// The maximum number of tasks of the service on one node; 0: no limit.
     public var maxReplicas: UInt64 = 0
     public var unknown = UnknownFields()
 

@@ -48,9 +48,9 @@ extension ValueEnvelope {
     package static func epoch(of encoded: Bytes) -> UInt32 {
         guard encoded.count > 8, encoded[0] == 0x08, encoded[1] == 1, encoded[2] == 0x10 else { return 0 }
         var epoch: UInt32 = 0
-        for place in 0..<5 {
-            epoch |= UInt32(encoded[3 + place] & 0x7f) &<< UInt32(7 * place)
-            if encoded[3 + place] < 0x80 { break }
+        for offset in 0..<5 {
+            epoch |= UInt32(encoded[3 + offset] & 0x7f) &<< UInt32(7 * offset)
+            if encoded[3 + offset] < 0x80 { break }
         }
         return epoch
     }

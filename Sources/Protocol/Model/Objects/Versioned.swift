@@ -38,8 +38,8 @@ extension Versioned {
     public subscript(version number: UInt64) -> StoredVersion? {
         get { versions.last { $0.number == number } }
         set {
-            guard let newValue, let place = versions.lastIndex(where: { $0.number == number }) else { return }
-            versions[place] = newValue
+            guard let newValue, let index = versions.lastIndex(where: { $0.number == number }) else { return }
+            versions[index] = newValue
         }
     }
 }

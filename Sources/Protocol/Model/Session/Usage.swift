@@ -25,7 +25,7 @@ public struct GetUsage: Message {
 /// A field is `nil` when the node can't measure it.
 @frozen
 public struct TaskUsage: Message {
-    /// The time of the reading, by the node's monotonic clock.
+    /// The time of the sample, by the node's monotonic clock.
     public var clockMilliseconds: UInt64 = 0
     /// The total over all processors since the task started.
     public var processorNanoseconds: UInt64?

@@ -7,14 +7,14 @@ extension ConsensusSimulation {
         if let other = leaders[term], other != member { throw fail("R1: \(other) and \(member) lead \(term)") }
         leaders[term] = member
         newestTerm = max(newestTerm, term)
-        let core = hosts[place(member)].core!
-        hosts[place(member)].expects = schedule.now
-        hosts[place(member)].reign = schedule.now
+        let core = hosts[hostIndex(member)].core!
+        hosts[hostIndex(member)].expects = schedule.now
+        hosts[hostIndex(member)].reign = schedule.now
         let isElected = isMajority(of: core.configuration) { voter in
             voter == member || votes[Ballot(voter: voter, term: term)] == member
         }
         guard isElected else { throw fail("R1: \(member) leads \(term) without a majority's votes") }
-        guard hosts[place(member)].disk.hardState.term >= term else {
+        guard hosts[hostIndex(member)].disk.hardState.term >= term else {
             throw fail("R2: \(member) leads \(term) before its own vote is stored")
         }
         // A candidate of an older term may win late: it need not have the entries committed in later terms.
@@ -59,14 +59,14 @@ extension ConsensusSimulation {
 
     /// Whether the member has the entry on disk, or once had it and votes for no candidate that lacks it (R14).
     private func vouches(for position: LogPosition, _ voter: MemberID) -> Bool {
-        let host = hosts[place(voter)]
+        let host = hosts[hostIndex(voter)]
         if host.disk.holds(position.index, term: position.term) { return true }
         return [host.disk.hardState.doubt, host.core?.doubt].contains { $0.map { $0 >= position } ?? false }
     }
 
     /// The last entry that a member acknowledged and that some leader has committed by now.
     mutating func noteKept(by member: MemberID) -> Index {
-        let at = place(member)
+        let at = hostIndex(member)
         let said = hosts[at].said
         var next = hosts[at].kept.next
         while next <= said.index, next.rawValue < UInt64(settled.count), settledIn[Int(next.rawValue)] <= said.term {
@@ -78,7 +78,7 @@ extension ConsensusSimulation {
 
     /// Checks that a leader steps down when it has not heard from a quorum for a long time.
     func checkQuorum(of member: MemberID) throws(Failure) {
-        let at = place(member)
+        let at = hostIndex(member)
         guard schedule.now > hosts[at].expects + 3000, hosts[at].core?.isLeader == true else { return }
         let host = hosts[at]
         guard let core = host.core else { return }
@@ -135,7 +135,7 @@ extension ConsensusSimulation {
     /// Records a granted pre-vote, and checks that its sender is not hearing from a leader.
     mutating func notePreVote(_ message: RaftMessage) throws(Failure) {
         guard message.kind == .preVoteResponse, !message.refused else { return }
-        let host = hosts[place(message.from)]
+        let host = hosts[hostIndex(message.from)]
         // Ten ticks, by the fastest clock.
         guard host.core?.leader == MemberID.none || host.ledAt + 400 <= schedule.now else {
             throw fail("\(message.from) hears its leader, and would vote for \(message.to)")
@@ -146,7 +146,7 @@ extension ConsensusSimulation {
     mutating func noteVote(_ message: RaftMessage) throws(Failure) {
         guard let choice = Votes.choice(in: message) else { return }
         if let what = votes.recordVote(message) { throw fail(what) }
-        let stored = hosts[place(message.from)].disk.hardState
+        let stored = hosts[hostIndex(message.from)].disk.hardState
         guard stored.term > message.term || (stored.term == message.term && stored.vote == choice) else {
             throw fail("R2: \(message.from) votes for \(choice) in \(message.term), but the vote is not on its disk")
         }
@@ -158,7 +158,9 @@ extension ConsensusSimulation {
         guard leader.last == leader.commit, leader.commit.rawValue >= goal, !leader.configuration.isJoint else {
             return false
         }
-        return leader.configuration.members.allSatisfy { hosts[place($0)].applied == leader.commit || $0 == missing }
+        return leader.configuration.members.allSatisfy {
+            hosts[hostIndex($0)].applied == leader.commit || $0 == missing
+        }
     }
 
     func fail(_ what: String) -> Failure {

@@ -6,7 +6,7 @@ import Raft
 // `hasSurvivingCopy` is checked before every loss.
 extension ConsensusSimulation {
     mutating func synchronise(_ member: MemberID) throws(Failure) {
-        let at = place(member)
+        let at = hostIndex(member)
         let kept = noteKept(by: member)
         switch hosts[at].disk.synchronise() {
         case .done(let batch):
@@ -30,7 +30,7 @@ extension ConsensusSimulation {
     }
 
     mutating func fillDisk(of member: MemberID) throws(Failure) {
-        let at = place(member)
+        let at = hostIndex(member)
         guard !hosts[at].disk.isFull else { return }
         counts.fullDisks += 1
         hosts[at].disk.isFull = true
@@ -39,7 +39,7 @@ extension ConsensusSimulation {
     }
 
     mutating func makeRoom(at member: MemberID) throws(Failure) {
-        let at = place(member)
+        let at = hostIndex(member)
         guard hosts[at].disk.isFull, !isHealed || member != missing else { return }
         hosts[at].disk.isFull = false
         for _ in 0..<hosts[at].owed {
@@ -62,23 +62,23 @@ extension ConsensusSimulation {
     // MARK: - Losses
 
     mutating func cutPower(of member: MemberID) {
-        hosts[place(member)].core = nil
-        if hosts[place(member)].disk.crash(&random) { counts.torn += 1 }
+        hosts[hostIndex(member)].core = nil
+        if hosts[hostIndex(member)].disk.crash(&random) { counts.torn += 1 }
     }
 
     /// Damages the most recently synchronised entries, or the snapshot and with it the whole log.
     mutating func damageDisk(of member: MemberID) {
-        let disk = hosts[place(member)].disk
+        let disk = hosts[hostIndex(member)].disk
         let first = disk.entries.first { $0.index > disk.mark.index }?.index
         guard disk.position > LogPosition(), hasSurvivingCopy(disk.position, without: member) else { return }
         counts.damages += 1
-        hosts[place(member)].lose()
+        hosts[hostIndex(member)].lose()
         if let first, random.next() % 8 != 0 {
             let there = disk.position.index.rawValue - first.rawValue + 1
             let lost: UInt64 = 1 + random.next() % min(16 as UInt64, there)
-            hosts[place(member)].disk.damage(after: disk.position.index - lost, of: member)
+            hosts[hostIndex(member)].disk.damage(after: disk.position.index - lost, of: member)
         } else {
-            hosts[place(member)].disk.damage(after: nil, of: member)
+            hosts[hostIndex(member)].disk.damage(after: nil, of: member)
         }
     }
 
@@ -87,23 +87,24 @@ extension ConsensusSimulation {
     ///
     /// - Returns: whether the disk was replaced.
     mutating func restoreBackup(of member: MemberID) -> Bool {
-        let disk = hosts[place(member)].disk
-        guard let backup = hosts[place(member)].backup, backup.position < disk.position, disk.hardState.doubt == nil,
+        let disk = hosts[hostIndex(member)].disk
+        guard let backup = hosts[hostIndex(member)].backup, backup.position < disk.position,
+            disk.hardState.doubt == nil,
             hasSurvivingCopy(disk.position, without: member)
         else { return false }
-        let witness = hosts.indices.first { other in
+        let informedPeer = hosts.indices.first { other in
             guard let core = hosts[other].core, core.id != member, !isCut(core.id, member),
                 hosts[other].pausedUntil <= schedule.now
             else { return false }
             return core.term >= disk.hardState.term
                 && core.known.contains { $0.member == member && $0.position == disk.position }
         }
-        guard witness != nil else { return false }
+        guard informedPeer != nil else { return false }
         counts.oldCopies += 1
-        hosts[place(member)].lose()
-        hosts[place(member)].disk = backup
+        hosts[hostIndex(member)].lose()
+        hosts[hostIndex(member)].disk = backup
         // The member's messages may now carry an older term, until it is reminded.
-        hosts[place(member)].termSaid = .zero
+        hosts[hostIndex(member)].termSaid = .zero
         return true
     }
 

@@ -3,9 +3,9 @@ import Model
 import Raft
 
 extension ConsensusSimulation {
-    func place(_ member: MemberID) -> Int { Int(member.rawValue) - 1 }
-    func isUp(_ member: MemberID) -> Bool { hosts[place(member)].core != nil }
-    func isAlive(_ member: MemberID, _ life: UInt64) -> Bool { isUp(member) && hosts[place(member)].life == life }
+    func hostIndex(_ member: MemberID) -> Int { Int(member.rawValue) - 1 }
+    func isUp(_ member: MemberID) -> Bool { hosts[hostIndex(member)].core != nil }
+    func isAlive(_ member: MemberID, _ life: UInt64) -> Bool { isUp(member) && hosts[hostIndex(member)].life == life }
 
     func isCut(_ from: MemberID, _ to: MemberID) -> Bool {
         cuts.contains { $0.from == from && $0.to == to }
@@ -18,7 +18,7 @@ extension ConsensusSimulation {
     mutating func sendMessage(_ message: RaftMessage) throws(Failure) {
         try noteVote(message)
         try notePreVote(message)
-        let from = place(message.from)
+        let from = hostIndex(message.from)
         // A term that was sent after a write must survive a restart.
         if message.kind == .vote || message.kind == .voteResponse || message.kind == .appendResponse {
             hosts[from].termSaid = max(hosts[from].termSaid, message.term)
@@ -30,7 +30,7 @@ extension ConsensusSimulation {
             }
             hosts[from].said = max(hosts[from].said, LogPosition(term: message.term, index: message.index))
         }
-        guard place(message.to) < hosts.count else { return }
+        guard hostIndex(message.to) < hosts.count else { return }
         if message.kind == .reminder {
             // The first message on a new channel: nothing overtakes it.
             if isUp(message.to), !isCut(message.from, message.to) { try deliverMessage(message) }
@@ -40,8 +40,8 @@ extension ConsensusSimulation {
         let copies = !isHealed && random.next() % 50 == 0 ? 2 : 1
         for _ in 0..<copies {
             // A long tail, so that messages overtake each other, and some arrive after a change of leader.
-            let most: UInt64 = random.next() % 16 == 0 ? 20_000 : 600
-            let tail = random.next() % 16 == 0 && !isHealed ? random.next() % most : 0
+            let maxDelay: UInt64 = random.next() % 16 == 0 ? 20_000 : 600
+            let tail = random.next() % 16 == 0 && !isHealed ? random.next() % maxDelay : 0
             schedule.plan(at: schedule.now + 1 + random.next() % 10 + tail, .deliver(message))
         }
     }
@@ -72,13 +72,13 @@ extension ConsensusSimulation {
     // MARK: - Hosts
 
     mutating func boot(_ member: MemberID, mark: SnapshotMark) {
-        precondition(place(member) == hosts.count, "members are numbered from 1")
+        precondition(hostIndex(member) == hosts.count, "members are numbered from 1")
         hosts.append(Host(core: nil, disk: SimulatedLog(mark: mark)))
         startCore(member)
     }
 
     private mutating func startCore(_ member: MemberID) {
-        let at = place(member)
+        let at = hostIndex(member)
         hosts[at].life += 1
         hosts[at].disk.countStart()
         let disk = hosts[at].disk
@@ -106,7 +106,7 @@ extension ConsensusSimulation {
             }
         }
         startCore(member)
-        if hosts[place(member)].disk.isFull { try step(member, .room(false)) }
+        if hosts[hostIndex(member)].disk.isFull { try step(member, .room(false)) }
         for other in hosts.indices.map({ MemberID(UInt64($0 + 1)) }) {
             try openChannel(from: other, to: member)
             try openChannel(from: member, to: other)
@@ -114,7 +114,7 @@ extension ConsensusSimulation {
         // Only the others know the lost position, so their reminder is stored before the next fault may strike.
         if isOldCopy {
             try step(member, .endTurn)
-            while !hosts[place(member)].disk.queue.isEmpty { try synchronise(member) }
+            while !hosts[hostIndex(member)].disk.queue.isEmpty { try synchronise(member) }
         }
     }
 
@@ -126,16 +126,16 @@ extension ConsensusSimulation {
 
     /// Stalls the process for longer than an election takes; it then continues unaware.
     private mutating func pause(_ member: MemberID) {
-        guard hosts[place(member)].pausedUntil <= schedule.now else { return }
+        guard hosts[hostIndex(member)].pausedUntil <= schedule.now else { return }
         let until = schedule.now + 700 + random.next() % 2500
-        hosts[place(member)].pausedUntil = until
+        hosts[hostIndex(member)].pausedUntil = until
         // Planned first, so it precedes all postponed events.
         schedule.plan(at: until, .resume(member))
     }
 
     /// Resumes a member and sends it requests: a leader that was deposed meanwhile must not answer them wrongly.
     mutating func resume(_ member: MemberID) throws(Failure) {
-        hosts[place(member)].expects = schedule.now
+        hosts[hostIndex(member)].expects = schedule.now
         if isUp(member) { try sendClientRequests(member) }
     }
 
@@ -147,7 +147,7 @@ extension ConsensusSimulation {
     }
 
     private mutating func noteDeposed(_ member: MemberID) {
-        guard let core = hosts[place(member)].core, core.isLeader, core.term < newestTerm,
+        guard let core = hosts[hostIndex(member)].core, core.isLeader, core.term < newestTerm,
             core.commit.rawValue < UInt64(settled.count - 1)
         else { return }
         counts.deposed += 1
@@ -204,14 +204,14 @@ extension ConsensusSimulation {
         if let leader { noteDeposed(leader) }
         let member = anyMember()
         // A paused member receives none of these events.
-        let isUp = isUp(member) && hosts[place(member)].pausedUntil <= schedule.now
+        let isUp = isUp(member) && hosts[hostIndex(member)].pausedUntil <= schedule.now
         switch random.next() % 32 {
         case 24: if isUp { try step(member, .campaign) }
         case 25: if let leader { crash(leader) }
         case 26, 27: if let leader { pause(leader) }
         case 28: if isUp { pause(member) }
         case 29: if isUp { try fillDisk(of: random.next() % 2 == 0 ? member : leader ?? member) }
-        case 30: hosts[place(member)].backup = hosts[place(member)].disk.copy
+        case 30: hosts[hostIndex(member)].backup = hosts[hostIndex(member)].disk.copy
         case 31: if let leader { isolate(leader) }
         case 0: if isUp { crash(member) }
         case 1:
@@ -220,7 +220,7 @@ extension ConsensusSimulation {
             if random.next() % 2 == 0 { cuts.append((other, member)) }
         case 2: cut(member)
         case 3, 4, 5: try healCuts()
-        case 6: hosts[place(member)].isSlow.toggle()
+        case 6: hosts[hostIndex(member)].isSlow.toggle()
         case 7, 8: if isUp { try compact(member) }
         case 9, 10, 16, 17: if let leader { try changeMembers(at: leader) }
         case 11: if let leader { try step(leader, .transfer(to: nil, context: 0)) }
@@ -275,7 +275,7 @@ extension ConsensusSimulation {
 
     /// Requests any membership changes that an operator could, including several at once and senseless ones.
     private mutating func changeMembers(at leader: MemberID) throws(Failure) {
-        guard let configuration = hosts[place(leader)].core?.configuration else { return }
+        guard let configuration = hosts[hostIndex(leader)].core?.configuration else { return }
         var wishes = jointWishes(in: configuration)
         let count = !wishes.isEmpty ? 0 : random.next() % 2 == 0 ? 2 + random.next() % 4 : 1
         for _ in 0..<count {
@@ -342,7 +342,7 @@ extension ConsensusSimulation {
     // MARK: - Snapshots
 
     mutating func compact(_ member: MemberID) throws(Failure) {
-        let at = place(member)
+        let at = hostIndex(member)
         // The mark goes through the same queue as the entries that it covers.
         guard hosts[at].disk.queue.isEmpty, let core = hosts[at].core, core.applied > hosts[at].disk.mark.index,
             let mark = core.mark(at: core.applied)
@@ -353,13 +353,13 @@ extension ConsensusSimulation {
     }
 
     mutating func sendSnapshot(from: MemberID, to: MemberID) throws(Failure) {
-        let host = hosts[place(from)]
+        let host = hosts[hostIndex(from)]
         let term = host.core!.term
         guard host.offered[to] != term else {
             throw fail("\(from) offers \(to) a snapshot while another is on its way")
         }
-        hosts[place(from)].offered[to] = term
-        let receiver = hosts[place(to)]
+        hosts[hostIndex(from)].offered[to] = term
+        let receiver = hosts[hostIndex(to)]
         let transfer = Transfer(
             mark: host.disk.mark, state: host.disk.state, from: from, to: to, term: term, life: host.life,
             receiverLife: receiver.life)
@@ -368,7 +368,8 @@ extension ConsensusSimulation {
     }
 
     private mutating func noteNeedless(_ transfer: Transfer) {
-        guard let core = hosts[place(transfer.to)].core, transfer.term >= core.term, transfer.mark.index > core.commit,
+        guard let core = hosts[hostIndex(transfer.to)].core, transfer.term >= core.term,
+            transfer.mark.index > core.commit,
             transfer.mark.index < core.last, core.term(at: transfer.mark.index) == transfer.mark.term
         else { return }
         counts.needless += 1
@@ -381,7 +382,7 @@ extension ConsensusSimulation {
             isCut(transfer.from, to) || !isAlive(to, transfer.receiverLife) || (!isHealed && random.next() % 4 == 0)
         if !isLost {
             // The snapshot is stored beside the old state before the core sees it; it counts once the log names it.
-            hosts[place(to)].received = transfer.state
+            hosts[hostIndex(to)].received = transfer.state
             noteNeedless(transfer)
             try step(to, .snapshotReceived(mark, from: transfer.from, term: transfer.term))
         }

@@ -233,13 +233,13 @@ package struct ConsensusSimulation {
         case .applied(let member, let life, let index):
             guard isAlive(member, life), !postpones(event, at: member) else { return }
             // A later report overtook this one.
-            guard index > hosts[place(member)].core!.applied else { return }
+            guard index > hosts[hostIndex(member)].core!.applied else { return }
             let hash = committed[Int(index.rawValue)].hash
             try step(member, .applied(index, stateHash: hash))
         case .snapshot(let transfer): try finishTransfer(transfer)
         case .outcome(let transfer, let isThere):
             guard isAlive(transfer.from, transfer.life), !postpones(event, at: transfer.from) else { return }
-            hosts[place(transfer.from)].offered[transfer.to] = nil
+            hosts[hostIndex(transfer.from)].offered[transfer.to] = nil
             try step(transfer.from, .snapshotSent(to: transfer.to, index: isThere ? transfer.mark.index : nil))
         case .powerCut(let member, let life): if isAlive(member, life), !isHealed { crash(member) }
         case .restart(let member): if !isUp(member), member != missing || !isHealed { try restart(member) }
@@ -260,23 +260,27 @@ package struct ConsensusSimulation {
 
     /// Whether the member's process is stalled; if so, the event is postponed until it resumes.
     private mutating func postpones(_ event: Event, at member: MemberID) -> Bool {
-        let until = hosts[place(member)].pausedUntil
+        let until = hosts[hostIndex(member)].pausedUntil
         guard until > schedule.now else { return false }
         schedule.plan(at: until, event)
         return true
     }
 
     mutating func deliverMessage(_ message: RaftMessage) throws(Failure) {
-        if message.kind == .appendResponse, !message.refused { hosts[place(message.to)].offered[message.from] = nil }
-        hosts[place(message.to)].heard[message.from] = schedule.now
-        if message.kind == .append || message.kind == .heartbeat, message.term >= hosts[place(message.to)].core!.term {
-            hosts[place(message.to)].ledAt = schedule.now
+        if message.kind == .appendResponse, !message.refused {
+            hosts[hostIndex(message.to)].offered[message.from] = nil
+        }
+        hosts[hostIndex(message.to)].heard[message.from] = schedule.now
+        if message.kind == .append || message.kind == .heartbeat,
+            message.term >= hosts[hostIndex(message.to)].core!.term
+        {
+            hosts[hostIndex(message.to)].ledAt = schedule.now
         }
         try step(message.to, .received(message))
     }
 
     mutating func step(_ member: MemberID, _ event: Consensus.Event) throws(Failure) {
-        let at = place(member)
+        let at = hostIndex(member)
         // The array is reused, so that a step does not allocate one.
         var todo: [Consensus.Effect] = []
         swap(&todo, &effects)
@@ -305,7 +309,7 @@ package struct ConsensusSimulation {
     }
 
     private mutating func carryOut(_ effect: Consensus.Effect, of member: MemberID) throws(Failure) {
-        let at = place(member)
+        let at = hostIndex(member)
         switch effect {
         case .send(let message): try sendMessage(message)
         case .persist(let batch):
@@ -362,7 +366,7 @@ package struct ConsensusSimulation {
     }
 
     private mutating func apply(_ entries: [Entry], at member: MemberID) throws(Failure) {
-        let at = place(member)
+        let at = hostIndex(member)
         for entry in entries {
             guard entry.index == hosts[at].applied.next else {
                 throw fail("R4: \(member) applies \(entry.index) after \(hosts[at].applied)")

@@ -68,11 +68,11 @@ package struct SimulatedLog {
     private mutating func storeHardStates() -> Outcome {
         var newest: HardState?
         var messages: [RaftMessage] = []
-        for place in queue.indices {
-            if let state = queue[place].hardState { newest = state }
-            queue[place].hardState = nil
-            messages += queue[place].messages.filter { !$0.waitsForEntries }
-            queue[place].messages.removeAll { !$0.waitsForEntries }
+        for index in queue.indices {
+            if let state = queue[index].hardState { newest = state }
+            queue[index].hardState = nil
+            messages += queue[index].messages.filter { !$0.waitsForEntries }
+            queue[index].messages.removeAll { !$0.waitsForEntries }
         }
         guard let newest else { return .nothing }
         storeHardState(newest)
@@ -140,7 +140,7 @@ package struct SimulatedLog {
 
     /// Makes the latest data unreadable: the entries after `index`, or with `nil` the snapshot and the whole log.
     ///
-    /// Witnesses on the disk show how far the log went and in which term, but not who got the vote.
+    /// Traces on the disk show how far the log went and in which term, but not who got the vote.
     package mutating func damage(after index: Index?, of member: MemberID) {
         hardState.doubt = max(hardState.doubt ?? position, position)
         hardState.vote = member

@@ -32,8 +32,8 @@ package final class MemberSimulation {
     let longestPeace: UInt64
     /// Entries between two snapshots. Usually few, but not always: a newer snapshot hides mistakes of log recovery.
     let snapshotEntries: UInt64
-    /// One in this many rounds of load turns a member's log key; 0: none does, since each turn takes a snapshot.
-    private let roundsPerTurn: UInt64
+    /// One in this many rounds of load rotates a member's log key; 0: none does, since each rotation takes a snapshot.
+    private let roundsPerRotation: UInt64
     /// Requests whose outcome is not known.
     private var openRequests = 0
 
@@ -50,7 +50,7 @@ package final class MemberSimulation {
     /// Starts at which the log had a torn end.
     package internal(set) var torn = 0
     package internal(set) var installs = 0
-    /// Turns of a log key that finished.
+    /// Rotations of a log key that finished.
     package internal(set) var turns = 0
 
     /// A client's request, with its outcome once that is known.
@@ -77,11 +77,11 @@ package final class MemberSimulation {
         faults = (0..<24).filter { Self.healing.contains($0) || world.below(2) == 0 }
         longestPeace = world.pick([300_000, 700_000, 1_500_000])
         snapshotEntries = world.pick([40, 40, 600])
-        roundsPerTurn = world.pick([0, 2, 10])
+        roundsPerRotation = world.pick([0, 2, 10])
         let count = world.pick([1, 3, 3, 3, 5])
         let founding = Configuration(voters: (1...count).map { MemberID(UInt64($0)) })
-        for place in 0..<count {
-            members.append(SimulatedMember(self, world.makeHost("m\(place + 1)"), founding))
+        for index in 0..<count {
+            members.append(SimulatedMember(self, world.makeHost("m\(index + 1)"), founding))
         }
     }
 
@@ -99,7 +99,7 @@ package final class MemberSimulation {
         heal()
         try settle()
         try playScenes()
-        try finishTurns()
+        try finishRotations()
     }
 
     func pass(milliseconds: UInt64) throws(ClusterSimulation.Failure) {
@@ -115,15 +115,15 @@ package final class MemberSimulation {
         }
     }
 
-    /// Requires that all turns of log keys finish in an idle cluster, and that the members start with the keys left.
-    private func finishTurns() throws(ClusterSimulation.Failure) {
-        guard roundsPerTurn > 0 else { return }
+    /// Requires that all log key rotations finish in an idle cluster, and that the members start with the keys left.
+    private func finishRotations() throws(ClusterSimulation.Failure) {
+        guard roundsPerRotation > 0 else { return }
         world.pick(members).rotateLogKey()
         try pass(milliseconds: 1)
         // Allows for the longest backoff of snapshots that a full disk may have caused.
         let last = world.now + 300_000_000
         while let member = members.first(where: \.hasOldKeys) {
-            guard world.now < last else { throw failure("L8: \(member.host.name) does not finish turning its key") }
+            guard world.now < last else { throw failure("L8: \(member.host.name) does not finish rotating its key") }
             try advance()
         }
         for member in members { member.losePower() }
@@ -175,7 +175,7 @@ package final class MemberSimulation {
 
     private func generateLoad() {
         if world.below(4) == 0 { requestRead(at: world.pick(members)) }
-        if roundsPerTurn > 0, world.below(roundsPerTurn) == 0 { world.pick(members).rotateLogKey() }
+        if roundsPerRotation > 0, world.below(roundsPerRotation) == 0 { world.pick(members).rotateLogKey() }
         guard let leader else { return }
         if world.below(10) == 0 { changeMembers(at: leader) }
         for _ in 0..<(world.below(8) == 0 ? 60 : 1 + world.below(6)) { proposeChange(at: leader) }

@@ -6,12 +6,12 @@ import SimulatedDisks
 import Storage
 import Store
 
-// MARK: - Turning the log key
+// MARK: - Rotating the log key
 
 extension SimulatedMember {
     static func logKey(_ id: UInt32) -> LogKey {
         let secret = unsafe SecretBytes(count: 32) { buffer in
-            for place in 0..<32 { unsafe buffer[place] = UInt8(truncatingIfNeeded: id >> (place % 4 * 8)) }
+            for offset in 0..<32 { unsafe buffer[offset] = UInt8(truncatingIfNeeded: id >> (offset % 4 * 8)) }
         }
         return LogKey(id: id, secret: SecretBox(secret))
     }
@@ -19,7 +19,7 @@ extension SimulatedMember {
     /// Whether the keyring still has older keys.
     var hasOldKeys: Bool { keys.keys.count > 1 }
 
-    /// Adds a key and turns to it, unless this process is turning already. The older keys are then dropped.
+    /// Adds a key and rotates to it, unless this process is rotating already. The older keys are then dropped.
     func rotateLogKey() {
         guard let process, process.isAlive else { return }
         process.world.plan(after: 10, in: process) { [self] in
@@ -32,10 +32,10 @@ extension SimulatedMember {
                 isRotating = false
                 simulation.turns += 1
                 if member.persistence.named?.index ?? .zero < index {
-                    simulation.recordViolation("L8: \(host.name) turned its key without a snapshot of \(index)")
+                    simulation.recordViolation("L8: \(host.name) rotated its key without a snapshot of \(index)")
                 }
                 if let file = fileWithOldKey {
-                    simulation.recordViolation("L8: \(host.name) turned its key, but \(file) has an older one")
+                    simulation.recordViolation("L8: \(host.name) rotated its key, but \(file) has an older one")
                 }
             }
         }

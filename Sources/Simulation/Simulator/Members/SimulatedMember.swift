@@ -17,7 +17,7 @@ final class SimulatedMember: SimulatedLife {
     private var channels: [Int: SimulatedChannel] = [:]
     /// The keyring on disk.
     var keys = LogKeys([SimulatedMember.logKey(1)])
-    /// Whether the running process is turning its log key.
+    /// Whether the running process is rotating its log key.
     var isRotating = false
     // The state at the last check.
     var steps: UInt64 = 0

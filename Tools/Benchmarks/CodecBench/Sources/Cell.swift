@@ -33,16 +33,16 @@ struct Cell {
         for round in 0..<rounds {
             for step in contenders.indices {
                 // No contender always runs first.
-                let place = (step + round) % contenders.count
+                let index = (step + round) % contenders.count
                 let start = Self.now()
-                contenders[place].work(counts[place])
-                times[place].rounds.append((Self.now() - start) / Double(counts[place]))
+                contenders[index].work(counts[index])
+                times[index].rounds.append((Self.now() - start) / Double(counts[index]))
             }
         }
-        for place in contenders.indices {
+        for index in contenders.indices {
             let before = allocation_count()
-            contenders[place].work(1000)
-            times[place].allocations = Double(allocation_count() - before) / 1000
+            contenders[index].work(1000)
+            times[index].allocations = Double(allocation_count() - before) / 1000
         }
         return times
     }

@@ -45,9 +45,9 @@ enum Messages {
         message.index = Index(1_000_000)
         message.logTerm = Term(7)
         message.commit = Index(999_990)
-        for place in 1...100 {
-            let index = Index(1_000_000 + UInt64(place))
-            message.entries.append(Entry(term: Term(7), index: index, body: bytes(560 + place % 60)))
+        for offset in 1...100 {
+            let index = Index(1_000_000 + UInt64(offset))
+            message.entries.append(Entry(term: Term(7), index: index, body: bytes(560 + offset % 60)))
         }
         return message
     }

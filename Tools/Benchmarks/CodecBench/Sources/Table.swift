@@ -21,9 +21,9 @@ enum Table {
 
     private static func row(_ cells: [String]) {
         var line = ""
-        for (place, (cell, width)) in zip(cells, widths).enumerated() {
+        for (index, (cell, width)) in zip(cells, widths).enumerated() {
             let space = String(repeating: " ", count: max(1, width - cell.count))
-            line += place == 0 ? cell + space : space + cell
+            line += index == 0 ? cell + space : space + cell
         }
         print(line)
     }

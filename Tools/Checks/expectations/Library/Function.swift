@@ -12,18 +12,18 @@ struct Function {
     static func all(in tokens: [Token], path: String) -> [Function] {
         var functions: [Function] = []
         var isTest = false
-        for (place, token) in tokens.enumerated() {
+        for (index, token) in tokens.enumerated() {
             functions += all(in: token.inner, path: path)
             if token.text == "@Test" { isTest = true }
-            guard token.text == "func", tokens.isKeyword(at: place) else { continue }
+            guard token.text == "func", tokens.isKeyword(at: index) else { continue }
             defer { isTest = false }
             // A protocol's requirement has no body: the next declaration comes first.
-            let next = tokens[(place + 1)...].first { ["{", "func", "var", "subscript"].contains($0.text) }
+            let next = tokens[(index + 1)...].first { ["{", "func", "var", "subscript"].contains($0.text) }
             guard let body = next, body.text == "{" else { continue }
-            let modifiers = tokens[..<place].reversed().prefix { $0.line == token.line }
+            let modifiers = tokens[..<index].reversed().prefix { $0.line == token.line }
             functions.append(
                 Function(
-                    name: tokens.text(at: place + 1), path: path, line: token.line, isTest: isTest,
+                    name: tokens.text(at: index + 1), path: path, line: token.line, isTest: isTest,
                     isPrivate: modifiers.contains { $0.text == "private" || $0.text == "fileprivate" },
                     body: body.inner))
         }
@@ -38,12 +38,12 @@ struct Function {
         // The keyword that the next braces belong to; `nil`: they are a closure or a declaration.
         var statement: String?
         var isInGuard = false
-        for (place, token) in block.enumerated() {
+        for (index, token) in block.enumerated() {
             switch token.text {
-            case "guard" where block.isKeyword(at: place):
+            case "guard" where block.isKeyword(at: index):
                 isInGuard = true
             case "if", "else", "for", "while", "repeat", "switch", "do", "catch":
-                if block.isKeyword(at: place) { statement = token.text }
+                if block.isKeyword(at: index) { statement = token.text }
             case "{" where statement != nil:
                 if isInGuard, statement == "else" {
                     isInGuard = false

@@ -3,7 +3,7 @@
 /// The source is assumed to compile: wrong source gives wrong tokens, not an error.
 struct Lexer {
     private let source: [Unicode.Scalar]
-    private var place = 0
+    private var cursor = 0
     private var line = 1
 
     static func tokens(of text: String) -> [Token] {
@@ -38,15 +38,15 @@ struct Lexer {
     }
 
     private mutating func readWordOrSign() -> String {
-        let start = place
+        let start = cursor
         if take("`") {
             while peek() != nil, !take("`") { advance() }
-        } else if take("@") || take("#") || source[place].properties.isXIDContinue {
+        } else if take("@") || take("#") || source[cursor].properties.isXIDContinue {
             while peek()?.properties.isXIDContinue == true { advance() }
         } else {
             advance()
         }
-        return String(String.UnicodeScalarView(source[start..<place]))
+        return String(String.UnicodeScalarView(source[start..<cursor]))
     }
 
     // MARK: - Comments and literals
@@ -59,7 +59,7 @@ struct Lexer {
 
     /// Skips the string or regular expression that begins here, and returns whether there is one.
     private mutating func skipLiteral() -> Bool {
-        let hashes = String(repeating: "#", count: source[place...].prefix { $0 == "#" }.count)
+        let hashes = String(repeating: "#", count: source[cursor...].prefix { $0 == "#" }.count)
         if take(hashes + "\"\"\"") {
             skipContents(until: "\"\"\"" + hashes, escape: "\\" + hashes, interpolates: true)
         } else if take(hashes + "\"") {
@@ -87,22 +87,22 @@ struct Lexer {
     // MARK: - Helpers
 
     private func peek(_ offset: Int = 0) -> Unicode.Scalar? {
-        source.indices.contains(place + offset) ? source[place + offset] : nil
+        source.indices.contains(cursor + offset) ? source[cursor + offset] : nil
     }
 
     private mutating func advance() {
         if peek() == "\n" { line += 1 }
-        place = min(place + 1, source.count)
+        cursor = min(cursor + 1, source.count)
     }
 
     /// Consumes `text`, which has no line break, if the source continues with it.
     private mutating func take(_ text: String) -> Bool {
-        var end = place
+        var end = cursor
         for scalar in text.unicodeScalars {
             guard end < source.count, source[end] == scalar else { return false }
             end += 1
         }
-        place = end
+        cursor = end
         return true
     }
 }

@@ -39,12 +39,12 @@ package struct TestTarget {
 
     /// - Parameter callers: the names of the helpers that led here; following one of them again would never end.
     private func hasExpectation(_ tokens: [Token], in path: String, callers: Set<String> = []) -> Bool {
-        tokens.indices.contains { place in
-            let word = tokens[place].text
+        tokens.indices.contains { index in
+            let word = tokens[index].text
             if word == "#expect" || word == "#require" { return true }
-            if word == "Issue", tokens.text(at: place + 2) == "record" { return true }
-            if hasExpectation(tokens[place].inner, in: path, callers: callers) { return true }
-            let isCall = ["(", "{"].contains(tokens.text(at: place + 1)) && tokens.text(at: place - 1) != "func"
+            if word == "Issue", tokens.text(at: index + 2) == "record" { return true }
+            if hasExpectation(tokens[index].inner, in: path, callers: callers) { return true }
+            let isCall = ["(", "{"].contains(tokens.text(at: index + 1)) && tokens.text(at: index - 1) != "func"
             guard isCall, !callers.contains(word) else { return false }
             let candidates = helpers(named: word, seenFrom: path)
             return !candidates.isEmpty

@@ -8,9 +8,9 @@ struct Token {
 }
 
 extension [Token] {
-    /// The text of the token at `place`; empty beyond either end.
-    func text(at place: Int) -> String { indices.contains(place) ? self[place].text : "" }
+    /// The text of the token at `index`; empty beyond either end.
+    func text(at index: Int) -> String { indices.contains(index) ? self[index].text : "" }
 
-    /// Whether the token at `place` is used as a keyword, and not as a member's name or an argument's label.
-    func isKeyword(at place: Int) -> Bool { text(at: place - 1) != "." && text(at: place + 1) != ":" }
+    /// Whether the token at `index` is used as a keyword, and not as a member's name or an argument's label.
+    func isKeyword(at index: Int) -> Bool { text(at: index - 1) != "." && text(at: index + 1) != ":" }
 }

@@ -1,7 +1,7 @@
 import Foundation
 import Mutants
 
-/// Lets every simulation look for a fault, in turns of about a second, until one has found it.
+/// Lets every simulation look for a fault, in trials of about a second, until one has found it.
 struct Hunt {
     struct Found {
         /// The rule that was broken.
@@ -15,25 +15,25 @@ struct Hunt {
 
     let simulate: URL
 
-    /// - Throws: `Misfit` when the same turn also fails with nothing planted, so the mutant is not the cause.
+    /// - Throws: `Misfit` when the same trial also fails with nothing planted, so the mutant is not the cause.
     func run(_ mutant: Mutant) throws -> (found: Found?, seconds: Double) {
         let begin = Self.spent
-        var turn: UInt64 = 0
+        var trial: UInt64 = 0
         while Self.spent - begin < Self.seconds {
             let left = Self.seconds - (Self.spent - begin)
-            let words = Mutant.sizes.contains { $0.name == mutant.name } ? greed(turn) : words(of: turn)
+            let words = Mutant.sizes.contains { $0.name == mutant.name } ? greed(trial) : words(of: trial)
             if let found = try simulate(words, with: mutant, seconds: left) {
                 let seconds = Self.spent - begin
                 try checkUnplanted(words)
                 return (found, seconds)
             }
-            turn += 1
+            trial += 1
         }
         return (nil, Self.spent - begin)
     }
 
-    /// Runs the first turn of every simulation with nothing planted.
-    func checkFirstTurns() throws {
+    /// Runs the first trial of every simulation with nothing planted.
+    func checkFirstTrials() throws {
         for words in (0..<Self.kinds).map(words) + [greed(0)] { try checkUnplanted(words) }
     }
 
@@ -42,13 +42,13 @@ struct Hunt {
         throw Misfit("nothing is planted, and there is a fault: \(found.what)\n    \(found.repetition)")
     }
 
-    /// The number of turns after which every simulation has had one.
+    /// The number of trials after which every simulation has had one.
     private static let kinds: UInt64 = 4
 
-    /// The arguments for a turn. Seeds never repeat; the exploration deepens three times, then yields to consensus.
-    private func words(of turn: UInt64) -> [String] {
-        let round = turn / Self.kinds
-        switch turn % Self.kinds {
+    /// The arguments for a trial. Seeds never repeat; the exploration deepens three times, then yields to consensus.
+    private func words(of trial: UInt64) -> [String] {
+        let round = trial / Self.kinds
+        switch trial % Self.kinds {
         case 0: return ["--seed", "\(1 + 60 * round)", "--seeds", "60", "--steps", "6000"]
         case 1: return ["--members", "--seed", "\(1 + 10 * round)", "--seeds", "10", "--seconds", "10"]
         case 2 where round < 3: return ["explore", "--states", "\(100_000 << round)"]
@@ -57,10 +57,10 @@ struct Hunt {
         }
     }
 
-    /// The arguments for a turn of the hunt for a missing bound.
-    private func greed(_ turn: UInt64) -> [String] { ["--greed", "--seed", "\(1 + turn)", "--requests", "100"] }
+    /// The arguments for a trial of the hunt for a missing bound.
+    private func greed(_ trial: UInt64) -> [String] { ["--greed", "--seed", "\(1 + trial)", "--requests", "100"] }
 
-    /// Runs one turn, and returns its finding, if any.
+    /// Runs one trial, and returns its finding, if any.
     private func simulate(_ words: [String], with mutant: Mutant?, seconds: Double) throws -> Found? {
         let process = Process()
         let output = Pipe()
@@ -81,10 +81,10 @@ struct Hunt {
     /// Extracts the broken rule: the line before the one that says how to repeat the run, or else the first line.
     private func read(_ text: String, _ words: [String]) -> Found {
         let lines = text.split(separator: "\n").map { $0.trimmingCharacters(in: .whitespaces) }
-        let place = lines.firstIndex { $0.contains("Tools/simulate") }
+        let index = lines.firstIndex { $0.contains("Tools/simulate") }
         // Swift itself stops a release build silently, at an overflow for example.
-        let what = lines.isEmpty || place == 0 ? "it stopped" : lines[(place ?? 1) - 1]
-        let repetition = place.flatMap { lines[$0].split(separator: "Tools/").last.map(String.init) }
+        let what = lines.isEmpty || index == 0 ? "it stopped" : lines[(index ?? 1) - 1]
+        let repetition = index.flatMap { lines[$0].split(separator: "Tools/").last.map(String.init) }
         return Found(what: what, repetition: repetition ?? "simulate \(words.joined(separator: " "))")
     }
 

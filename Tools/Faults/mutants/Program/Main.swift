@@ -12,12 +12,12 @@ import Mutants
 struct Main {
     static func main() throws {
         let words = CommandLine.arguments.dropFirst()
-        let chosen = Mutant.all.indices.filter { place in
-            words.isEmpty || words.contains(Mutant.all[place].name) || words.contains("\(place + 1)")
+        let chosen = Mutant.all.indices.filter { index in
+            words.isEmpty || words.contains(Mutant.all[index].name) || words.contains("\(index + 1)")
         }
         guard !chosen.isEmpty, words.isEmpty || chosen.count == Set(words).count else {
             print("usage: mutants [NAME or NUMBER ...]")
-            for (place, mutant) in Mutant.all.enumerated() { print("\(place + 1) \(mutant.name): \(mutant.fault)") }
+            for (index, mutant) in Mutant.all.enumerated() { print("\(index + 1) \(mutant.name): \(mutant.fault)") }
             exit(2)
         }
         do {
@@ -33,20 +33,20 @@ struct Main {
     /// Hunts the chosen mutants, and returns how many were found.
     private static func hunt(for chosen: [Int]) throws -> Int {
         let hunt = Hunt(simulate: try Workshop().build())
-        try hunt.checkFirstTurns()
+        try hunt.checkFirstTrials()
         var count = 0
-        for place in chosen {
-            let (found, seconds) = try hunt.run(Mutant.all[place])
+        for index in chosen {
+            let (found, seconds) = try hunt.run(Mutant.all[index])
             if found != nil { count += 1 }
-            show(place, found, seconds)
+            show(index, found, seconds)
         }
         return count
     }
 
-    private static func show(_ place: Int, _ found: Hunt.Found?, _ seconds: Double) {
-        let mutant = Mutant.all[place]
+    private static func show(_ index: Int, _ found: Hunt.Found?, _ seconds: Double) {
+        let mutant = Mutant.all[index]
         let time = String(format: "%5.1f s", seconds)
-        print("\(String(format: "%2d", place + 1)) \(time)  \(mutant.name): \(mutant.fault)")
+        print("\(String(format: "%2d", index + 1)) \(time)  \(mutant.name): \(mutant.fault)")
         print(found.map { "             \($0.what)\n             \($0.repetition)" } ?? "             SURVIVES")
         fflush(nil)
     }

@@ -43,10 +43,10 @@ struct Workshop {
     }
 
     private func write(_ data: Data, to file: String) throws {
-        let place = copy.appending(path: file)
-        if files.contents(atPath: place.path) == data { return }
-        try files.createDirectory(at: place.deletingLastPathComponent(), withIntermediateDirectories: true)
-        try data.write(to: place)
+        let destination = copy.appending(path: file)
+        if files.contents(atPath: destination.path) == data { return }
+        try files.createDirectory(at: destination.deletingLastPathComponent(), withIntermediateDirectories: true)
+        try data.write(to: destination)
     }
 
     /// The files in `part` and below it, or `part` itself, as paths below `folder`.

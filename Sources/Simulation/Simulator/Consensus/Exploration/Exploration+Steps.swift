@@ -4,13 +4,13 @@ import Raft
 
 extension Exploration {
     /// The state after an action at one member, checked; `nil` where the search ends.
-    mutating func successorState(_ state: State, at place: Int, _ action: UInt32) throws(Failure) -> State? {
-        let made = steps[step(of: state[place], action)]
+    mutating func successorState(_ state: State, at memberIndex: Int, _ action: UInt32) throws(Failure) -> State? {
+        let made = steps[step(of: state[memberIndex], action)]
         guard made.member != Step.pruned else { return nil }
         var after = state
-        after[place] = made.member
+        after[memberIndex] = made.member
         if made.said != 0 { after.network = try union(state.network, made.said) }
-        if made.member != state[place] { try checkState(&after, at: place, before: state) }
+        if made.member != state[memberIndex] { try checkState(&after, at: memberIndex, before: state) }
         return after
     }
 
@@ -100,14 +100,14 @@ extension Exploration {
         var number = number
         while number > 0 {
             let state = states[number]
-            path.append(describe(state.action, at: Int(state.place)))
+            path.append(describe(state.action, at: Int(state.memberIndex)))
             number = Int(state.parent)
         }
         return path.reversed()
     }
 
-    func describe(_ action: UInt32, at place: Int) -> String {
-        let member = "\(place + 1)" + (action & Action.slow != 0 ? ", whose disk is slow," : "")
+    func describe(_ action: UInt32, at memberIndex: Int) -> String {
+        let member = "\(memberIndex + 1)" + (action & Action.slow != 0 ? ", whose disk is slow," : "")
         switch action & ~Action.slow {
         case Action.timeOut: return "the timer of \(member) fires"
         case Action.beat: return "\(member) sends heartbeats"

@@ -79,12 +79,12 @@ package struct Exploration {
         var parent: UInt32 = 0
         /// The action that led here, and the member to which it happened.
         var action: UInt32 = 0
-        var place: UInt8 = 0
+        var memberIndex: UInt8 = 0
 
-        subscript(place: Int) -> UInt32 {
-            get { place == 0 ? members.0 : place == 1 ? members.1 : members.2 }
+        subscript(memberIndex: Int) -> UInt32 {
+            get { memberIndex == 0 ? members.0 : memberIndex == 1 ? members.1 : members.2 }
             set {
-                switch place {
+                switch memberIndex {
                 case 0: members.0 = newValue
                 case 1: members.1 = newValue
                 default: members.2 = newValue
@@ -110,8 +110,8 @@ package struct Exploration {
         static let crashes: UInt32 = 8
         static let slowWrites: UInt32 = 12
         static let heartbeats: UInt32 = 16
-        func count(_ place: UInt32) -> UInt32 { rawValue >> place & 15 }
-        mutating func add(_ place: UInt32) { rawValue += 1 << place }
+        func count(_ shift: UInt32) -> UInt32 { rawValue >> shift & 15 }
+        mutating func add(_ shift: UInt32) { rawValue += 1 << shift }
     }
 
     /// An action at one member. Numbers from `messages` on are deliveries.
@@ -183,8 +183,8 @@ package struct Exploration {
         changes = all.map { [.remove($0)] } + all.map { [.addLearner($0)] } + [[.remove(all[1]), .addLearner(all[2])]]
         var first = State(
             members: (0, 0, 0), network: 0, committed: 0, leaders: 0, spent: Spent())
-        for (place, id) in all.enumerated() {
-            first[place] = number(of: ExploredMember(id, Configuration(voters: all)))
+        for (memberIndex, id) in all.enumerated() {
+            first[memberIndex] = number(of: ExploredMember(id, Configuration(voters: all)))
         }
         try electFirstLeader(from: first)
     }
@@ -193,15 +193,15 @@ package struct Exploration {
     private mutating func electFirstLeader(from first: State) throws(Failure) {
         var state = first
         var waiting: [UInt32] = []
-        var (place, action) = (0, Action.timeOut)
+        var (memberIndex, action) = (0, Action.timeOut)
         while true {
-            let said = steps[step(of: state[place], action)].said
-            guard let after = try successorState(state, at: place, action) else { break }
+            let said = steps[step(of: state[memberIndex], action)].said
+            guard let after = try successorState(state, at: memberIndex, action) else { break }
             state = after
             waiting += sets[Int(said)]
             guard !waiting.isEmpty else { break }
             action = Action.messages + waiting.removeFirst()
-            place = receiver(of: action)
+            memberIndex = receiver(of: action)
         }
         state.network = 0
         states = [state]
@@ -222,23 +222,23 @@ package struct Exploration {
             let action = Action.messages + message
             try visit(state, at: receiver(of: action), action)
         }
-        for place in 0..<3 {
-            try visit(state, at: place, Action.timeOut)
-            let member = Int(state[place])
-            if !members[member].disk.queue.isEmpty { try visit(state, at: place, Action.synchronise) }
+        for memberIndex in 0..<3 {
+            try visit(state, at: memberIndex, Action.timeOut)
+            let member = Int(state[memberIndex])
+            if !members[member].disk.queue.isEmpty { try visit(state, at: memberIndex, Action.synchronise) }
             if state.spent.count(Spent.crashes) < bounds.crashes {
-                try visit(state, at: place, Action.crash, spending: Spent.crashes)
+                try visit(state, at: memberIndex, Action.crash, spending: Spent.crashes)
             }
             guard members[member].core.isLeader else { continue }
             if state.spent.count(Spent.heartbeats) < bounds.heartbeats {
-                try visit(state, at: place, Action.beat, spending: Spent.heartbeats)
+                try visit(state, at: memberIndex, Action.beat, spending: Spent.heartbeats)
             }
             if state.spent.count(Spent.proposals) < bounds.proposals {
-                try visit(state, at: place, Action.propose, spending: Spent.proposals)
+                try visit(state, at: memberIndex, Action.propose, spending: Spent.proposals)
             }
             if state.spent.count(Spent.changes) < bounds.changes {
                 for change in changes.indices {
-                    try visit(state, at: place, Action.change + UInt32(change), spending: Spent.changes)
+                    try visit(state, at: memberIndex, Action.change + UInt32(change), spending: Spent.changes)
                 }
             }
         }
@@ -246,17 +246,18 @@ package struct Exploration {
 
     /// Records the state that an action leads to, and its variant with a slow disk, unless they are known.
     private mutating func visit(
-        _ state: State, at place: Int, _ action: UInt32, spending: UInt32? = nil
+        _ state: State, at memberIndex: Int, _ action: UInt32, spending: UInt32? = nil
     ) throws(Failure) {
-        try recordState(successorState(state, at: place, action), at: place, action, spending, nil)
+        try recordState(successorState(state, at: memberIndex, action), at: memberIndex, action, spending, nil)
         if action > Action.synchronise, state.spent.count(Spent.slowWrites) < bounds.slowWrites {
             let slow = action | Action.slow
-            try recordState(successorState(state, at: place, slow), at: place, slow, spending, Spent.slowWrites)
+            try recordState(
+                successorState(state, at: memberIndex, slow), at: memberIndex, slow, spending, Spent.slowWrites)
         }
     }
 
     private mutating func recordState(
-        _ state: State?, at place: Int, _ action: UInt32, _ spending: UInt32?, _ more: UInt32?
+        _ state: State?, at memberIndex: Int, _ action: UInt32, _ spending: UInt32?, _ more: UInt32?
     ) {
         guard var state else { return }
         if let spending { state.spent.add(spending) }
@@ -265,7 +266,7 @@ package struct Exploration {
         guard seen.value(of: state.print, or: new) == new else { return }
         state.parent = UInt32(next)
         state.action = action
-        state.place = UInt8(place)
+        state.memberIndex = UInt8(memberIndex)
         states.append(state)
         if state.leaders > 3 { lateCount += 1 }
     }

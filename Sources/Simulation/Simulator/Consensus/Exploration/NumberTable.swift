@@ -16,31 +16,31 @@ struct NumberTable {
         if count * 4 > keys.count * 3 { grow() }
         // An empty slot has the key 0.
         let key = key == 0 ? 1 : key
-        let place = place(of: key)
-        if keys[place] == key { return values[place] }
-        keys[place] = key
-        values[place] = new
+        let slot = slot(of: key)
+        if keys[slot] == key { return values[slot] }
+        keys[slot] = key
+        values[slot] = new
         count += 1
         return new
     }
 
     /// Changes the value of an existing key.
-    mutating func set(_ key: UInt64, _ value: UInt32) { values[place(of: key == 0 ? 1 : key)] = value }
+    mutating func set(_ key: UInt64, _ value: UInt32) { values[slot(of: key == 0 ? 1 : key)] = value }
 
-    private func place(of key: UInt64) -> Int {
+    private func slot(of key: UInt64) -> Int {
         let mask = keys.count - 1
-        var place = Int(truncatingIfNeeded: key) & mask
-        while keys[place] != 0, keys[place] != key { place = (place + 1) & mask }
-        return place
+        var slot = Int(truncatingIfNeeded: key) & mask
+        while keys[slot] != 0, keys[slot] != key { slot = (slot + 1) & mask }
+        return slot
     }
 
     private mutating func grow() {
         let (oldKeys, oldValues) = (keys, values)
         self = NumberTable(capacity: oldKeys.count * 2)
         for old in oldKeys.indices where oldKeys[old] != 0 {
-            let place = place(of: oldKeys[old])
-            keys[place] = oldKeys[old]
-            values[place] = oldValues[old]
+            let slot = slot(of: oldKeys[old])
+            keys[slot] = oldKeys[old]
+            values[slot] = oldValues[old]
             count += 1
         }
     }

@@ -18,8 +18,8 @@ struct Sample {
         guard !values.isEmpty else { return 0 }
         if !isSorted { values.sort() }
         isSorted = true
-        let place = (share * Double(values.count)).rounded(.up)
-        return values[min(values.count - 1, max(0, Int(place) - 1))]
+        let rank = (share * Double(values.count)).rounded(.up)
+        return values[min(values.count - 1, max(0, Int(rank) - 1))]
     }
 }
 

@@ -5,7 +5,7 @@ import Testing
 @testable import RaftLog
 
 /// Losses at the beginning of a segment or of the log, which no later entry shows.
-struct ForceNewClusterTests {
+struct LostStartTests {
     private let bench = Bench()
     private let end = LogPosition(term: Term(1), index: Index(4))
 

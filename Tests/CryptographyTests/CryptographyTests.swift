@@ -32,12 +32,12 @@ private func shown(_ secret: borrowing SecretBytes) -> Bytes { unsafe secret.bor
     #expect(sealed.count == 24 + 5 + 16)
     #expect(try XChaCha.open(sealed, associated: Bytes(utf8: "place"), key: key) == Bytes(utf8: "hello"))
     #expect(shown(try XChaCha.openSecret(sealed, associated: Bytes(utf8: "place"), key: key)) == Bytes(utf8: "hello"))
-    for place in 0..<sealed.count {
+    for offset in 0..<sealed.count {
         var array = sealed.array
-        array[place] ^= 1
+        array[offset] ^= 1
         var isRefused = false
         do { _ = try XChaCha.open(Bytes(array), associated: Bytes(utf8: "place"), key: key) } catch { isRefused = true }
-        #expect(isRefused, "byte \(place)")
+        #expect(isRefused, "byte \(offset)")
     }
     for count in 0..<sealed.count {
         var isRefused = false
