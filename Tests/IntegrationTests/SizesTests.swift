@@ -96,7 +96,7 @@ struct SizesTests {
         try cluster.start("m1")
         try cluster.must("m1", "secret", "update", "db", "-", input: "w")
         #expect(try cluster.must("m1", "status").contains("m1 crashed 3 times while saving service web"))
-        #expect(cluster.log("m1").contains("starting careful"))
+        #expect(cluster.log("m1").contains("starting in safe mode"))
 
         let (key, file) = (
             cluster.folder("m1").appending(path: "key").path, cluster.folder("m1").appending(path: "backup").path
@@ -107,7 +107,7 @@ struct SizesTests {
         try cluster.must("m1", "backup", "verify", "--key", key, file)
 
         try cluster.must("m1", "service", "rm", "web")
-        #expect(try eventually { try !cluster.must("m1", "status").contains("Careful") })
+        #expect(try eventually { try !cluster.must("m1", "status").contains("Safe mode") })
         cluster.stop("m1")
         #expect(!FileManager.default.fileExists(atPath: path))
     }

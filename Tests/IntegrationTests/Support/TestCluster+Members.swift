@@ -55,7 +55,7 @@ extension TestCluster {
         }
     }
 
-    /// Waits until no key is turning, no old key is left, and every manager has purged its disk.
+    /// Waits until no key is rotating, no old key is left, and every manager has purged its disk.
     func waitKeysSettled(_ asked: String, sourceLocation: SourceLocation = #_sourceLocation) throws {
         try waitUntil("all keys have turned", sourceLocation: sourceLocation) { try areKeysSettled(asked) }
     }
@@ -63,7 +63,7 @@ extension TestCluster {
     func areKeysSettled(_ asked: String) throws -> Bool {
         let shown = try conclave(asked, "status")
         return shown.code == 0
-            && !["turning", "waits", "being retired", "not purged"].contains { shown.output.contains($0) }
+            && !["rotating", "waits", "being retired", "not purged"].contains { shown.output.contains($0) }
     }
 }
 
