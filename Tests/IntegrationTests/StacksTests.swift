@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Stacks on real daemons: all or nothing, changed in place, removed without a trace.
@@ -240,7 +241,8 @@ struct StacksTests {
         """
 
     @Test(
-        .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"), arguments: RealEngine.kinds
+        .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"),
+.disabled(if: Effort.current == .quick, "a quick run starts no engine"), arguments: RealEngine.kinds
     )
     func `a stack of containers and processes is deployed, updated and removed`(_ kind: String) throws {
         let hosts = try EngineHosts("stack", kind)

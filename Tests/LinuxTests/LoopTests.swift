@@ -16,7 +16,7 @@ import Testing
             if runs < 5 { loop.after(.zero, repeatAtOnce) }
         }
         loop.after(.zero, repeatAtOnce)
-        #expect(loop.run { turns == 5 })
+        #expect(loop.wait { turns == 5 })
     }
 
     @Test func `timers run in the order of their deadlines, and a cancelled one does not run`() {
@@ -25,7 +25,7 @@ import Testing
         loop.after(.milliseconds(5)) { seen.append(2) }
         loop.after(.zero) { seen.append(1) }
         loop.after(.milliseconds(2)) { seen.append(9) }.cancel()
-        #expect(loop.run { seen.count == 2 })
+        #expect(loop.wait { seen.count == 2 })
         #expect(seen == [1, 2])
     }
 
@@ -36,7 +36,7 @@ import Testing
         for each in 0..<100 { worker.submit({ each }) { seen.append($0) } }
         var finished = false
         worker.finishThread { finished = true }
-        #expect(loop.run { finished })
+        #expect(loop.wait { finished })
         #expect(seen == Array(0..<100))
         #expect(worker.pending == 0)
     }
@@ -48,7 +48,7 @@ import Testing
             loop.atEndOfTurn { seen.append("end") }
             seen.append("\(answer)")
         }
-        #expect(loop.run { seen.count == 2 })
+        #expect(loop.wait { seen.count == 2 })
         #expect(seen == ["42", "end"])
     }
 
@@ -85,7 +85,7 @@ import Testing
             connection.write([Bytes([UInt8](repeating: 7, count: 1 << 20))])
             connection.endWriting()
         }
-        #expect(loop.run { server?.reason != nil && client?.reason != nil })
+        #expect(loop.wait { server?.reason != nil && client?.reason != nil })
         #expect(client?.count == 1 << 20)
         listener.close()
     }
@@ -97,7 +97,7 @@ import Testing
             SpawnRequest(program: "/bin/sh", arguments: ["sh", "-c", script], environment: []))
         var status: Platform.ExitStatus?
         process.onExit { status = $0 }
-        #expect(loop.run { status != nil })
+        #expect(loop.wait { status != nil })
         #expect(status == expected)
     }
 

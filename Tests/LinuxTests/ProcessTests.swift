@@ -18,7 +18,7 @@ import Testing
         let recorder = Recorder()
         try loop.openPipeStream(pipe.read).startEvents(recorder)
         #expect(loop.end(of: process) != nil)
-        #expect(loop.run { recorder.reason != nil })
+        #expect(loop.wait { recorder.reason != nil })
         return recorder.text
     }
 
@@ -66,7 +66,7 @@ import Testing
         same.onExit { status = $0 }
         #expect(try same.signal(SIGKILL))
         #expect(loop.end(of: process) != nil)
-        #expect(loop.run { status != nil })
+        #expect(loop.wait { status != nil })
         #expect(try !process.signal(SIGKILL))
         #expect(throws: SystemError.self) { try loop.adoptProcess(pid: process.pid, startTime: process.startTime) }
     }
@@ -83,7 +83,7 @@ import Testing
         }
         loop.closeDescriptor(pipe.write)
         #expect(loop.end(of: middle) == .exited(0))
-        #expect(loop.run { recorder.reason != nil })
+        #expect(loop.wait { recorder.reason != nil })
         let pid = try #require(Int32(recorder.text.dropLast()))
         let process = try loop.adoptProcess(pid: pid, startTime: nil)
         try process.signal(SIGKILL)
@@ -109,13 +109,13 @@ import Testing
         var count = 0
         let listening = try loop.onSignal(SIGUSR2) { count += 1 }
         kill(getpid(), SIGUSR2)
-        #expect(loop.run { count == 1 })
+        #expect(loop.wait { count == 1 })
         // A second handler keeps the signal's default action off.
         var other = 0
         let second = try loop.onSignal(SIGUSR2) { other += 1 }
         listening.cancel()
         kill(getpid(), SIGUSR2)
-        #expect(loop.run { other == 1 } && count == 1)
+        #expect(loop.wait { other == 1 } && count == 1)
         second.cancel()
         #expect(throws: SystemError.self) { try loop.onSignal(SIGKILL) {} }
     }

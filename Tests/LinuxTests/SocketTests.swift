@@ -16,7 +16,7 @@ import Testing
         var client: (any Connection)?
         let listener = try loop.listen(address, options) { server = $0 }
         loop.connect(listener.address, timeout: scaled(.seconds(5))) { client = try? $0.get() }
-        try #require(loop.run { server != nil && client != nil })
+        try #require(loop.wait { server != nil && client != nil })
         return (listener, server!, client!)
     }
 
@@ -70,14 +70,14 @@ import Testing
             pair.client.startEvents(Recorder())
             pair.client.write([Bytes([1])])
         }
-        try #require(loop.run { pairs.allSatisfy { $0.client.pendingBytes == 0 } })
+        try #require(loop.wait { pairs.allSatisfy { $0.client.pendingBytes == 0 } })
         for (pair, reader) in zip(pairs, readers) {
             pair.server.startEvents(reader)
             pair.server.moveToBackground()
         }
         var served = [0]
         try #require(
-            loop.run {
+            loop.wait {
                 served.append(readers.count { !$0.content.isEmpty })
                 return served.last == pairs.count
             })
@@ -87,7 +87,7 @@ import Testing
         pairs[1].server.pause()
         pairs[0].client.close()
         for pair in pairs.dropFirst() { pair.client.abort() }
-        try #require(loop.run { readers[0].hasEnded && readers.dropFirst().allSatisfy { $0.reason != nil } })
+        try #require(loop.wait { readers[0].hasEnded && readers.dropFirst().allSatisfy { $0.reason != nil } })
         pairs[0].server.close()
     }
 
@@ -110,15 +110,15 @@ import Testing
             if !hasSettled { loop.after(.milliseconds(5), look) }
         }
         look()
-        #expect(loop.run { hasSettled })
+        #expect(loop.wait { hasSettled })
         #expect(client.pendingBytes > 0 && here.drains == 0 && there.content.isEmpty)
         server.resume()
-        #expect(loop.run { there.content.count == bytes && here.drains == 1 })
+        #expect(loop.wait { there.content.count == bytes && here.drains == 1 })
         #expect(client.pendingBytes == 0)
         client.close()
-        #expect(loop.run { there.hasEnded })
+        #expect(loop.wait { there.hasEnded })
         server.close()
-        #expect(loop.run { there.reason != nil && here.reason != nil })
+        #expect(loop.wait { there.reason != nil && here.reason != nil })
         listener.close()
     }
 
@@ -131,11 +131,11 @@ import Testing
         client.startEvents(here)
         for round in 1...3 {
             client.write([Bytes([1, 2, 3])])
-            #expect(loop.run { here.drains == round && there.content.count == 3 * round })
+            #expect(loop.wait { here.drains == round && there.content.count == 3 * round })
         }
         client.close()
         server.close()
-        #expect(loop.run { there.reason != nil && here.reason != nil })
+        #expect(loop.wait { there.reason != nil && here.reason != nil })
         listener.close()
     }
 
@@ -159,9 +159,9 @@ import Testing
         loop.names.cacheAddresses("several.test", ["127.0.0.2", "127.0.0.1"])
         var outcome: Result<any Connection, SystemError>?
         loop.connect(.tcp(host: "several.test", port: port), timeout: .seconds(4)) { outcome = $0 }
-        #expect(loop.run { outcome != nil })
+        #expect(loop.wait { outcome != nil })
         #expect(throws: Never.self) { try outcome?.get().abort() }
-        #expect(loop.run { came != nil })
+        #expect(loop.wait { came != nil })
         came?.abort()
         try full.signal(SIGKILL)
         #expect(loop.end(of: full) == .signalled(SIGKILL))
@@ -179,9 +179,9 @@ import Testing
         client.write([Bytes([UInt8](repeating: 1, count: 8 << 20))])
         server.write([Bytes(utf8: "answer")])
         server.close()
-        #expect(loop.run { client.pendingBytes == 0 })
+        #expect(loop.wait { client.pendingBytes == 0 })
         client.resume()
-        #expect(loop.run { here.hasEnded || here.reason != nil })
+        #expect(loop.wait { here.hasEnded || here.reason != nil })
         #expect(here.text == "answer" && here.reason == nil)
         client.abort()
         listener.close()
@@ -195,7 +195,7 @@ import Testing
         server.pause()
         client.startEvents(Recorder())
         client.abort()
-        #expect(loop.run { there.reason != nil })
+        #expect(loop.wait { there.reason != nil })
         guard case .failed = there.reason else {
             Issue.record("a reset is a failure, not \(String(describing: there.reason))")
             return
@@ -214,11 +214,11 @@ import Testing
         client.close()
         var seen = false
         loop.after(.milliseconds(20)) { seen = true }
-        #expect(loop.run { seen } && there.content.isEmpty && there.reason == nil)
+        #expect(loop.wait { seen } && there.content.isEmpty && there.reason == nil)
         server.resume()
-        #expect(loop.run { there.hasEnded } && there.text == "last words")
+        #expect(loop.wait { there.hasEnded } && there.text == "last words")
         server.close()
-        #expect(loop.run { there.reason != nil })
+        #expect(loop.wait { there.reason != nil })
         listener.close()
     }
 
@@ -229,7 +229,7 @@ import Testing
         loop.connect(.unix(path: scratch["none"]), timeout: scaled(.seconds(5))) { result in
             if case .failure(let error) = result { code = error.code }
         }
-        #expect(loop.run { code == ENOENT })
+        #expect(loop.wait { code == ENOENT })
     }
 
     @Test func `connections leave no descriptor behind`() throws {
@@ -240,7 +240,7 @@ import Testing
             server.startEvents(ends.0)
             client.startEvents(ends.1)
             client.abort()
-            try #require(loop.run { ends.0.reason != nil && ends.1.reason != nil })
+            try #require(loop.wait { ends.0.reason != nil && ends.1.reason != nil })
             listener.close()
             // Never started, never closed.
             let (other, dropped, left) = try pair(loop, .tcp(host: "127.0.0.1", port: 0))

@@ -39,14 +39,14 @@ private struct Terminal {
             return secret.count
         }) { count = $0 }
         // Typed only once the prompt has appeared: until then echo is on.
-        #expect(loop.run { recorder.text.contains("Key: ") })
+        #expect(loop.wait { recorder.text.contains("Key: ") })
         stream.write([Bytes(utf8: "hunter2\n")])
-        #expect(loop.run { count != nil } && count == 7)
+        #expect(loop.wait { count != nil } && count == 7)
         #expect(!recorder.text.contains("hunter2"))
         stream.write([Bytes(utf8: "shown\n")])
-        #expect(loop.run { recorder.text.contains("shown") })
+        #expect(loop.wait { recorder.text.contains("shown") })
         loop.closeDescriptor(theirs)
-        #expect(loop.run { recorder.reason != nil })
+        #expect(loop.wait { recorder.reason != nil })
     }
 
     @Test(arguments: ["-----BEGIN KEY-----\nAAAA\n", String(repeating: "k", count: 5000) + "\n"])
@@ -66,11 +66,11 @@ private struct Terminal {
                 return error.code
             }
         }) { code = $0 }
-        #expect(loop.run { recorder.text.contains("Value: ") })
+        #expect(loop.wait { recorder.text.contains("Value: ") })
         stream.write([Bytes(utf8: pasted)])
-        #expect(loop.run { code != nil } && code == EMSGSIZE)
+        #expect(loop.wait { code != nil } && code == EMSGSIZE)
         loop.closeDescriptor(theirs)
-        #expect(loop.run { recorder.reason != nil })
+        #expect(loop.wait { recorder.reason != nil })
     }
 
     @Test func `a prompt is hidden again when a stopped process continues`() throws {
@@ -121,13 +121,13 @@ private struct Terminal {
         let output = try loop.openFile(scratch["out"], append: true)
         let recorder = Recorder()
         try loop.standardStream(input, writes: false).startEvents(recorder)
-        #expect(loop.run { recorder.reason == .ended } && recorder.text == text)
+        #expect(loop.wait { recorder.reason == .ended } && recorder.text == text)
         let written = Recorder()
         let writer = try loop.standardStream(output, writes: true)
         writer.startEvents(written)
         writer.write([Bytes(utf8: text), Bytes(utf8: "end")])
         writer.close()
-        #expect(loop.run { written.reason == .closed })
+        #expect(loop.wait { written.reason == .closed })
         #expect(try LinuxFiles().read(scratch["out"], limit: 1 << 20).text == text + "end")
         // The descriptors stay open: the caller owns them.
         #expect(fcntl(input, F_GETFD) >= 0 && fcntl(output, F_GETFD) >= 0)
@@ -142,7 +142,7 @@ private struct Terminal {
         let input = try loop.standardStream(pipe.read, writes: false)
         input.startEvents(recorder)
         input.close()
-        #expect(loop.run { recorder.reason == .closed })
+        #expect(loop.wait { recorder.reason == .closed })
         loop.closeDescriptor(pipe.read)
         loop.closeDescriptor(pipe.write)
     }

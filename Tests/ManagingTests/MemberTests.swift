@@ -35,7 +35,7 @@ import Testing
         let count = SnapshotTransfers.maxPortions + 1
         var consumed = 0
         for _ in 0..<count { member.transfers.receiveChunk(SnapshotChunk(), port, 1) { consumed += 1 } }
-        #expect(linux.loop.run(until: { consumed == count }))
+        #expect(linux.loop.run(until: { consumed == count }, limit: scaled(.seconds(10))))
         #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused)
         member.stop(on: linux.loop)
     }
@@ -52,7 +52,7 @@ import Testing
         var isConsumed = false
         member.transfers.receiveChunk(chunk, port, 1) { isConsumed = true }
         member.transfers.receiveOffer(Self.offer(6), from: MemberID(1), port, 3)
-        #expect(linux.loop.run(until: { isConsumed }))
+        #expect(linux.loop.run(until: { isConsumed }, limit: scaled(.seconds(10))))
         #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .unspecified)
         member.stop(on: linux.loop)
     }
@@ -68,8 +68,8 @@ import Testing
         chunk.data = [8, 0, 0, 0, 1, 2, 3, 4]
         chunk.last = true
         member.transfers.receiveChunk(chunk, port, 1) {}
-        #expect(linux.loop.run(until: { port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused }))
-        #expect(linux.loop.run(until: { (try? linux.files.list(folder["snapshots"]))?.isEmpty == true }))
+        #expect(linux.loop.run(until: { port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused }, limit: scaled(.seconds(10))))
+        #expect(linux.loop.run(until: { (try? linux.files.list(folder["snapshots"]))?.isEmpty == true }, limit: scaled(.seconds(10))))
         member.stop(on: linux.loop)
     }
 
@@ -94,9 +94,9 @@ import Testing
             linux.loop.run(until: {
                 hear(.voteResponse, from: 1, term: 1)
                 return member.consensus.isLeader
-            }))
+            }, limit: scaled(.seconds(10))))
         hear(.appendResponse, from: 1, term: 1) { $0.index = Index(1) }
-        #expect(linux.loop.run(until: { member.consensus.hasCommittedOwnTerm }))
+        #expect(linux.loop.run(until: { member.consensus.hasCommittedOwnTerm }, limit: scaled(.seconds(10))))
         var result: Result<Applied, Failure>?
         var proposal = Proposal()
         proposal.command = .removeNode(RemoveNode())
@@ -110,7 +110,7 @@ import Testing
         }
         lead(1, 2, after: 1, of: 1, commit: 1)
         lead(3, 3, after: 2, of: 2, commit: 2)
-        #expect(linux.loop.run(until: { result != nil }))
+        #expect(linux.loop.run(until: { result != nil }, limit: scaled(.seconds(10))))
         guard case .failure(let failure)? = result else {
             Issue.record("the proposal was reported as applied")
             return member.stop(on: linux.loop)

@@ -16,7 +16,7 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 # Suites on hosts that boot Debian, and install this build's package.
 BOOTED = ["ClusterUp", "Operations", "Package"]
 # The suites that --quick leaves out: booted hosts, real engines, the browser, compilers, and every crash point.
-HEAVY = [*BOOTED, "Containers", "Engine", "KeyCrash", "Pages", "Article", "Verification", "Web"]
+HEAVY = [*BOOTED, "Containers", "ContainerTargets", "Engine", "KeyCrash", "Pages", "Article", "Verification", "Web"]
 # These suites and modules begin first, so that no long one runs alone at the end.
 LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "Rotation", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.
@@ -57,7 +57,9 @@ def isolation() -> list[str]:
     A task's sandbox covers the folders of all daemons that it knows of, and those of another process may be removed
     while it is made.
     """
-    script = 'for d in /run/conclave.d /run/netns; do mkdir -p $d && mount -t tmpfs conclave $d || exit; done; exec "$@"'
+    script = (
+        'for d in /run/conclave.d /run/netns; do mkdir -p $d && mount -t tmpfs conclave $d || exit; done; exec "$@"'
+    )
     prefix = [shutil.which("unshare") or "false", "--mount", "sh", "-c", script, "sh"]
     return prefix if subprocess.run([*prefix, "true"], capture_output=True, check=False).returncode == 0 else []
 

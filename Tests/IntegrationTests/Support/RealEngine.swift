@@ -1,6 +1,7 @@
 import Foundation
+import Synchronization
 
-/// A container engine private to one test, with an image `centos:latest`; `stop` ends and removes it.
+/// A container engine private to a test or a suite, with an image `centos:latest`; `stop` ends and removes it.
 struct RealEngine {
     static let kinds = ["docker", "podman"]
     static let canRun =
@@ -19,6 +20,23 @@ struct RealEngine {
     init(_ kind: String) throws {
         self.init(kind, in: nil)
         try tool(["start", kind, folder])
+    }
+
+    private static let kept = Mutex<[String: RealEngine]>([:])
+
+    /// An empty engine that the tests of one serialized suite use in turn, and that ends with the process. A test that
+    /// kills its engine or pulls an image needs one of its own.
+    static func shared(_ kind: String, by suite: String) throws -> RealEngine {
+        try kept.withLock { engines in
+            if let engine = engines[suite + kind] {
+                try engine.tool(["clear", engine.folder])
+                return engine
+            }
+            let engine = try RealEngine(kind)
+            if engines.isEmpty { atexit { for engine in RealEngine.kept.withLock({ $0.values }) { engine.stop() } } }
+            engines[suite + kind] = engine
+            return engine
+        }
     }
 
     /// Starts an engine in each namespace, all at once. Each uses a registry at port 5000 of its own loopback.

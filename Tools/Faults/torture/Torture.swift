@@ -198,11 +198,10 @@ final class Torture {
     private func weather(_ minutes: Int) throws(Failure) {
         let end = loop.now + .seconds(Int64(minutes * 60))
         // The first round has every kind of fault, however short the run is.
-        var untried = options.harms
+        var untried = options.harms.filter { !$0.isLoss || managers.count > 1 }
         while loop.now < end || !untried.isEmpty {
             try pass(.milliseconds(Int64(200 + chance.below(4000))))
             let harm = chance.pick(untried.isEmpty ? options.harms : untried)
-            untried.removeAll { $0 == harm }
             // A loss waits until the previous one is repaired, and no other fault happens meanwhile.
             if harm.isLoss, managers.count > 1 {
                 let start = loop.now
@@ -216,6 +215,7 @@ final class Torture {
                 if seconds >= 10 { note("it took \(seconds) s until the managers were whole; last, \(why)") }
             }
             try happen(harm)
+            untried.removeAll { counts[$0] != nil }
         }
     }
 

@@ -11,7 +11,7 @@ private struct TargetHost {
 
     init(_ kind: String) throws {
         cluster = try TestCluster("targets")
-        engine = try RealEngine(kind)
+        engine = try RealEngine.shared(kind, by: "targets")
     }
 
     func setUp() throws {
@@ -32,10 +32,7 @@ private struct TargetHost {
             """)
     }
 
-    func tearDown() {
-        cluster.tearDown()
-        engine.stop()
-    }
+    func tearDown() { cluster.tearDown() }
 
     @discardableResult
     private func shell(_ script: String) throws -> [String] {
@@ -72,7 +69,8 @@ private struct TargetHost {
 
 private func secretFlags(_ targets: [String]) -> [String] { targets.map { "--secret=source=k,target=\($0)" } }
 
-extension ContainersTests {
+@Suite(.serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
+struct ContainerTargetsTests {
     @Test(arguments: RealEngine.kinds)
     func `a container verifies a staged value, is signalled, and runs its on-change`(_ kind: String) throws {
         let host = try TargetHost(kind)
