@@ -182,8 +182,9 @@ import Wire
         #expect(!hand.store.changes(since: last).isWhole)
     }
 
-    @Test func `a shelf keeps its keys in order, and its copies are unaffected by changes`() {
-        var generator = SystemRandomNumberGenerator()
+    @Test(arguments: [UInt64(1)])
+    func `a shelf keeps its keys in order, and its copies are unaffected by changes`(seed: UInt64) {
+        var generator = SplitMix(seed: seed)
         var map = OrderedMap<UInt64, Int>()
         var model: [UInt64: Int] = [:]
         for step in 0..<5000 {

@@ -1,0 +1,75 @@
+import Bytes
+import Model
+import TestSupport
+import Testing
+import Wire
+
+@testable import Store
+
+@Suite struct StoredKindTests {
+    /// A store with rows of every kind, a staged piece, a remembered request and an audit trail.
+    private static func storeOfEveryKind() throws -> Hand {
+        var hand = Hand(clustered: false)
+        var bootstrap = Bootstrap.founder
+        bootstrap.cluster?.level = FeatureLevel.sets
+        hand.run(.bootstrap(bootstrap))
+        let worker = Node { ($0.id, $0.name, $0.role, $0.key) = (NodeID(high: 2, low: 0), "w", .worker, [2]) }
+        hand.run(.addNode(AddNode { $0.node = worker }), request: RequestID(high: 1, low: 1), digest: [4])
+        hand.run(.removeNode(RemoveNode { ($0.id, $0.force) = (worker.id, true) }))
+        for name in ["db", "old"] {
+            _ = hand.secret(name)
+            _ = hand.config(name)
+            _ = hand.service(hand.spec(name, [hand.reference(name)]))
+        }
+        _ = try hand.task(of: "db")
+        let secret = try hand.store.findSecret("db").id
+        let configs = hand.store.allConfigs.map(\.id)
+        hand.run(.updateSecret(UpdateSecret { $0.id = secret }), sealed: [4, 5])
+        hand.run(.updateConfig(UpdateConfigData { ($0.id, $0.data) = (configs[0], [66]) }))
+        let rollout = try hand.store.findRollout("db").id
+        for _ in 0..<2 { hand.run(.steerRollout(SteerRollout { ($0.id, $0.action) = (rollout, .pause) })) }
+        _ = hand.removeService("old")
+        for name in ["db", "old"] { _ = hand.removeSecret(name) }
+        hand.run(.removeConfig(RemoveConfig { $0.id = configs[1] }))
+        for number in 1...2 as ClosedRange<UInt64> { stageStack(number, in: &hand) }
+        let publish = PublishStack { ($0.deployment, $0.stack, $0.pieces) = (DeploymentID(high: 6, low: 1), "shop", 3) }
+        #expect(hand.run(.publishStack(publish)).failure == nil)
+        return hand
+    }
+
+    private static func stageStack(_ number: UInt64, in hand: inout Hand) {
+        var labels = StringMap()
+        labels[StackLabel.namespace] = "shop"
+        let name = "shop_\(number)"
+        var secret = StagedSecret { $0.id = SecretID(high: 6, low: number) }
+        secret.spec = SecretSpec { ($0.name, $0.labels) = (name, labels) }
+        var config = StagedConfig { ($0.id, $0.data) = (ConfigID(high: 6, low: number), [67]) }
+        config.spec = ConfigSpec { ($0.name, $0.labels) = (name, labels) }
+        var service = StagedService { $0.id = ServiceID(high: 6, low: number) }
+        service.spec = hand.spec(name, [hand.reference("db")])
+        service.spec?.labels = labels
+        let staged: [(StagedPiece, Bytes)] = [(.secret(secret), [6]), (.config(config), []), (.service(service), [])]
+        for (piece, sealed) in staged {
+            let stage = StagePiece { ($0.deployment, $0.piece) = (DeploymentID(high: 6, low: number), piece) }
+            hand.run(.stagePiece(stage), sealed: sealed)
+        }
+    }
+
+    private static func hash(_ parts: [Bytes]) -> UInt64 {
+        var hash = RollingHash(0)
+        for part in parts { hash.fold(part) }
+        return hash.value
+    }
+
+    @Test func `the snapshot, the state hash and the events of a store with every kind are frozen`() throws {
+        let store = try Self.storeOfEveryKind().store
+        let events = try #require(store.changes(after: .zero)).map { change in
+            let words = [change.object.kind.word, change.action.word, change.name, change.state]
+            return Bytes(utf8: "\(words.joined(separator: " ")) \(change.isNewState) \(change.node) \(change.service)")
+        }
+        #expect(Self.hash(pieces(store).map(\.bytes)) == 1001)
+        #expect(store.stateHash == 1002)
+        #expect(Self.hash(events) == 1003)
+        #expect(store.weight == 1004)
+    }
+}
