@@ -42,7 +42,9 @@ private final class KeyHand {
             for piece in pieces(store) { try loader.loadPortion(piece.bytes) }
             let loaded = try loader.finishLoading()
             #expect(loaded.cluster == store.cluster && loaded.allNodes == store.allNodes)
-            #expect(loaded.weight == store.weight && loaded.indexes.payloadEpochs == store.indexes.payloadEpochs)
+            #expect(
+                loaded.weight == store.weight
+                    && loaded.indexes.secrets.payloadEpochs == store.indexes.secrets.payloadEpochs)
         }
         return outcome.failure?.code
     }

@@ -101,7 +101,7 @@ extension EventLogger {
             }
             let fields = [("rollout", id.description), ("why", rollout.message.withoutProgramOutput)]
             return Logger.Line(.warning, "the rollout of \(change.name) is \(rollout.state.word)", fields)
-        case .cluster, .secret, .config, .service: return nil
+        default: return nil
         }
     }
 }

@@ -90,8 +90,8 @@ package final class Leadership {
                 nodes.append(node)
                 stepRenewals(.changed)
                 concernsPlanner = true
-            case .service: concernsPlanner = true
             case .cluster: keysAlarm.awaitEndOfTurn()
+            default: concernsPlanner = true
             }
         }
         if !sources.isEmpty { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }

@@ -197,7 +197,7 @@ extension ReplicatedStore {
             cluster.keyState?.turned = purge
         }
         cluster.level = command.level
-        put(cluster, at, spec: false)
+        put(cluster, at)
         return Self.successOutcome(cluster.id, at)
     }
 

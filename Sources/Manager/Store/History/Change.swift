@@ -1,67 +1,9 @@
 import Bytes
 import Model
-
-/// The kind of an object, as reported to watchers.
-@frozen
-package enum ObjectKind: UInt8, Sendable {
-    case cluster = 1
-    case node = 2
-    case secret = 3
-    case config = 4
-    case service = 5
-    case task = 6
-    case rollout = 7
-
-    package var word: String {
-        switch self {
-        case .cluster: "cluster"
-        case .node: "node"
-        case .secret: "secret"
-        case .config: "config"
-        case .service: "service"
-        case .task: "task"
-        case .rollout: "rollout"
-        }
-    }
-}
+import Wire
 
 /// One change made by an entry. To act on it, look up the object's current state.
 package struct Change: Equatable, Sendable {
-    package enum Object: Hashable, Sendable {
-        case cluster
-        case node(NodeID)
-        case secret(SecretID)
-        case config(ConfigID)
-        case service(ServiceID)
-        case task(TaskID)
-        case rollout(RolloutID)
-
-        package var kind: ObjectKind {
-            switch self {
-            case .cluster: .cluster
-            case .node: .node
-            case .secret: .secret
-            case .config: .config
-            case .service: .service
-            case .task: .task
-            case .rollout: .rollout
-            }
-        }
-
-        /// The object's ID; empty for the cluster.
-        package var id: Bytes {
-            switch self {
-            case .cluster: Bytes()
-            case .node(let id): id.bytes
-            case .secret(let id): id.bytes
-            case .config(let id): id.bytes
-            case .service(let id): id.bytes
-            case .task(let id): id.bytes
-            case .rollout(let id): id.bytes
-            }
-        }
-    }
-
     package enum Action: UInt8, Sendable {
         case created = 1
         case updated = 2
@@ -103,4 +45,12 @@ package struct Applied: Equatable, Sendable {
     package var changes: [Change] = []
     /// What the entry adds to the audit trail; below level 4, what it would add. Without sequence numbers and hashes.
     package var deeds: [AuditRecord] = []
+}
+
+extension WireEnum {
+    /// `TASK_STATE_RUNNING` is `running`; empty for an unspecified value or one from a later version.
+    var eventWord: String {
+        guard rawValue != 0, let name = Self.names.first(where: { $0.0 == rawValue })?.1 else { return "" }
+        return name.split(separator: "_").dropFirst(2).joined(separator: "_").lowercased()
+    }
 }

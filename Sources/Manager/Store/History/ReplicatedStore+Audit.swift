@@ -59,6 +59,7 @@ extension ReplicatedStore {
 
     private func deed(of command: Command, _ outcome: Outcome, _ at: ApplyContext) -> AuditRecord? {
         var version: String { outcome.version == 0 ? "" : "version \(outcome.version)" }
+        func usedSecrets(_ id: ServiceID) -> String { services[id]?.auditDetail(in: self) ?? "" }
         switch command {
         case .bootstrap(let bootstrap):
             return AuditRecord("cluster.create", at, detail: "on \(bootstrap.node?.name ?? "")")
@@ -118,16 +119,8 @@ extension ReplicatedStore {
     private func deployedObjects(_ at: ApplyContext) -> [AuditRecord] {
         var seen: Set<Change.Object> = []
         return changes.compactMap { change in
-            guard [.secret, .config, .service].contains(change.object.kind), seen.insert(change.object).inserted else {
-                return nil
-            }
-            let detail =
-                switch change.object {
-                case .secret(let id): secrets[id]?.newest.map { "version \($0.number)" } ?? ""
-                case .config(let id): configs[id]?.newest.map { "version \($0.number)" } ?? ""
-                case .service(let id): usedSecrets(id)
-                default: ""
-                }
+            guard change.object.kind.isInStacks, seen.insert(change.object).inserted else { return nil }
+            let detail = auditTexts(of: change.object)?.detail ?? ""
             let action = "\(change.object.kind.word).\(change.action.word)"
             return AuditRecord(action, at, name: change.name, id: change.object.id, detail: detail)
         }
@@ -138,26 +131,8 @@ extension ReplicatedStore {
         _ action: String, _ object: Change.Object, _ at: ApplyContext, _ detail: String = "",
         else wanted: String? = nil
     ) -> AuditRecord {
-        let name = changes.first { $0.object == object }?.name ?? storedName(of: object) ?? wanted ?? ""
+        let name = changes.first { $0.object == object }?.name ?? auditTexts(of: object)?.name ?? wanted ?? ""
         return AuditRecord(action, at, name: name, id: object.id, detail: detail)
-    }
-
-    private func storedName(of object: Change.Object) -> String? {
-        switch object {
-        case .cluster: nil
-        case .node(let id): nodes[id]?.name
-        case .secret(let id): secrets[id]?.name
-        case .config(let id): configs[id]?.name
-        case .service(let id): services[id]?.name
-        case .task(let id): tasks[id]?.name
-        case .rollout(let id): rollouts[id]?.name
-        }
-    }
-
-    /// Whoever gives a secret to a service can read it.
-    private func usedSecrets(_ service: ServiceID) -> String {
-        let names = (services[service]?.spec?.task).secretIDs.compactMap { secrets[$0]?.name }
-        return names.isEmpty ? "" : "uses " + names.joined(separator: ",")
     }
 
     private static func word(_ role: Role?) -> String { role == .manager ? "manager" : "worker" }

@@ -62,9 +62,9 @@ package enum Admission {
     package static func checkJoiner(
         _ joiner: Node, in store: ReplicatedStore, proposed: [Node], isConnected: (NodeID) -> Bool
     ) throws(Failure) {
-        let named = store.indexes.nodesByName.secondKeys(of: joiner.name.folded, from: NodeID.none)
+        let named = store.indexes.nodes.byName.secondKeys(of: joiner.name.folded, from: NodeID.none)
         let rows = named.compactMap(store.node).filter { $0.key != joiner.key } + store.nodes(withKey: joiner.key)
-        let workers = store.indexes.workerRows
+        let workers = store.indexes.nodes.workerRows
         let unlisted =
             (joiner.role == .worker ? workers : store.nodes.count - workers) - rows.count { $0.role == joiner.role }
         try checkJoiner(joiner, among: rows + proposed, unlisted: unlisted, isConnected: isConnected)

@@ -16,7 +16,7 @@ extension ReplicatedStore {
                 $0.lastEpoch = 1
             }
             cluster.recommitKeys()
-            put(cluster, at, spec: false)
+            put(cluster, at)
             return outcome
         }
         if !command.rewraps.isEmpty {
@@ -38,7 +38,7 @@ extension ReplicatedStore {
         }
         cluster.keyState = state
         cluster.recommitKeys()
-        put(cluster, at, spec: false)
+        put(cluster, at)
         return outcome
     }
 
@@ -105,7 +105,7 @@ extension ReplicatedStore {
                 guard let sealed = ValueEnvelope.applying(rewrap, to: version.sealed) else { continue }
                 var secret = old
                 secret.versions[place].sealed = sealed
-                return shelve(secret)
+                return putSilently(secret)
             }
         }
         for (place, token) in (cluster?.tokens ?? []).enumerated() where token.secretID == rewrap.secretID {
@@ -118,7 +118,7 @@ extension ReplicatedStore {
         switch key.kind {
         case .payload:
             let staged = deployments.values.filter { !Self.isExpired($0, time) }.flatMap(\.pieces).map(\.sealed)
-            return indexes.payloadEpochs[key.epoch] != nil
+            return indexes.secrets.payloadEpochs[key.epoch] != nil
                 || (staged + (cluster?.tokens ?? []).map(\.sealed)).contains {
                     ValueEnvelope.epoch(of: $0) == key.epoch
                 }
@@ -201,7 +201,7 @@ extension ReplicatedStore {
             throw Failure(.denied, "the node is no longer a manager of this cluster")
         }
         node.unlockedAt = at.time
-        put(node, at, spec: false)
+        put(node, at)
         changes[changes.count - 1].state = "unlocked"
         return Self.successOutcome(id, at)
     }
@@ -304,7 +304,7 @@ extension ReplicatedStore {
             node.restored = false
             if node.role == .worker, node.spec?.role == .manager { finishPromotion(of: &node, command, at) }
         }
-        put(node, at, spec: false)
+        put(node, at)
         return Self.successOutcome(node.id, at)
     }
 

@@ -27,7 +27,7 @@ extension ReplicatedStore {
         }
         guard nodes[node.id] == nil else { throw Failure(.conflict, "node \(node.id) already exists") }
         guard node.key.count == 32 else { throw Failure(.invalid, "a node's key must have 32 bytes") }
-        guard indexes.nodesByKey[node.key] == nil else {
+        guard indexes.nodes.byKey[node.key] == nil else {
             throw Failure(.conflict, "another node has this key")
         }
         if command.token != .none {
@@ -129,10 +129,10 @@ extension ReplicatedStore {
         }
         if var cluster, cluster.issuingKeys.contains(where: { $0.nodeID == node.id }) {
             cluster.issuingKeys.removeAll { $0.nodeID == node.id }
-            put(cluster, at, spec: false)
+            put(cluster, at)
         }
         if node.role == .manager { noteManagersChanged(hasOneLeft: true, at) }
-        removeObject(.node(node.id), at)
+        removeObject(node, at)
         recordRemoval(of: node)
         return Self.successOutcome(node.id, at)
     }
@@ -150,7 +150,7 @@ extension ReplicatedStore {
             if let status = observation.status { node.status = status }
             if let description = observation.description { node.description = description }
             if node.accepted == nil { node.accepted = observation.accepted }
-            if node != before { put(node, at, spec: false) }
+            if node != before { put(node, at) }
         }
         return Outcome { $0.revision = at.index }
     }
@@ -165,7 +165,7 @@ extension ReplicatedStore {
         }
         node.memberState = .voter
         node.keyringCommitment = command.commitment
-        put(node, at, spec: false)
+        put(node, at)
         var outcome = Self.successOutcome(node.id, at)
         outcome.member = node.member
         return outcome
@@ -191,7 +191,7 @@ extension ReplicatedStore {
         guard var cluster else { preconditionFailure("a member without a cluster") }
         cluster.lastMember = MemberID(cluster.lastMember.rawValue + 1)
         if let key { cluster.issuingKeys.append(key) }
-        put(cluster, at, spec: false)
+        put(cluster, at)
         noteManagersChanged(hasOneLeft: false, at)
         return cluster.lastMember
     }

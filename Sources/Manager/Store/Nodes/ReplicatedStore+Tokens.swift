@@ -35,7 +35,7 @@ extension ReplicatedStore {
         let ended = cluster.tokens.filter { $0.refusal(at: at.time) != nil }
         let forgotten = ended.dropLast(StoreLimits.endedTokens).map(\.handle)
         cluster.tokens.removeAll { forgotten.contains($0.handle) }
-        put(cluster, at, spec: false)
+        put(cluster, at)
         return token.limited ? Self.successOutcome(token.handle, at) : Self.successOutcome(cluster.id, at)
     }
 

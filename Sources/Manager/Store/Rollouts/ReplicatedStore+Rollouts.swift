@@ -7,7 +7,7 @@ import Wire
 
 extension ReplicatedStore {
     /// The rollouts that have not ended, by ID.
-    package var activeRollouts: [RolloutID] { indexes.activeRollouts.map(\.key) }
+    package var activeRollouts: [RolloutID] { indexes.rollouts.active.map(\.key) }
 
     package func activeRollout(of object: any Versioned) -> Rollout? {
         object.standing.flatMap { rollouts[$0.rolloutID] }.flatMap { $0.state.hasEnded ? nil : $0 }
@@ -329,7 +329,7 @@ extension ReplicatedStore {
         object.standing = standing
         // Tasks that refused the version still show the old one.
         pruneVersions(&object, sparing: rollout?.troubles.isEmpty == false ? standing.previous : 0)
-        shelve(object)
+        putVersioned(object, nil)
     }
 
     /// Stores a rollout, and notes the versions that it entitles nodes to.
@@ -342,10 +342,10 @@ extension ReplicatedStore {
             rollout.state == .monitoring
             || rollout.reachesAll && old?.reachesAll == true && rollout.state != .rollingBack
         if !isAsBefore { for step in rollout.steps { recordExposures(to: step.source) } }
-        while indexes.endedRollouts.count > StoreLimits.endedRollouts,
-            let oldest = indexes.endedRollouts.first(from: CompositeKey(.zero, .none))
+        while indexes.rollouts.ended.count > StoreLimits.endedRollouts,
+            let oldest = indexes.rollouts.ended.first(from: CompositeKey(.zero, .none))
         {
-            removeObject(.rollout(oldest.key.second), at)
+            removeObject(Rollout { $0.id = oldest.key.second }, at)
         }
     }
 
@@ -353,7 +353,7 @@ extension ReplicatedStore {
     mutating func leaveRollout(_ object: some Versioned, _ at: ApplyContext) {
         guard var rollout = activeRollout(of: object) else { return }
         rollout.steps[object.source] = nil
-        guard !rollout.steps.isEmpty else { return removeObject(.rollout(rollout.id), at) }
+        guard !rollout.steps.isEmpty else { return removeObject(rollout, at) }
         if rollout.state == .preparing { startRollout(&rollout, at) }
         putRollout(rollout, at)
     }
@@ -362,6 +362,6 @@ extension ReplicatedStore {
     mutating func amend(_ source: Source, _ at: ApplyContext? = nil, _ edit: (inout any Versioned) -> Void) {
         guard var object = versioned(source) else { return }
         edit(&object)
-        if let at { put(object, at) } else { shelve(object) }
+        putVersioned(object, at)
     }
 }

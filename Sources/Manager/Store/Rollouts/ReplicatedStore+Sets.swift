@@ -33,7 +33,7 @@ extension ReplicatedStore {
                 return step(member, from: one.to, to: one.from)
             }
         } else {
-            steps = indexes.sets.secondKeys(of: set, from: Source.secret(.none)).compactMap(versioned).map {
+            steps = indexes.sources.sets.secondKeys(of: set, from: Source.secret(.none)).compactMap(versioned).map {
                 step($0, from: $0.completed, to: $0[version: $0.completed]?.replaced ?? 0)
             }
         }

@@ -48,7 +48,7 @@ extension ReplicatedStore {
             where heldAll || ranges.isEmpty || ranges.contains(where: { $0.contains(version.number) }) {
                 secret.versions[place].exposed = true
             }
-            shelve(secret)
+            putSilently(secret)
         }
         return Outcome { $0.revision = at.index }
     }

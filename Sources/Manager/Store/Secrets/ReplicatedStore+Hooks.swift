@@ -23,7 +23,7 @@ package struct HookCall: Hashable, Sendable {
 extension ReplicatedStore {
     /// The hooks that are due, by secret and version.
     package var dueHooks: [HookCall] {
-        indexes.secretsWithDueHooks.compactMap { secrets[$0.key] }.flatMap { secret in
+        indexes.secrets.withDueHooks.compactMap { secrets[$0.key] }.flatMap { secret in
             secret.versions.filter(\.hasDueHook).map { version in
                 HookCall(
                     secret: secret.id, version: version.number,
@@ -34,9 +34,9 @@ extension ReplicatedStore {
     }
 
     /// The secrets and configs that have an overlap to end or a credential to retire.
-    package var releasableSources: [Source] { indexes.releasable.map(\.key) }
+    package var releasableSources: [Source] { indexes.sources.releasable.map(\.key) }
 
-    package func isReleasable(_ source: Source) -> Bool { indexes.releasable[source] != nil }
+    package func isReleasable(_ source: Source) -> Bool { indexes.sources.releasable[source] != nil }
 
     /// When old versions of an object can next be released, provided that no task is behind; `nil`: none can.
     package func nextRelease(of object: some Versioned) -> Timestamp? {
@@ -68,7 +68,7 @@ extension ReplicatedStore {
                 $0.since = at.index
             }
         }
-        put(secret, at, spec: false)
+        put(secret, at)
         return Self.successOutcome(id, at)
     }
 
@@ -85,7 +85,7 @@ extension ReplicatedStore {
             }
         }
         pruneVersions(&object)
-        put(object, at)
+        putVersioned(object, at)
     }
 
     /// Makes `prepare` due for the new versions that lack a credential; returns whether none does.
@@ -117,7 +117,7 @@ extension ReplicatedStore {
         status.error = result.error.prefix(bytes: StoreLimits.noteBytes)
         secret[version: result.version]?.hook = status
         pruneVersions(&secret)
-        put(secret, at, spec: false)
+        put(secret, at)
         guard var rollout = activeRollout(of: secret), rollout.state == .preparing else { return outcome }
         if status.state == .doubtful, rollout.steps[secret.source]?.to == result.version {
             reverseRollout(&rollout, "the prepare hook of \(secret.name) failed \(result.error)", at)

@@ -8,7 +8,7 @@ extension ReplicatedStore {
         let spec = command.spec ?? SecretSpec()
         try Self.checkSecretSpec(spec)
         try Self.checkEnvelope(envelope: at.sealed)
-        guard indexes.secretNames[spec.name.folded] == nil else {
+        guard indexes.secrets.byName[spec.name.folded] == nil else {
             throw Failure(.conflict, "secret \(spec.name) already exists")
         }
         guard command.id != .none, secrets[command.id] == nil else { throw Self.idTaken(command.id) }
@@ -64,7 +64,7 @@ extension ReplicatedStore {
         guard let secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
         try checkUnused(secret, at)
         leaveRollout(secret, at)
-        removeObject(.secret(secret.id), at)
+        removeObject(secret, at)
         for exposure in exposures(of: secret.id) { exposures[CompositeKey(secret.id, exposure.nodeID)] = nil }
         cluster?.keyState?.purge = at.index
         markPreviousUnusable(at) { $0.task.secretIDs.contains(secret.id) }
@@ -76,7 +76,7 @@ extension ReplicatedStore {
         try Self.checkConfigSpec(spec)
         try Self.checkChange(command.change)
         try Self.checkConfigData(data: command.data)
-        guard indexes.configNames[spec.name.folded] == nil else {
+        guard indexes.configs.byName[spec.name.folded] == nil else {
             throw Failure(.conflict, "config \(spec.name) already exists")
         }
         guard command.id != .none, configs[command.id] == nil else { throw Self.idTaken(command.id) }
@@ -116,7 +116,7 @@ extension ReplicatedStore {
         guard let config = configs[command.id] else { throw Self.notFound("config", command.id) }
         try checkUnused(config, at)
         leaveRollout(config, at)
-        removeObject(.config(config.id), at)
+        removeObject(config, at)
         markPreviousUnusable(at) { $0.task.configIDs.contains(config.id) }
         return Self.successOutcome(config.id, at)
     }
@@ -239,7 +239,7 @@ extension ReplicatedStore {
         }
         for var service in spoilt.map(\.value) {
             service.previousUnusable = true
-            put(service, at, spec: false)
+            put(service, at)
         }
     }
 }

@@ -234,7 +234,7 @@ extension ReplicatedStore {
 
     /// The secrets and configs whose completed versions have expired or will soon, earliest warning first.
     package func expiringSources(at time: Timestamp) -> [Source] {
-        indexes.expiring.prefix { $0.key.first <= time }.map(\.key.second)
+        indexes.sources.expiring.prefix { $0.key.first <= time }.map(\.key.second)
     }
 }
 

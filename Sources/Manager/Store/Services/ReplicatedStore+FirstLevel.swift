@@ -50,8 +50,8 @@ extension ReplicatedStore {
                         $0.data = data
                     }
                 ]
-                shelve(config)
-            case .secret, .task, .rollout: break
+                putSilently(config)
+            default: break
             }
         }
     }

@@ -7,7 +7,7 @@ extension ReplicatedStore {
         var spec = command.spec ?? ServiceSpec()
         try Names.checkService(spec.name)
         try checkAndNormaliseSpec(&spec, at)
-        if let other = indexes.serviceNames[spec.name.folded] {
+        if let other = indexes.services.byName[spec.name.folded] {
             let name = services[other]?.name ?? spec.name
             throw Failure(.conflict, "name conflicts with an existing object: service \(name) already exists")
         }
@@ -35,7 +35,7 @@ extension ReplicatedStore {
         var spec = command.spec ?? ServiceSpec()
         // Swift may treat strings with different bytes as equal; the index compares bytes.
         try Names.checkService(spec.name)
-        guard spec.name == service.name, indexes.serviceNames[spec.name.folded] == service.id else {
+        guard spec.name == service.name, indexes.services.byName[spec.name.folded] == service.id else {
             throw Failure(.invalid, "renaming services is not supported")
         }
         guard (spec.global == nil) == (service.spec?.global == nil) else {
@@ -82,10 +82,10 @@ extension ReplicatedStore {
     /// Removes a service. Its tasks are asked to stop, and forgotten once they have: see `changeTasks`.
     mutating func removeService(_ command: RemoveService, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard let service = services[command.id] else { throw Self.notFound("service", command.id) }
-        removeObject(.service(service.id), at)
+        removeObject(service, at)
         for var task in tasks(of: service.id) {
             if task.hasEnded || task.nodeID == .none {
-                removeObject(.task(task.id), at)
+                removeObject(task, at)
             } else if task.desired != .remove {
                 task.desired = .remove
                 put(task, at)
@@ -95,6 +95,6 @@ extension ReplicatedStore {
     }
 
     private func hasTasks(_ service: ServiceID) -> Bool {
-        indexes.tasksByService.first(from: CompositeKey(service, .none))?.key.first == service
+        indexes.tasks.byService.first(from: CompositeKey(service, .none))?.key.first == service
     }
 }

@@ -190,7 +190,7 @@ extension ReplicatedStore {
         _ staged: StagedService, _ stack: String, _ at: ApplyContext
     ) throws(Failure) -> ServiceID {
         var spec = try resolvingReferences(staged.spec ?? ServiceSpec())
-        guard let held = indexes.serviceNames[spec.name.folded].flatMap({ services[$0] }) else {
+        guard let held = indexes.services.byName[spec.name.folded].flatMap({ services[$0] }) else {
             let command = CreateService {
                 $0.id = staged.id
                 $0.spec = spec

@@ -15,7 +15,7 @@ extension ReplicatedStore {
             // The task of a removed service is forgotten here: no later command would remove it.
             let isUnwanted = task.desired == .remove && services[task.serviceID] == nil
             if change.remove || isUnwanted, !task.isAlive {
-                removeObject(.task(task.id), at)
+                removeObject(task, at)
             } else if task != before {
                 put(task, at)
                 if task.nodeID != before.nodeID { recordExposures(of: task) }
@@ -119,6 +119,6 @@ extension ReplicatedStore {
             service.meta?.specRevision == pin.specRevision, ImageName.isDigest(pin.digest)
         else { return }
         service.imageDigest = pin.digest
-        put(service, at, spec: false)
+        put(service, at)
     }
 }

@@ -79,8 +79,7 @@ extension ReplicatedStore {
         for var node in allNodes where node.id != manager.id {
             node.restored = true
             if node.status?.state == .ready { node.status = .unheard(since: time) }
-            indexes.replace(nodes[node.id], node)
-            nodes[node.id] = node
+            putSilently(node)
         }
         cluster.lastMember = founder
         cluster.managersRevision = index
@@ -94,7 +93,7 @@ extension ReplicatedStore {
         }
         // The old cluster may have gone on to stage keys, which this manager may hold.
         cluster.keyState?.lastEpoch += 1 << 16
-        put(cluster, at, spec: false)
+        put(cluster, at)
         var row = manager
         if let old = nodes[manager.id] {
             row.spec = old.spec
@@ -120,7 +119,7 @@ extension ReplicatedStore {
     package var isLastBackupOutdated: Bool {
         guard let record = cluster?.backups, record.stored != .zero, record.storedIndex < keyState?.turned ?? .zero
         else { return false }
-        return indexes.workerRows > 0
+        return indexes.nodes.workerRows > 0
     }
 
     /// Records the latest backup outcome of each kind, so that anyone can see how old it is.
@@ -143,7 +142,7 @@ extension ReplicatedStore {
         default: throw Failure(.invalid, "the backup record is of an unknown kind")
         }
         cluster.backups = record
-        put(cluster, at, spec: false)
+        put(cluster, at)
         return Self.successOutcome(cluster.id, at)
     }
 }

@@ -107,31 +107,3 @@ package struct StoreEnd: Message {
         try coder.unknown(&unknown)
     }
 }
-
-/// The kinds of a saved store's records, in the order in which they come.
-enum SavedKind: UInt32 {
-    case head = 1
-    case cluster = 2
-    case node = 3
-    /// A `Secret` whose versions have no `sealed`; one `sealed` record per version follows.
-    case secret = 4
-    case sealed = 5
-    case config = 6
-    case service = 7
-    case task = 8
-    case requests = 9
-    /// A `SavedStaged`; one `sealed` record follows if it says so.
-    case staged = 10
-    case end = 11
-    /// The content of one version; one follows for each version of a `config`, which has no data itself.
-    case configData = 12
-    case rollout = 13
-    case exposure = 14
-    case audit = 15
-
-    /// The kinds of objects in the order of the stream; the other kinds belong to the record before them.
-    static let order: [SavedKind] = [
-        .head, .cluster, .node, .secret, .config, .service, .task, .rollout, .exposure, .requests, .staged, .audit,
-        .end,
-    ]
-}

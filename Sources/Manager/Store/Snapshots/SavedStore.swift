@@ -19,29 +19,23 @@ package struct SavedPiece: Equatable, Sendable {
 /// backups, so an unloadable stream must fail while those still exist.
 package struct SavedStore: Sendable {
     private enum Step {
-        case head, cluster, nodes, secrets, configs, services, tasks, rollouts, exposures, requests, staged, audit
-        case end, done
+        case head, cluster, rows, requests, staged, audit, end, done
     }
 
     private var step = Step.head
     private let head: StoreHead
     private let cluster: Cluster?
-    private var nodes: OrderedMap<NodeID, Node>.Iterator
-    private var secrets: OrderedMap<SecretID, Secret>.Iterator
-    private var configs: OrderedMap<ConfigID, Config>.Iterator
-    private var services: OrderedMap<ServiceID, Service>.Iterator
-    private var tasks: OrderedMap<TaskID, StoredTask>.Iterator
-    private var rollouts: OrderedMap<RolloutID, Rollout>.Iterator
-    private var exposures: OrderedMap<CompositeKey<SecretID, NodeID>, Exposure>.Iterator
+    /// The rows that are still to come, kind by kind.
+    private var cursors: [any RowCursor]
     /// The contents of the last config's versions that are still to come.
-    private var contents: ArraySlice<Bytes> = []
+    var configData: ArraySlice<Bytes> = []
     private let requests: RequestMemory
     /// Pieces of deployments that are still to come.
     private var staged: ArraySlice<(id: DeploymentID, begun: Timestamp, piece: Deployment.Piece)>
     private var audit: ArraySlice<AuditChunk>
     private var requestOffset = 0
     /// Envelopes of the last record that are still to come.
-    private var sealed: ArraySlice<Bytes> = []
+    var sealed: ArraySlice<Bytes> = []
     private var loader = StoreLoader.trial
     /// Compressible records that make the next piece.
     private var pending: [UInt8] = []
@@ -63,13 +57,7 @@ package struct SavedStore: Sendable {
         head.time = store.time
         self.head = head
         cluster = store.cluster
-        nodes = store.nodes.makeIterator()
-        secrets = store.secrets.makeIterator()
-        configs = store.configs.makeIterator()
-        services = store.services.makeIterator()
-        tasks = store.tasks.makeIterator()
-        rollouts = store.rollouts.makeIterator()
-        exposures = store.exposures.makeIterator()
+        cursors = SavedKind.rowKinds.map { $0.makeCursor(in: store) }
         requests = store.requests.saved
         audit = store.audit.chunks[...]
         staged =
@@ -129,57 +117,16 @@ package struct SavedStore: Sendable {
             step = .cluster
         case .cluster:
             if let cluster { try addRecord(.cluster, cluster.encoded(), of: "the cluster's settings") }
-            step = .nodes
-        case .nodes:
-            if let (id, node) = nodes.next() {
-                try addRecord(.node, node.encoded(), of: "node \(id)")
-            } else {
-                step = .secrets
-            }
-        case .secrets:
-            if var secret = secrets.next()?.value {
-                sealed = secret.versions.map(\.sealed)[...]
-                for place in secret.versions.indices { secret.versions[place].sealed = Bytes() }
-                try addRecord(.secret, secret.encoded(), of: "secret \(secret.id)")
-            } else {
-                step = .configs
-            }
-        case .configs:
-            if let data = contents.popFirst() {
+            step = .rows
+        case .rows:
+            if let data = configData.popFirst() {
                 try addRecord(.configData, data, of: "a config's data")
-            } else if var config = configs.next()?.value {
-                contents = config.versions.map(\.data)[...]
-                config.data = Bytes()
-                for place in config.versions.indices { config.versions[place].data = Bytes() }
-                try addRecord(.config, config.encoded(), of: "config \(config.id)")
-            } else {
-                step = .services
-            }
-        case .services:
-            if let (id, service) = services.next() {
-                try addRecordUnlessOmitted(
-                    .service, service, WorkItem(.saving, id, service.meta?.specRevision), of: "service \(id)")
-            } else {
-                step = .tasks
-            }
-        case .tasks:
-            if let (id, task) = tasks.next() {
-                try addRecordUnlessOmitted(.task, task, WorkItem(.saving, task), of: "task \(id)")
-            } else {
-                step = .rollouts
-            }
-        case .rollouts:
-            if let (id, rollout) = rollouts.next() {
-                try addRecord(.rollout, rollout.encoded(), of: "rollout \(id)")
-            } else {
-                step = .exposures
-            }
-        case .exposures:
-            if let (_, exposure) = exposures.next() {
-                try addRecord(
-                    .exposure, exposure.encoded(), of: "the list of nodes that held secret \(exposure.secretID)")
-            } else {
+            } else if cursors.isEmpty {
                 step = .requests
+            } else if let row = cursors[0].nextRow() {
+                try row.save(to: &self)
+            } else {
+                cursors.removeFirst()
             }
         case .requests:
             var batch = RequestBatch()
@@ -230,11 +177,13 @@ package struct SavedStore: Sendable {
         try addRecord(.staged, saved.encoded(), of: "a stack that is being deployed")
     }
 
-    private mutating func addRecordUnlessOmitted(
-        _ kind: SavedKind, _ message: some Message, _ workItem: WorkItem, of object: @autoclosure () -> String
-    ) throws(Failure) {
+    mutating func addRow<Row: StoredKind>(_ row: Row) throws(Failure) {
+        try addRecord(Row.savedAs, row.encoded(), of: row.savedName)
+    }
+
+    mutating func addRow<Row: StoredKind>(_ row: Row, unlessOmitted workItem: WorkItem) throws(Failure) {
         guard !omitted.contains(workItem.service) else { return }
-        try quarantine.during(workItem) { () throws(Failure) in try addRecord(kind, message.encoded(), of: object()) }
+        try quarantine.during(workItem) { () throws(Failure) in try addRow(row) }
     }
 
     private mutating func addRecord(_ kind: SavedKind, _ body: Bytes, of object: @autoclosure () -> String)
@@ -252,6 +201,23 @@ package struct SavedStore: Sendable {
             }
         }
         pending.append(contentsOf: body)
+    }
+}
+
+/// The remaining rows of one kind. A cursor holds no indexes, which the store would have to copy at its next change.
+private protocol RowCursor: Sendable {
+    mutating func nextRow() -> (any StoredKind)?
+}
+
+private struct MapCursor<Row: StoredKind>: RowCursor {
+    var rows: OrderedMap<Row.RowKey, Row>.Iterator
+
+    mutating func nextRow() -> (any StoredKind)? { rows.next()?.value }
+}
+
+extension StoredKind {
+    fileprivate static func makeCursor(in store: ReplicatedStore) -> any RowCursor {
+        MapCursor<Self>(rows: rows(in: store).makeIterator())
     }
 }
 

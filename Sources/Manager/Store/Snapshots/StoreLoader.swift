@@ -5,10 +5,10 @@ import Wire
 /// Reads a saved store from its stream, in portions of any size, and trusts none of it.
 ///
 ///     var loader = StoreLoader()
-///     for portion in stream { try loader.take(portion) }
-///     let store = try loader.finish()
+///     for portion in stream { try loader.loadPortion(portion) }
+///     let store = try loader.finishLoading()
 package struct StoreLoader: Sendable {
-    private var store: ReplicatedStore
+    private(set) var store: ReplicatedStore
     /// The beginning of a record whose end has not come yet; at most one record.
     private var pending: [UInt8] = []
     /// The number of records read, and their hash; the stream's end record must match both.
@@ -16,16 +16,15 @@ package struct StoreLoader: Sendable {
     private(set) var hash = RollingHash(0)
     /// The place of the last object's kind in `SavedKind.order`.
     private var last: Int?
-    /// The secret or config whose contents are arriving, and how many have arrived.
-    private var secret: Secret?
-    private var config: Config?
-    private var values = 0
+    /// The row whose contents are arriving, and those that have arrived.
+    private var incomplete: (row: any StoredWithContents, awaited: SavedKind)?
+    private var contents: [Bytes] = []
     /// The staged piece whose envelope is to come.
     private var staged: SavedStaged?
     private var ended = false
     /// Whether the store is wanted, or only the verdict; for the verdict, configs lose their data and tasks their
     /// specs.
-    private var keepsContent = true
+    private(set) var keepsContent = true
 
     package init() { self.init(remembering: StoreLimits.requests) }
 
@@ -95,35 +94,7 @@ package struct StoreLoader: Sendable {
         switch kind {
         case .head: try loadHead(decode(StoreHead.self, body))
         case .cluster: store.cluster = try decode(Cluster.self, body)
-        case .node:
-            let node = try decode(Node.self, body)
-            try checkIsNew(store.nodes[node.id] == nil)
-            store.nodes[node.id] = node
-            store.indexes.replace(nil, node)
-        case .secret:
-            let secret = try decode(Secret.self, body)
-            try checkIsNew(store.secrets[secret.id] == nil && !secret.versions.isEmpty)
-            self.secret = secret
-            values = 0
-        case .sealed: try staged == nil ? loadSecretEnvelope(body) : keep(body)
-        case .config: try beginConfig(decode(Config.self, body))
-        case .configData: try loadConfigData(body)
-        case .rollout:
-            let rollout = try decode(Rollout.self, body)
-            try checkIsNew(store.rollouts[rollout.id] == nil)
-            store.rollouts[rollout.id] = rollout
-            store.indexes.replace(nil, rollout)
-        case .exposure:
-            let exposure = try decode(Exposure.self, body)
-            try checkIsNew(store.exposures[CompositeKey(exposure.secretID, exposure.nodeID)] == nil)
-            store.exposures[CompositeKey(exposure.secretID, exposure.nodeID)] = exposure
-        case .service: try loadService(decode(Service.self, body))
-        case .task:
-            var task = try decode(StoredTask.self, body)
-            if keepsContent { store.indexes.footprint.shareSpec(&task) } else { task.spec = nil }
-            try checkIsNew(store.tasks[task.id] == nil)
-            store.tasks[task.id] = task
-            store.indexes.replace(nil, task)
+        case .sealed where staged != nil: try keep(body)
         case .requests: for request in try decode(RequestBatch.self, body).requests { try keep(request) }
         case .staged:
             staged = try decode(SavedStaged.self, body)
@@ -133,6 +104,8 @@ package struct StoreLoader: Sendable {
                 throw .saved(.inconsistent("S13"))
             }
         case .end: try loadEnd(decode(StoreEnd.self, body))
+        case _ where incomplete != nil: try loadContent(body)
+        default: for rowKind in SavedKind.rowKinds where rowKind.savedAs == kind { try rowKind.load(body, into: &self) }
         }
         records += 1
         hash.fold(UInt64(kind.rawValue))
@@ -145,18 +118,11 @@ package struct StoreLoader: Sendable {
         switch (last, kind) {
         case (nil, .head): isNext = true
         case (nil, _), (_, .head): isNext = false
-        case (_, .sealed): isNext = secret != nil || staged != nil
-        case (_, .configData): isNext = config != nil
-        case (let last?, _):
-            isNext =
-                secret == nil && config == nil && staged == nil
-                && SavedKind.order[(kind == .cluster ? last + 1 : last)...].contains(kind)
+        case _ where staged != nil: isNext = kind == .sealed
+        case _ where incomplete != nil: isNext = kind == incomplete?.awaited
+        case (let last?, _): isNext = SavedKind.order[(kind == .cluster ? last + 1 : last)...].contains(kind)
         }
         guard isNext else { throw .saved(.malformed(record: records)) }
-    }
-
-    private func checkIsNew(_ isNew: Bool) throws(StoreError) {
-        guard isNew else { throw .saved(.malformed(record: records)) }
     }
 
     private mutating func loadHead(_ head: StoreHead) throws(StoreError) {
@@ -169,37 +135,6 @@ package struct StoreLoader: Sendable {
         store.time = head.time
     }
 
-    private mutating func beginConfig(_ loaded: Config) throws(StoreError) {
-        try checkIsNew(store.configs[loaded.id] == nil)
-        guard store.indexes.configNames[loaded.name.folded] == nil else { throw .saved(.inconsistent("S2")) }
-        config = loaded
-        values = 0
-        guard loaded.versions.isEmpty else { return }
-        // A config from before configs had versions.
-        config?.versions = [
-            StoredVersion {
-                $0.number = 1
-                $0.created = loaded.meta?.updated ?? .zero
-            }
-        ]
-        try loadConfigData(loaded.data)
-    }
-
-    private mutating func loadConfigData(_ data: Bytes) throws(StoreError) {
-        if keepsContent { config?.versions[values].data = data }
-        values += 1
-        guard let whole = config, values == whole.versions.count else { return }
-        store.shelve(whole)
-        config = nil
-    }
-
-    private mutating func loadService(_ service: Service) throws(StoreError) {
-        try checkIsNew(store.services[service.id] == nil)
-        guard store.indexes.serviceNames[service.name.folded] == nil else { throw .saved(.inconsistent("S2")) }
-        store.services[service.id] = service
-        store.indexes.replace(nil, service)
-    }
-
     private mutating func keep(_ request: RequestRecord) throws(StoreError) {
         guard store.requests[request.id] == nil, store.requests.count < StoreLimits.requests else {
             throw .saved(.inconsistent("S5"))
@@ -208,19 +143,6 @@ package struct StoreLoader: Sendable {
             throw .saved(.message(record: records, error))
         }
         store.requests.append(request)
-    }
-
-    private mutating func loadSecretEnvelope(_ sealed: Bytes) throws(StoreError) {
-        guard var secret else { throw .saved(.malformed(record: records)) }
-        secret.versions[values].sealed = sealed
-        values += 1
-        guard values == secret.versions.count else {
-            self.secret = secret
-            return
-        }
-        guard store.indexes.secretNames[secret.name.folded] == nil else { throw .saved(.inconsistent("S2")) }
-        store.shelve(secret)
-        self.secret = nil
     }
 
     private mutating func keep(_ sealed: Bytes) throws(StoreError) {
@@ -238,5 +160,36 @@ package struct StoreLoader: Sendable {
     private mutating func loadEnd(_ end: StoreEnd) throws(StoreError) {
         guard end.records == UInt64(records), end.hash == hash.value else { throw .saved(.hash) }
         ended = true
+    }
+}
+
+// MARK: - Rows
+
+extension StoreLoader {
+    /// Decodes a row, and refuses it if its key is taken.
+    func decodeNewRow<Row: StoredKind>(_ kind: Row.Type, _ body: Bytes) throws(StoreError) -> Row {
+        let row = try decode(kind, body)
+        guard Row.rows(in: store)[row.rowKey] == nil else { throw .saved(.malformed(record: records)) }
+        return row
+    }
+
+    static func checkName<Key>(_ name: String, isNotIn names: [String: Key]) throws(StoreError) {
+        guard names[name.folded] == nil else { throw .saved(.inconsistent("S2")) }
+    }
+
+    mutating func insertRow<Row: StoredKind>(_ row: Row) { Row.replace(nil, with: row, at: row.rowKey, in: &store) }
+
+    /// Holds a row back until the contents of its versions have followed it.
+    mutating func awaitContents<Row: StoredWithContents>(of row: Row) throws(StoreError) {
+        guard !row.versions.isEmpty else { throw .saved(.malformed(record: records)) }
+        incomplete = (row, Row.contentsSavedAs)
+    }
+
+    private mutating func loadContent(_ body: Bytes) throws(StoreError) {
+        contents.append(body)
+        guard let row = incomplete?.row, contents.count == row.versions.count else { return }
+        try row.finishLoading(contents: contents, into: &self)
+        incomplete = nil
+        contents.removeAll(keepingCapacity: true)
     }
 }

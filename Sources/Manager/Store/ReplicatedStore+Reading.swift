@@ -14,7 +14,7 @@ extension ReplicatedStore {
 
     /// Inlinable, because every Raft message asks: for an opaque call, a class that holds the store copies all of it.
     @inlinable
-    package func nodeID(of member: MemberID) -> NodeID? { indexes.nodesByMember[member] }
+    package func nodeID(of member: MemberID) -> NodeID? { indexes.nodes.byMember[member] }
 
     /// Whether a node can keep its tasks; much cheaper than its row. `nil`: it was removed.
     package func condition(of node: NodeID) -> (isDown: Bool, isDrained: Bool)? {
@@ -45,14 +45,14 @@ extension ReplicatedStore {
 
     /// The number of nodes of such a standing. Cheap, however many there are.
     package func countNodes(where matches: (NodeCategory) -> Bool) -> UInt64 {
-        UInt64(indexes.standings.reduce(0) { $0 + (matches($1.key) ? $1.value : 0) })
+        UInt64(indexes.nodes.categories.reduce(0) { $0 + (matches($1.key) ? $1.value : 0) })
     }
 
     /// The rows with this key, ordered by ID.
-    package func nodes(withKey key: Bytes) -> [Node] { indexes.nodesByKey[key]?.compactMap { nodes[$0] } ?? [] }
+    package func nodes(withKey key: Bytes) -> [Node] { indexes.nodes.byKey[key]?.compactMap { nodes[$0] } ?? [] }
 
     /// The rows that have a member ID, ordered by node ID. Cheap, however many workers there are.
-    package var memberRows: [Node] { indexes.nodesByMember.values.sorted().compactMap { nodes[$0] } }
+    package var memberRows: [Node] { indexes.nodes.byMember.values.sorted().compactMap { nodes[$0] } }
 
     /// The managers' addresses, ordered by node ID.
     package var managerAddresses: [ManagerAddress] {
@@ -71,12 +71,12 @@ extension ReplicatedStore {
 
     /// Every task that is assigned to the node, including ended ones, by ID.
     package func tasks(on node: NodeID) -> [StoredTask] {
-        indexes.tasksByNode.secondKeys(of: node, from: TaskID.none).compactMap { tasks[$0] }
+        indexes.tasks.byNode.secondKeys(of: node, from: TaskID.none).compactMap { tasks[$0] }
     }
 
     /// Every task of the service, even if the service was removed, by ID.
     package func tasks(of service: ServiceID) -> [StoredTask] {
-        indexes.tasksByService.secondKeys(of: service, from: TaskID.none).compactMap { tasks[$0] }
+        indexes.tasks.byService.secondKeys(of: service, from: TaskID.none).compactMap { tasks[$0] }
     }
 
     /// The tasks that name the secret or config, have not ended and are assigned, by ID.
@@ -92,16 +92,16 @@ extension ReplicatedStore {
     /// The live tasks that name the secret or config, with or without a node.
     func taskIDs(using source: Source) -> [TaskID] {
         switch source {
-        case .secret(let id): indexes.tasksBySecret.secondKeys(of: id, from: TaskID.none)
-        case .config(let id): indexes.tasksByConfig.secondKeys(of: id, from: TaskID.none)
+        case .secret(let id): indexes.tasks.bySecret.secondKeys(of: id, from: TaskID.none)
+        case .config(let id): indexes.tasks.byConfig.secondKeys(of: id, from: TaskID.none)
         }
     }
 
     /// The services that name it in their spec, or in the spec that a running update may roll back to.
     package func serviceIDs(using source: Source) -> [ServiceID] {
         switch source {
-        case .secret(let id): indexes.servicesBySecret.secondKeys(of: id, from: ServiceID.none)
-        case .config(let id): indexes.servicesByConfig.secondKeys(of: id, from: ServiceID.none)
+        case .secret(let id): indexes.services.bySecret.secondKeys(of: id, from: ServiceID.none)
+        case .config(let id): indexes.services.byConfig.secondKeys(of: id, from: ServiceID.none)
         }
     }
 }
@@ -114,18 +114,18 @@ extension ReplicatedStore {
     /// - Throws: `notFound`, or `invalid` for an ambiguous prefix or name, with Swarm's messages.
     package func findSecret(_ reference: String) throws(Failure) -> Secret {
         if let id = SecretID(reference), let found = secrets[id] { return found }
-        if let id = indexes.secretNames[reference.folded], let found = secrets[id] { return found }
+        if let id = indexes.secrets.byName[reference.folded], let found = secrets[id] { return found }
         return try findByPrefix("secret", reference, secrets)
     }
 
     /// The secret with this exact name, or `nil`.
-    package func secret(named name: String) -> Secret? { indexes.secretNames[name.folded].flatMap { secrets[$0] } }
+    package func secret(named name: String) -> Secret? { indexes.secrets.byName[name.folded].flatMap { secrets[$0] } }
 
-    package func config(named name: String) -> Config? { indexes.configNames[name.folded].flatMap { configs[$0] } }
+    package func config(named name: String) -> Config? { indexes.configs.byName[name.folded].flatMap { configs[$0] } }
 
     package func findConfig(_ reference: String) throws(Failure) -> Config {
         if let id = ConfigID(reference), let found = configs[id] { return found }
-        if let id = indexes.configNames[reference.folded], let found = configs[id] { return found }
+        if let id = indexes.configs.byName[reference.folded], let found = configs[id] { return found }
         return try findByPrefix("config", reference, configs)
     }
 
@@ -148,20 +148,20 @@ extension ReplicatedStore {
 
     package func findService(_ reference: String) throws(Failure) -> Service {
         if let id = ServiceID(reference), let found = services[id] { return found }
-        if let id = indexes.serviceNames[reference.folded], let found = services[id] { return found }
+        if let id = indexes.services.byName[reference.folded], let found = services[id] { return found }
         return try findByPrefix("service", reference, services)
     }
 
     /// The rows with this name, ignoring case, by ID: a manager that joined again leaves its old row behind.
     package func nodes(named name: String) -> [Node] {
-        indexes.nodesByName.secondKeys(of: name.folded, from: NodeID.none).compactMap { nodes[$0] }
+        indexes.nodes.byName.secondKeys(of: name.folded, from: NodeID.none).compactMap { nodes[$0] }
     }
 
     /// A node's name in messages and beside tasks: `NAME#SHORTID` while another row has the same name.
     package func shownName(_ node: Node) -> String {
         let name = node.name.folded
         var isShared = false
-        indexes.nodesByName.scan(from: CompositeKey(name, .none)) { key, _ in
+        indexes.nodes.byName.scan(from: CompositeKey(name, .none)) { key, _ in
             isShared = key.first == name && key.second != node.id
             return key.second == node.id
         }
@@ -183,7 +183,7 @@ extension ReplicatedStore {
     /// position ended.
     package func findTask(_ reference: String) throws(Failure) -> StoredTask {
         if let id = TaskID(reference), let found = tasks[id] { return found }
-        if let dot = reference.lastIndex(of: "."), let service = indexes.serviceNames[reference[..<dot].folded] {
+        if let dot = reference.lastIndex(of: "."), let service = indexes.services.byName[reference[..<dot].folded] {
             let place = reference[reference.index(after: dot)...]
             let named = tasks(of: service).filter { task in
                 task.slot > 0 ? UInt64(place) == task.slot : task.boundNode.description == place
@@ -204,7 +204,7 @@ extension ReplicatedStore {
     /// Names the tasks that were perhaps meant, if `reference` is a service or a slot that a service lacks.
     private func missingTask(_ reference: String) -> Failure? {
         let stem = reference[..<(reference.lastIndex(of: ".") ?? reference.endIndex)]
-        guard let id = indexes.serviceNames[reference.folded] ?? indexes.serviceNames[stem.folded],
+        guard let id = indexes.services.byName[reference.folded] ?? indexes.services.byName[stem.folded],
             let service = services[id]?.spec?.name
         else { return nil }
         let names = Set(tasks(of: id).filter(\.isActive).map(\.name)).sorted { $0.precedesNaturally($1) }

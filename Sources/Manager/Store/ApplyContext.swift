@@ -1,0 +1,15 @@
+import Bytes
+import Model
+
+/// The context that one entry's commands share.
+struct ApplyContext {
+    var index: Index
+    var time: Timestamp
+    var actor: Actor?
+    /// The entry's ciphertext. Code that stores it makes a copy, which keeps no frame alive.
+    var sealed: Bytes
+    /// `nil`: the entry is from a version that had no such bound.
+    var footprintBytes: Int?
+    /// The entry's `min_level`: the rules by which it is applied.
+    var level = FeatureLevel.own
+}

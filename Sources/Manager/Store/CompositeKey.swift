@@ -1,0 +1,41 @@
+/// A pair of keys, ordered by the first, then the second: a many-to-many index is a shelf of these.
+struct CompositeKey<First: Comparable & Hashable & Sendable, Second: Comparable & Hashable & Sendable>: Comparable,
+    Hashable,
+    Sendable
+{
+    var first: First
+    var second: Second
+
+    init(_ first: First, _ second: Second) {
+        self.first = first
+        self.second = second
+    }
+
+    static func < (left: Self, right: Self) -> Bool {
+        left.first == right.first ? left.second < right.second : left.first < right.first
+    }
+}
+
+struct Present: Sendable {}
+
+extension Dictionary where Value == Int {
+    /// A key whose count reaches zero is removed.
+    mutating func addCount(_ change: Int, of key: Key) {
+        let count = self[key, default: 0] + change
+        self[key] = count == 0 ? nil : count
+    }
+}
+
+extension OrderedMap where Value == Present {
+    /// The second keys that are paired with `first`, ascending.
+    func secondKeys<First, Second>(of first: First, from lowest: Second) -> [Second]
+    where Key == CompositeKey<First, Second> {
+        var found: [Second] = []
+        scan(from: CompositeKey(first, lowest)) { key, _ in
+            guard key.first == first else { return false }
+            found.append(key.second)
+            return true
+        }
+        return found
+    }
+}

@@ -1,0 +1,141 @@
+import Bytes
+import Model
+
+// The stored kinds, listed. Their numbers are in snapshots and state hashes, and never change.
+
+/// The kinds of a saved store's records.
+enum SavedKind: UInt32 {
+    case head = 1
+    case cluster = 2
+    case node = 3
+    /// A `Secret` whose versions have no `sealed`; one `sealed` record per version follows.
+    case secret = 4
+    case sealed = 5
+    case config = 6
+    case service = 7
+    case task = 8
+    case requests = 9
+    /// A `SavedStaged`; one `sealed` record follows if it says so.
+    case staged = 10
+    case end = 11
+    /// The content of one version; one follows for each version of a `config`, which has no data itself.
+    case configData = 12
+    case rollout = 13
+    case exposure = 14
+    case audit = 15
+
+    /// The kinds of rows, in the order of the stream.
+    static let rowKinds: [any StoredKind.Type] = [
+        Node.self, Secret.self, Config.self, Service.self, StoredTask.self, Rollout.self, Exposure.self,
+    ]
+
+    /// The order of the stream; a record of any other kind belongs to the record before it.
+    static let order: [SavedKind] =
+        [.head, .cluster] + rowKinds.map { $0.savedAs } + [.requests, .staged, .audit, .end]
+}
+
+/// Lookups by name and by reference that avoid a scan of all objects. Derived from the objects alone.
+@usableFromInline
+struct Indexes: Sendable {
+    @usableFromInline var nodes = NodeIndexes()
+    var secrets = SecretIndexes()
+    var configs = ConfigIndexes()
+    var services = ServiceIndexes()
+    var tasks = TaskIndexes()
+    var rollouts = RolloutIndexes()
+
+    // MARK: Shared by several kinds
+
+    var sources = SourceIndexes()
+    /// The number of services and live tasks that use each user ordinal.
+    var ordinals: [UInt32: Int] = [:]
+    var footprint = Footprint()
+}
+
+/// The kind of an object, as reported to watchers.
+@frozen
+package enum ObjectKind: UInt8, Sendable {
+    case cluster = 1
+    case node = 2
+    case secret = 3
+    case config = 4
+    case service = 5
+    case task = 6
+    case rollout = 7
+
+    package var word: String {
+        switch self {
+        case .cluster: "cluster"
+        case .node: "node"
+        case .secret: "secret"
+        case .config: "config"
+        case .service: "service"
+        case .task: "task"
+        case .rollout: "rollout"
+        }
+    }
+
+    /// Whether stacks have objects of this kind; a deployment audits each one that it changes.
+    var isInStacks: Bool {
+        switch self {
+        case .secret, .config, .service: true
+        case .cluster, .node, .task, .rollout: false
+        }
+    }
+}
+
+extension Change {
+    package enum Object: Hashable, Sendable {
+        case cluster
+        case node(NodeID)
+        case secret(SecretID)
+        case config(ConfigID)
+        case service(ServiceID)
+        case task(TaskID)
+        case rollout(RolloutID)
+
+        package var kind: ObjectKind {
+            switch self {
+            case .cluster: .cluster
+            case .node: .node
+            case .secret: .secret
+            case .config: .config
+            case .service: .service
+            case .task: .task
+            case .rollout: .rollout
+            }
+        }
+
+        /// The object's ID; empty for the cluster.
+        package var id: Bytes {
+            switch self {
+            case .cluster: Bytes()
+            case .node(let id): id.bytes
+            case .secret(let id): id.bytes
+            case .config(let id): id.bytes
+            case .service(let id): id.bytes
+            case .task(let id): id.bytes
+            case .rollout(let id): id.bytes
+            }
+        }
+    }
+}
+
+extension ReplicatedStore {
+    /// How the audit trail describes an object; `nil`: it is not stored.
+    func auditTexts(of object: Change.Object) -> (name: String, detail: String)? {
+        switch object {
+        case .cluster: nil
+        case .node(let id): auditTexts(ofRow: nodes[id])
+        case .secret(let id): auditTexts(ofRow: secrets[id])
+        case .config(let id): auditTexts(ofRow: configs[id])
+        case .service(let id): auditTexts(ofRow: services[id])
+        case .task(let id): auditTexts(ofRow: tasks[id])
+        case .rollout(let id): auditTexts(ofRow: rollouts[id])
+        }
+    }
+
+    private func auditTexts<Object: StoredObject>(ofRow row: Object?) -> (name: String, detail: String)? {
+        row.map { ($0.name, $0.auditDetail(in: self)) }
+    }
+}

@@ -1,0 +1,59 @@
+import Bytes
+import Model
+import Wire
+
+extension Node: StoredObject {
+    static var savedAs: SavedKind { .node }
+    var rowKey: NodeID { id }
+    var watchedAs: Change.Object { .node(id) }
+
+    static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<NodeID, Node> { store.nodes }
+
+    static func replace(_ old: Node?, with new: Node?, at id: NodeID, in store: inout ReplicatedStore) {
+        store.indexes.replace(old, new)
+        store.nodes[id] = new
+    }
+
+    func describe(in change: inout Change) { change.state = (status?.state ?? .unspecified).eventWord }
+
+    func compare(with old: Node?, in change: inout Change) {
+        change.isNewState = old?.status?.state != status?.state
+        guard let known = old?.description, let claims = description?.claims(against: known) else { return }
+        change.claims = claims.joined(separator: "; ").prefix(bytes: StoreLimits.claimsBytes)
+    }
+}
+
+// MARK: - Indexes
+
+@usableFromInline
+struct NodeIndexes: Sendable {
+    /// By folded name, which several rows may have.
+    var byName = OrderedMap<CompositeKey<String, NodeID>, Present>()
+    /// By the key of the newest credential; each list is ordered.
+    var byKey: [Bytes: [NodeID]] = [:]
+    /// The number of rows whose role is worker.
+    var workerRows = 0
+    var categories: [NodeCategory: Int] = [:]
+    @usableFromInline var byMember: [MemberID: NodeID] = [:]
+}
+
+extension Indexes {
+    fileprivate mutating func replace(_ old: Node?, _ new: Node?) {
+        if let old { nodes.byName[CompositeKey(old.name.folded, old.id)] = nil }
+        if let new { nodes.byName[CompositeKey(new.name.folded, new.id)] = Present() }
+        footprint.replace(spec: old?.spec, new?.spec)
+        if let old, old.member != .none { nodes.byMember[old.member] = nil }
+        if let new, new.member != .none { nodes.byMember[new.member] = new.id }
+        if let old {
+            let others = nodes.byKey[old.key]?.filter { $0 != old.id } ?? []
+            nodes.byKey[old.key] = others.isEmpty ? nil : others
+            if old.role == .worker { nodes.workerRows -= 1 }
+            nodes.categories.addCount(-1, of: NodeCategory(old))
+        }
+        if let new {
+            nodes.byKey[new.key] = (nodes.byKey[new.key, default: []] + [new.id]).sorted()
+            if new.role == .worker { nodes.workerRows += 1 }
+            nodes.categories.addCount(1, of: NodeCategory(new))
+        }
+    }
+}

@@ -1,0 +1,67 @@
+import Bytes
+import Model
+import Wire
+
+extension Secret: StoredObject, StoredWithContents {
+    static var savedAs: SavedKind { .secret }
+    var rowKey: SecretID { id }
+    var watchedAs: Change.Object { .secret(id) }
+
+    static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<SecretID, Secret> { store.secrets }
+
+    static func replace(_ old: Secret?, with new: Secret?, at id: SecretID, in store: inout ReplicatedStore) {
+        store.weight += (new?.weight ?? 0) - (old?.weight ?? 0)
+        store.indexes.replace(old, new)
+        store.secrets[id] = new
+    }
+
+    func auditDetail(in store: borrowing ReplicatedStore) -> String { newestVersionText }
+
+    // MARK: Snapshots
+
+    static var contentsSavedAs: SavedKind { .sealed }
+
+    func save(to saved: inout SavedStore) throws(Failure) {
+        var bare = self
+        for place in versions.indices { bare.versions[place].sealed = Bytes() }
+        try saved.addRow(bare)
+        saved.sealed = versions.map(\.sealed)[...]
+    }
+
+    static func load(_ body: Bytes, into loader: inout StoreLoader) throws(StoreError) {
+        try loader.awaitContents(of: loader.decodeNewRow(Secret.self, body))
+    }
+
+    func finishLoading(contents: [Bytes], into loader: inout StoreLoader) throws(StoreError) {
+        try StoreLoader.checkName(name, isNotIn: loader.store.indexes.secrets.byName)
+        var secret = self
+        for place in versions.indices { secret.versions[place].sealed = contents[place] }
+        loader.insertRow(secret)
+    }
+}
+
+// MARK: - Indexes
+
+struct SecretIndexes: Sendable {
+    var byName: [String: SecretID] = [:]
+    /// The number of versions whose envelopes each payload key wraps.
+    var payloadEpochs: [UInt32: Int] = [:]
+    var withDueHooks = OrderedMap<SecretID, Present>()
+}
+
+extension Indexes {
+    fileprivate mutating func replace(_ old: Secret?, _ new: Secret?) {
+        footprint.replace(spec: old?.spec, new?.spec)
+        if let old { secrets.byName[old.name.folded] = nil }
+        if let new { secrets.byName[new.name.folded] = new.id }
+        replaceVersioned(old, new)
+        if let old, old.hasDueHook { secrets.withDueHooks[old.id] = nil }
+        if let new, new.hasDueHook { secrets.withDueHooks[new.id] = Present() }
+        for version in new?.versions ?? [] {
+            secrets.payloadEpochs.addCount(1, of: ValueEnvelope.epoch(of: version.sealed))
+        }
+        for version in old?.versions ?? [] {
+            secrets.payloadEpochs.addCount(-1, of: ValueEnvelope.epoch(of: version.sealed))
+        }
+    }
+}

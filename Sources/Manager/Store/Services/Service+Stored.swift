@@ -1,0 +1,60 @@
+import Bytes
+import Model
+import Wire
+
+extension Service: StoredObject {
+    static var savedAs: SavedKind { .service }
+    var rowKey: ServiceID { id }
+    var watchedAs: Change.Object { .service(id) }
+
+    static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<ServiceID, Service> { store.services }
+
+    static func replace(_ old: Service?, with new: Service?, at id: ServiceID, in store: inout ReplicatedStore) {
+        store.indexes.replace(old, new)
+        store.services[id] = new
+    }
+
+    /// Whoever gives a secret to a service can read it.
+    func auditDetail(in store: borrowing ReplicatedStore) -> String {
+        let secrets = store.secrets
+        let names = (spec?.task).secretIDs.compactMap { secrets[$0]?.name }
+        return names.isEmpty ? "" : "uses " + names.joined(separator: ",")
+    }
+
+    func save(to saved: inout SavedStore) throws(Failure) {
+        try saved.addRow(self, unlessOmitted: WorkItem(.saving, id, meta?.specRevision))
+    }
+
+    static func load(_ body: Bytes, into loader: inout StoreLoader) throws(StoreError) {
+        let service = try loader.decodeNewRow(Service.self, body)
+        try StoreLoader.checkName(service.name, isNotIn: loader.store.indexes.services.byName)
+        loader.insertRow(service)
+    }
+}
+
+// MARK: - Indexes
+
+struct ServiceIndexes: Sendable {
+    var byName: [String: ServiceID] = [:]
+    /// Covers current specs, and the specs that a running update may roll back to.
+    var bySecret = OrderedMap<CompositeKey<SecretID, ServiceID>, Present>()
+    var byConfig = OrderedMap<CompositeKey<ConfigID, ServiceID>, Present>()
+}
+
+extension Indexes {
+    fileprivate mutating func replace(_ old: Service?, _ new: Service?) {
+        footprint.replace(old, new)
+        if let old {
+            services.byName[old.name.folded] = nil
+            for id in old.namedSecrets { services.bySecret[CompositeKey(id, old.id)] = nil }
+            for id in old.namedConfigs { services.byConfig[CompositeKey(id, old.id)] = nil }
+            ordinals.addCount(-1, of: old.userOrdinal)
+        }
+        if let new {
+            services.byName[new.name.folded] = new.id
+            for id in new.namedSecrets { services.bySecret[CompositeKey(id, new.id)] = Present() }
+            for id in new.namedConfigs { services.byConfig[CompositeKey(id, new.id)] = Present() }
+            ordinals.addCount(1, of: new.userOrdinal)
+        }
+    }
+}

@@ -1,0 +1,63 @@
+import Bytes
+import Model
+import Wire
+
+extension StoredTask: StoredObject {
+    static var savedAs: SavedKind { .task }
+    var rowKey: TaskID { id }
+    var watchedAs: Change.Object { .task(id) }
+
+    static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<TaskID, StoredTask> { store.tasks }
+
+    static func replace(_ old: StoredTask?, with new: StoredTask?, at id: TaskID, in store: inout ReplicatedStore) {
+        store.indexes.replace(old, new)
+        store.tasks[id] = new
+    }
+
+    func describe(in change: inout Change) {
+        change.state = state.eventWord
+        change.node = nodeID
+        change.service = serviceID
+    }
+
+    func compare(with old: StoredTask?, in change: inout Change) { change.isNewState = old?.state != state }
+
+    func save(to saved: inout SavedStore) throws(Failure) {
+        try saved.addRow(self, unlessOmitted: WorkItem(.saving, self))
+    }
+
+    static func load(_ body: Bytes, into loader: inout StoreLoader) throws(StoreError) {
+        var task = try loader.decodeNewRow(StoredTask.self, body)
+        if loader.keepsContent { loader.store.indexes.footprint.shareSpec(&task) } else { task.spec = nil }
+        loader.insertRow(task)
+    }
+}
+
+// MARK: - Indexes
+
+struct TaskIndexes: Sendable {
+    var byNode = OrderedMap<CompositeKey<NodeID, TaskID>, Present>()
+    var byService = OrderedMap<CompositeKey<ServiceID, TaskID>, Present>()
+    /// Tasks that have not ended.
+    var bySecret = OrderedMap<CompositeKey<SecretID, TaskID>, Present>()
+    var byConfig = OrderedMap<CompositeKey<ConfigID, TaskID>, Present>()
+}
+
+extension Indexes {
+    fileprivate mutating func replace(_ old: StoredTask?, _ new: StoredTask?) {
+        if let old, new == nil { footprint.countTask(old, -1) }
+        if let new, old == nil { footprint.countTask(new, 1) }
+        let oldNode = old?.nodeID ?? .none
+        let newNode = new?.nodeID ?? .none
+        if let old, oldNode != newNode, oldNode != .none { tasks.byNode[CompositeKey(oldNode, old.id)] = nil }
+        if let new, oldNode != newNode, newNode != .none { tasks.byNode[CompositeKey(newNode, new.id)] = Present() }
+        if let old, new == nil { tasks.byService[CompositeKey(old.serviceID, old.id)] = nil }
+        if let new, old == nil { tasks.byService[CompositeKey(new.serviceID, new.id)] = Present() }
+        let wasAlive = old?.isAlive ?? false
+        let isAlive = new?.isAlive ?? false
+        guard wasAlive != isAlive, let task = new ?? old else { return }
+        for id in task.spec.secretIDs { tasks.bySecret[CompositeKey(id, task.id)] = isAlive ? Present() : nil }
+        for id in task.spec.configIDs { tasks.byConfig[CompositeKey(id, task.id)] = isAlive ? Present() : nil }
+        ordinals.addCount(isAlive ? 1 : -1, of: task.userOrdinal)
+    }
+}
