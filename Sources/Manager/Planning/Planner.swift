@@ -122,7 +122,7 @@ extension Planner {
                 for step in rollout.steps { due.formUnion(store.restartingServices(for: step.source)) }
                 // An update that was deployed with the rollout fails with it.
                 if !rollout.state.isForward { due.formUnion(store.followingServices(of: rollout)) }
-            case .cluster, .secret, .config: break
+            default: break
             }
         }
         guard isGlobalDue else { return }

@@ -35,7 +35,7 @@ package struct Preview {
         case .config(let id): addSource(.config(id))
         case .service(let id): addService(id, named: change.name)
         case .rollout(let id): if let rollout = after.rollouts[id], !rollout.state.hasEnded { addRollout(rollout) }
-        case .cluster, .node, .task: break
+        default: break
         }
     }
 

@@ -41,8 +41,8 @@ extension [RolloutID: RolloutWait] {
             case .secret(let id): sources.insert(.secret(id))
             case .config(let id): sources.insert(.config(id))
             case .rollout(let id): self[id] = nil
-            case .service, .node: return removeAll()
             case .cluster: break
+            default: return removeAll()
             }
         }
         self = filter { $1.services.isDisjoint(with: services) && $1.sources.isDisjoint(with: sources) }
