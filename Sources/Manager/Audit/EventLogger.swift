@@ -65,7 +65,7 @@ package struct EventLogger {
 extension EventLogger {
     private mutating func tellEntry(_ applied: Applied, _ view: some ManagerView) -> [Logger.Line] {
         var lines: [Logger.Line] = []
-        for deed in applied.deeds where passRateLimit(deed.level) { lines.append(deed.line) }
+        for record in applied.audited where passRateLimit(record.level) { lines.append(record.line) }
         for change in applied.changes where change.isNewState {
             if let line = tellNewState(change, view.store), passRateLimit(line.level) { lines.append(line) }
         }

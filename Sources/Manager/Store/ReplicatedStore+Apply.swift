@@ -63,7 +63,7 @@ extension ReplicatedStore {
             hash.fold(UInt64(change.object.kind.rawValue) << 8 | UInt64(change.action.rawValue))
         }
         // Managers compare this hash with every heartbeat, so each of them vouches for the trail's head.
-        if level >= FeatureLevel.audit, !applied.deeds.isEmpty { hash.fold(audit.hash) }
+        if level >= FeatureLevel.audit, !applied.audited.isEmpty { hash.fold(audit.hash) }
         stateHash = isOfFirstLevel ? 0 : hash.value
     }
 
@@ -90,9 +90,9 @@ extension ReplicatedStore {
             outcome.failure = error.bounded
         }
         if proposal.request != .none { rememberRequest(proposal, outcome, entry.index) }
-        let deeds = deeds(of: command, outcome, at)
-        appendToAudit(deeds)
-        return Applied(index: entry.index, outcome: outcome, deeds: deeds)
+        let audited = auditRecords(of: command, outcome, at)
+        appendToAudit(audited)
+        return Applied(index: entry.index, outcome: outcome, audited: audited)
     }
 
     /// The answer to a request that was executed before, or that may have been; `nil`: it is to be executed (S5).
@@ -152,41 +152,7 @@ extension ReplicatedStore {
         return (trial, trial.changes)
     }
 
-    private mutating func executeCommand(_ command: Command, _ at: ApplyContext) throws(Failure) -> Outcome {
-        if case .bootstrap(let command) = command { return try bootstrap(command, at) }
-        guard cluster != nil else { throw Failure(.unavailable, "This node is not part of a swarm") }
-        switch command {
-        case .bootstrap: preconditionFailure("a bootstrap command is handled before this switch")
-        case .createSecret(let command): return try create(command, at)
-        case .updateSecret(let command): return try updateSecret(command, at)
-        case .removeSecret(let command): return try remove(command, at)
-        case .createConfig(let command): return try create(command, at)
-        case .removeConfig(let command): return try remove(command, at)
-        case .updateConfig(let command): return try updateConfig(command, at)
-        case .steerRollout(let command): return try steerRollout(command, at)
-        case .hookResult(let command): return recordHookResult(command, at)
-        case .createService(let command): return try createService(command, at)
-        case .updateService(let command): return try updateService(command, at)
-        case .removeService(let command): return try removeService(command, at)
-        case .addNode(let command): return try addNode(command, at)
-        case .updateNode(let command): return try updateNode(command, at)
-        case .removeNode(let command): return try removeNode(command, at)
-        case .observeNodes(let command): return observeNodes(command, at)
-        case .approveMember(let command): return try approveMember(command, at)
-        case .changeTasks(let command): return changeTasks(command, at)
-        case .rotateToken(let command): return try rotateToken(command, at)
-        case .stagePiece(let command): return try stagePiece(command, at)
-        case .publishStack(let command): return try publishStack(command, at)
-        case .noteBackup(let command): return try recordBackup(command, at)
-        case .renewNode(let command): return try renewNode(command, at)
-        case .turnKeys(let command): return try turnKeys(command, at)
-        case .changeCluster(let command): return try changeCluster(command, at)
-        case .raiseLevel(let command): return try raiseLevel(command, at)
-        case .recordExec: return Outcome { $0.revision = at.index }
-        }
-    }
-
-    private mutating func raiseLevel(_ command: RaiseLevel, _ at: ApplyContext) throws(Failure) -> Outcome {
+    mutating func raiseLevel(_ command: RaiseLevel, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard var cluster, command.level > level, command.level <= FeatureLevel.own else {
             throw Failure(.conflict, "the cluster can't go from level \(level) to level \(command.level)")
         }

@@ -44,7 +44,7 @@ package struct Applied: Equatable, Sendable {
     package var outcome: Outcome
     package var changes: [Change] = []
     /// What the entry adds to the audit trail; below level 4, what it would add. Without sequence numbers and hashes.
-    package var deeds: [AuditRecord] = []
+    package var audited: [AuditRecord] = []
 }
 
 extension WireEnum {

@@ -1,0 +1,132 @@
+import Bytes
+import Model
+import Wire
+
+// Each command's handler and its audit record. Neither switch has a `default`.
+
+// MARK: - Handlers
+
+extension ReplicatedStore {
+    mutating func executeCommand(_ command: Command, _ at: ApplyContext) throws(Failure) -> Outcome {
+        if case .bootstrap(let command) = command { return try bootstrap(command, at) }
+        guard cluster != nil else { throw Failure(.unavailable, "This node is not part of a swarm") }
+        switch command {
+        case .bootstrap: preconditionFailure("a bootstrap command is handled before this switch")
+        case .createSecret(let command): return try create(command, at)
+        case .updateSecret(let command): return try updateSecret(command, at)
+        case .removeSecret(let command): return try remove(command, at)
+        case .createConfig(let command): return try create(command, at)
+        case .removeConfig(let command): return try remove(command, at)
+        case .updateConfig(let command): return try updateConfig(command, at)
+        case .steerRollout(let command): return try steerRollout(command, at)
+        case .hookResult(let command): return recordHookResult(command, at)
+        case .createService(let command): return try createService(command, at)
+        case .updateService(let command): return try updateService(command, at)
+        case .removeService(let command): return try removeService(command, at)
+        case .addNode(let command): return try addNode(command, at)
+        case .updateNode(let command): return try updateNode(command, at)
+        case .removeNode(let command): return try removeNode(command, at)
+        case .observeNodes(let command): return observeNodes(command, at)
+        case .approveMember(let command): return try approveMember(command, at)
+        case .changeTasks(let command): return changeTasks(command, at)
+        case .rotateToken(let command): return try rotateToken(command, at)
+        case .stagePiece(let command): return try stagePiece(command, at)
+        case .publishStack(let command): return try publishStack(command, at)
+        case .noteBackup(let command): return try recordBackup(command, at)
+        case .renewNode(let command): return try renewNode(command, at)
+        case .turnKeys(let command): return try turnKeys(command, at)
+        case .changeCluster(let command): return try changeCluster(command, at)
+        case .raiseLevel(let command): return try raiseLevel(command, at)
+        case .recordExec: return Outcome { $0.revision = at.index }
+        }
+    }
+}
+
+// MARK: - Audit records
+
+// Every manager must word a record alike, or their hashes differ: a change of any text here needs a new level.
+extension ReplicatedStore {
+    func auditRecord(of command: Command, _ outcome: Outcome, _ at: ApplyContext) -> AuditRecord? {
+        var version: String { outcome.version == 0 ? "" : "version \(outcome.version)" }
+        func usedSecrets(_ id: ServiceID) -> String { services[id]?.auditDetail(in: self) ?? "" }
+        switch command {
+        case .bootstrap(let bootstrap):
+            return AuditRecord("cluster.create", at, detail: "on \(bootstrap.node?.name ?? "")")
+        case .createSecret(let create):
+            return auditRecord("secret.create", .secret(create.id), at, else: create.spec?.name)
+        case .updateSecret(let update) where update.change?.retire == true && at.level >= FeatureLevel.sets:
+            return auditRecord("secret.retire", .secret(update.id), at)
+        case .updateSecret(let update):
+            return auditRecord(
+                update.change?.rollback == true ? "secret.rollback" : "secret.update", .secret(update.id), at, version)
+        case .removeSecret(let remove): return auditRecord("secret.remove", .secret(remove.id), at)
+        case .createConfig(let create):
+            return auditRecord("config.create", .config(create.id), at, else: create.spec?.name)
+        case .updateConfig(let update):
+            return auditRecord(
+                update.change?.rollback == true ? "config.rollback" : "config.update", .config(update.id), at, version)
+        case .removeConfig(let remove): return auditRecord("config.remove", .config(remove.id), at)
+        case .createService(let create):
+            return auditRecord(
+                "service.create", .service(create.id), at, usedSecrets(create.id), else: create.spec?.name)
+        case .updateService(let update):
+            return auditRecord(
+                update.rollback ? "service.rollback" : "service.update", .service(update.id), at, usedSecrets(update.id)
+            )
+        case .removeService(let remove): return auditRecord("service.remove", .service(remove.id), at)
+        case .publishStack(let publish):
+            return AuditRecord(publish.set ? "set.update" : "stack.deploy", at, name: publish.stack)
+        case .steerRollout(let steer):
+            let verb = steer.action == .pause ? "pause" : steer.action == .abort ? "abort" : "resume"
+            return auditRecord("rollout.\(verb)", .rollout(steer.id), at)
+        case .recordExec(let exec): return auditRecord("task.exec", .task(exec.taskID), at, exec.program)
+        case .addNode(let add):
+            let detail = "as \(Self.word(add.node?.spec?.role)), token \(add.token.short)"
+            return auditRecord("node.join", .node(add.node?.id ?? .none), at, detail)
+        case .updateNode(let update):
+            guard at.actor?.kind != .cluster else { return nil }
+            return auditRecord(
+                update.approve ? "node.approve" : "node.update", .node(update.id), at, Self.detail(update.spec))
+        case .removeNode(let remove):
+            return auditRecord("node.remove", .node(remove.id), at, remove.force ? "by force" : "")
+        case .rotateToken(let rotate):
+            let token = rotate.token ?? JoinToken()
+            return AuditRecord(
+                token.limited ? "token.create" : "token.rotate", at, name: token.handle.short,
+                detail: "for a \(Self.word(token.role))")
+        case .noteBackup(let note):
+            let verb = note.news == .stored ? "store" : note.news == .rehearsed ? "rehearse" : "fail"
+            return AuditRecord("backup.\(verb)", at)
+        case .turnKeys(let turn):
+            return turn.activated == 0 ? nil : AuditRecord("keys.rotate", at, detail: "epoch \(turn.activated)")
+        case .changeCluster(let change) where change.unlocked != .none:
+            return auditRecord("node.unlock", .node(change.unlocked), at)
+        case .changeCluster(let change) where !change.compromised.isEmpty && at.level >= FeatureLevel.sets:
+            return AuditRecord("node.compromised", at, name: change.compromised)
+        case .changeCluster(let change): return AuditRecord("cluster.update", at, detail: Self.detail(change))
+        case .raiseLevel(let raise): return AuditRecord("cluster.upgrade", at, detail: "level \(raise.level)")
+        case .observeNodes, .approveMember, .changeTasks, .stagePiece, .renewNode, .hookResult: return nil
+        }
+    }
+
+    private static func word(_ role: Role?) -> String { role == .manager ? "manager" : "worker" }
+
+    private static func detail(_ spec: NodeSpec?) -> String {
+        guard let spec else { return "" }
+        let availability = spec.availability == .drain ? "drain" : spec.availability == .pause ? "pause" : "active"
+        return "\(word(spec.role)), \(availability)"
+    }
+
+    private static func detail(_ change: ChangeCluster) -> String {
+        let parts: [(Bool, String)] = [
+            (change.certificateSeconds != 0, "cert-expiry \(change.certificateSeconds)s"),
+            (change.taskHistory != 0, "task-history-limit \(change.taskHistory)"),
+            (change.auditDays != 0, "audit-days \(change.auditDays)"),
+            (change.autolock != nil, "autolock \(change.autolock == true)"),
+            (change.peerUnlock != nil, "peer-unlock \(change.peerUnlock == true)"),
+            (change.passphrase != nil, "passphrase set"), (change.removePassphrase, "passphrase removed"),
+            (!change.rotate.isEmpty, "new keys wanted"), (change.seenUnlockEpoch != 0, "unlock key shown"),
+        ]
+        return parts.filter(\.0).map(\.1).joined(separator: ", ")
+    }
+}
