@@ -1,36 +1,4 @@
-import Bytes
 import Wire
-
-/// A new version of a config, or new settings. `ReplaceConfig` in `proto/control.proto`.
-@frozen
-public struct ReplaceConfig: Message {
-    public var reference = ""
-    /// The spec revision that was read; 0: any revision.
-    public var expected = Index.zero
-    /// Empty: no new version.
-    public var data = Bytes()
-    public var change: VersionChange?
-    /// Absent: unchanged.
-    public var keep: UInt32?
-    public var labelsAdded = StringMap()
-    public var labelsRemoved: [String] = []
-    public var unknown = UnknownFields()
-
-    @inlinable
-    public init() {}
-
-    @inlinable
-    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.string(1, "reference", &reference)
-        try coder.uint64(2, "expected", &expected)
-        try coder.bytes(3, "data", &data)
-        try coder.message(4, "change", &change)
-        try coder.uint32(5, "keep", &keep)
-        try coder.map(6, "labels_added", &labelsAdded)
-        try coder.strings(7, "labels_removed", &labelsRemoved)
-        try coder.unknown(&unknown)
-    }
-}
 
 /// Pauses, resumes or aborts a rollout. `ChangeRollout` in `proto/control.proto`.
 @frozen
@@ -192,6 +160,46 @@ public struct ChangePreview: Message {
         try coder.messages(1, "objects", &objects)
         try coder.messages(2, "tasks", &tasks)
         try coder.uint64(3, "task_count", &taskCount)
+        try coder.unknown(&unknown)
+    }
+}
+
+// MARK: - The commands that these requests become
+
+/// An operator's order to a rollout.
+@frozen
+public struct RolloutAction: WireEnum {
+    public var rawValue: Int32
+    @inlinable public init(rawValue: Int32) { self.rawValue = rawValue }
+    @inlinable public static var unspecified: RolloutAction { RolloutAction(rawValue: 0) }
+    /// Reach no further task.
+    public static let pause = RolloutAction(rawValue: 1)
+    /// Begin or go on, and try the failed tasks again.
+    public static let resume = RolloutAction(rawValue: 2)
+    /// Roll back.
+    public static let abort = RolloutAction(rawValue: 3)
+    public static let names: [(Int32, String)] = [
+        (0, "ROLLOUT_ACTION_UNSPECIFIED"),
+        (1, "ROLLOUT_ACTION_PAUSE"),
+        (2, "ROLLOUT_ACTION_RESUME"),
+        (3, "ROLLOUT_ACTION_ABORT"),
+    ]
+}
+
+/// Pauses, resumes or aborts a rollout. `SteerRollout` in `proto/command.proto`.
+@frozen
+public struct SteerRollout: Message {
+    public var id = RolloutID.none
+    public var action = RolloutAction.unspecified
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "id", &id)
+        try coder.enumeration(2, "action", &action)
         try coder.unknown(&unknown)
     }
 }

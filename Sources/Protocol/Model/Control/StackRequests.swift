@@ -1,3 +1,4 @@
+import Bytes
 import Wire
 
 /// The content of a piece: a secret, config or service.
@@ -84,5 +85,145 @@ package func naming<Value>(piece: String, _ body: () throws(Failure) -> Value) t
         var failure = error
         if !failure.message.hasPrefix("\(piece) ") { failure.message = "\(piece): \(failure.message)" }
         throw failure
+    }
+}
+
+// MARK: - The commands that these requests become
+
+/// A secret of a deployment; its value's envelope, if it has a new value, is the entry's `sealed`. `StagedSecret` in
+/// `proto/command.proto`.
+@frozen
+public struct StagedSecret: Message {
+    /// The ID of the secret with this name, or a new ID.
+    public var id = SecretID.none
+    public var spec: SecretSpec?
+    /// The newest version when it was staged; 0: there was no such secret.
+    public var current: UInt64 = 0
+    /// Its `rollout` is unused.
+    public var change: VersionChange?
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "id", &id)
+        try coder.message(2, "spec", &spec)
+        try coder.uint64(3, "current", &current)
+        try coder.message(4, "change", &change)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// A config of a deployment. `StagedConfig` in `proto/command.proto`.
+@frozen
+public struct StagedConfig: Message {
+    public var id = ConfigID.none
+    public var spec: ConfigSpec?
+    public var data = Bytes()
+    /// Its `rollout` is unused.
+    public var change: VersionChange?
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "id", &id)
+        try coder.message(2, "spec", &spec)
+        try coder.bytes(3, "data", &data)
+        try coder.message(4, "change", &change)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// A service of a deployment; its references may give only names. `StagedService` in `proto/command.proto`.
+@frozen
+public struct StagedService: Message {
+    public var id = ServiceID.none
+    public var spec: ServiceSpec?
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "id", &id)
+        try coder.message(2, "spec", &spec)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// A staged secret, config or service.
+public indirect enum StagedPiece: OneOf {
+    case secret(StagedSecret)
+    case config(StagedConfig)
+    case service(StagedService)
+
+    @inlinable
+    public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
+        try coder.message(2, "secret", &value, Self.secret) {
+            if case .secret(let message) = $0 { message } else { nil }
+        }
+        try coder.message(3, "config", &value, Self.config) {
+            if case .config(let message) = $0 { message } else { nil }
+        }
+        try coder.message(4, "service", &value, Self.service) {
+            if case .service(let message) = $0 { message } else { nil }
+        }
+    }
+}
+
+/// One piece of a deployment, held back until all pieces are published together. A piece that is not published within
+/// ten minutes is dropped. `StagePiece` in `proto/command.proto`.
+@frozen
+public struct StagePiece: Message {
+    /// Drawn by the client; 16 bytes.
+    public var deployment = DeploymentID.none
+    /// The staged object.
+    public var piece: StagedPiece?
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "deployment", &deployment)
+        try coder.oneof("piece", &piece)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// Carries out all pieces of a deployment, or none of them. `PublishStack` in `proto/command.proto`.
+@frozen
+public struct PublishStack: Message {
+    public var deployment = DeploymentID.none
+    public var stack = ""
+    /// The expected number of pieces.
+    public var pieces: UInt64 = 0
+    /// Services of the stack that the deployment does not have are removed.
+    public var prune = false
+    /// Absent: every task gets the new versions at once, without a rollout.
+    public var rollout: RolloutSpec?
+    /// The pieces are new versions of existing secrets and configs, of any stack or none.
+    public var set = false
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.bytes(1, "deployment", &deployment)
+        try coder.string(2, "stack", &stack)
+        try coder.uint64(3, "pieces", &pieces)
+        try coder.bool(4, "prune", &prune)
+        try coder.message(5, "rollout", &rollout)
+        try coder.bool(6, "set", &set)
+        try coder.unknown(&unknown)
     }
 }
