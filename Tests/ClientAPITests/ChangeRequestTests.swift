@@ -13,7 +13,7 @@ import Wire
     private let id = RequestID(high: 1, low: 1)
 
     @discardableResult
-    private func askWithID(_ operation: Operation, by origin: RequestTracker.Origin = .client(uid: 0, gid: 0))
+    private func askWithID(_ operation: Operation, by origin: Origin = .client(uid: 0, gid: 0))
         -> [RequestBench.Step]
     {
         bench.ask(operation, by: origin) { $0.id = id }

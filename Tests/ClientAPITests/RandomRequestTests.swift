@@ -71,7 +71,7 @@ private final class RandomDriver {
             .putConfig(name), .deleteConfig(.named(name)), .putSecret(name), .nodes, .configs(), .leave,
             .getStatus(GetStatus()), .watchEvents(WatchEvents()), .token(.worker, rotate: pick(true, false)),
             .forceRemoval(of: pick("m1", "m2", "w4")), nil)
-        let client = RequestTracker.Origin.client(uid: 0, gid: 0)
+        let client = Origin.client(uid: 0, gid: 0)
         let request = Request {
             $0.id = pick(.none, RequestID(high: 1, low: UInt64(askers.count / 4)))
             ($0.stale, $0.timeoutMilliseconds) = (pick(true, false, false), pick(0, 200, 3000))

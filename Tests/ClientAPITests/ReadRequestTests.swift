@@ -49,7 +49,7 @@ import Wire
     }
 
     @Test func `a list of nodes names the manager that the client asked`() {
-        func asked(_ origin: RequestTracker.Origin) -> NodeID? {
+        func asked(_ origin: Origin) -> NodeID? {
             bench.ask(.nodes, by: origin)
             bench.confirm()
             return if case .nodes(let list)? = bench.reply.result { list.asked } else { nil }
@@ -93,7 +93,7 @@ import Wire
     /// Asks for three configs that each fill a page, and together more than a message.
     @discardableResult
     private func askForThreePages(
-        by origin: RequestTracker.Origin = .client(uid: 0, gid: 0), from start: PageID = .none
+        by origin: Origin = .client(uid: 0, gid: 0), from start: PageID = .none
     )
         -> [RequestBench.Step]
     {

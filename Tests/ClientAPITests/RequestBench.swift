@@ -121,15 +121,12 @@ extension RequestBench {
     /// Makes a request on a new stream. A node's request comes on the channel with the node's number.
     @discardableResult
     func ask(
-        _ operation: Operation?, by origin: RequestTracker.Origin = .client(uid: 1000, gid: 100),
+        _ operation: Operation?, by origin: Origin = .client(uid: 1000, gid: 100),
         on channel: ChannelID = clientChannel, _ fill: (inout Request) -> Void = { _ in }
     ) -> [Step] {
         var request = Request(fill)
         request.operation = operation
-        switch origin {
-        case .client: asker.channel = channel
-        case .manager(let node), .worker(let node): asker.channel = node.high
-        }
+        asker.channel = origin.node?.high ?? channel
         asker.stream += 2
         return step(.asked(request, on: asker, by: origin))
     }

@@ -10,12 +10,12 @@ import Wire
     // MARK: Routing
 
     @Test func `the leader answers changes, and reads that need its observations`() {
-        func place(_ operation: Operation?, stale: Bool = false) -> RequestPlanner.Route {
+        func place(_ operation: Operation?, stale: Bool = false) -> Request.Route {
             let request = Request {
                 $0.operation = operation
                 $0.stale = stale
             }
-            return RequestPlanner.place(of: request)
+            return request.route
         }
         let local = GetStatus { $0.local = true }
         let rotate = GetJoinToken { $0.rotate = true }

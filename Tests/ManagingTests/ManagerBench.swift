@@ -30,6 +30,7 @@ final class TestChannelEnd: ChannelEnd {
     private(set) var farewell: Failure?
     /// Whether its other end has left too much unread.
     var isUnread = false
+    var user: Credentials? = Credentials(uid: 0, gid: 0, pid: 1)
     private var next: UInt32 = 2
 
     /// - Parameter node: the peer's node; `.none` for a client of the control socket.
@@ -47,6 +48,7 @@ final class TestChannelEnd: ChannelEnd {
     override func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
         sent.append(Sent(type: type, stream: stream, flags: flags, body: body))
     }
+    override var credentials: Credentials? { user }
     override var isFull: Bool { isUnread }
     override func returnCredit(_ bytes: Int, of stream: UInt32) { credits[stream, default: 0] += bytes }
     override func heldBytes(of stream: UInt32) -> Int { held[stream] ?? 0 }
@@ -97,6 +99,16 @@ final class ManagerBench {
         var isStopped = false
         manager.stopManager { isStopped = true }
         _ = linux.loop.run(until: { isStopped }, limit: .seconds(20))
+    }
+
+    /// A daemon that has not started, and so is part of no cluster.
+    func makeDaemon() -> Daemon {
+        let settings = DaemonSettings(
+            listen: .tcp(host: "127.0.0.1", port: 0), advertise: "", socket: folder["socket"], socketGroup: nil,
+            stateDirectory: folder["daemon"], name: "m2")
+        return Daemon(
+            settings: settings, environment: linux, logger: Logger(level: .error) { _ in }, version: "",
+            parts: { preconditionFailure("the daemon has not started") }, fatal: { _ in })
     }
 
     func wait(_ condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: .seconds(20)) }

@@ -23,11 +23,12 @@ extension Daemon {
             $0.software = "conclaved \(version)"
         }
         let peer = Peer(control: connection, environment: environment, parameters: parameters)
+        peer.isMonitor = isMonitor
         clients[peer.number] = peer
         if isMonitor { monitors.insert(peer.number) }
         peer.onMessage = { [weak self, weak peer] message in
             guard let self, let peer else { return }
-            FrameRouter(daemon: self, isMonitor: isMonitor, manager: currentManager).routeFrame(message, from: peer)
+            FrameRouter(daemon: self, manager: currentManager).routeFrame(message, from: peer)
         }
         peer.onClosed = { [weak self, weak peer] in
             guard let self, let peer else { return }
@@ -58,6 +59,7 @@ extension Daemon {
                 port.sendReply(Reply(failure: error), stream: stream)
             }
         }
+        do throws(Failure) { try port.origin.authorize(request.permission) } catch { return answer(.failure(error)) }
         switch request.operation {
         case .unlockNode(let wish): unlockNode(wish, answer)
         case .getStatus(let get) where get.local || currentManager == nil:

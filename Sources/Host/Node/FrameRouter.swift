@@ -13,8 +13,6 @@ import Worker
 struct FrameRouter {
     /// Set for the clients of the control socket.
     var daemon: Daemon?
-    /// Whether the client came through the monitor socket.
-    var isMonitor = false
     /// `nil` at a worker, and outside of a cluster.
     var manager: Manager?
     /// The node's agent, if the frame comes from the manager of its session.
@@ -24,11 +22,6 @@ struct FrameRouter {
 
     func routeFrame(_ frame: FramedMessage, from port: ChannelEnd) {
         guard frame.type.isAllowed(from: port.sender) else { return refuseFrame(frame, from: port) }
-        if isMonitor, frame.type != .request {
-            frame.wipeSecret()
-            if frame.type.isOpening { port.failStream(.notForMonitors, stream: frame.stream) }
-            return
-        }
         func toAgent() -> AgentDriver? { agent(frame, port) }
         switch frame.type {
         // `Peer` and `Multiplexer` have handled these; only a guest's channel carries the two answers.
@@ -66,10 +59,10 @@ struct FrameRouter {
         case .execStart: routeOpening(.exec, frame, from: port) { $0.receiveExecStart(frame) }
         case .logsStart: routeOpening(.logs, frame, from: port) { $0.receiveLogsStart(frame) }
         case .getUsage: routeOpening(.usage, frame, from: port) { $0.receiveGetUsage(frame) }
-        case .execInput: routeStream(frame, from: port) { $0.receiveExecInput(frame) }
-        case .execResize: routeStream(frame, from: port) { $0.receiveExecResize(frame) }
-        case .execSignal: routeStream(frame, from: port) { $0.receiveExecSignal(frame) }
-        case .logsEnd: routeStream(frame, from: port) { $0.endLogs(frame.stream) }
+        case .execInput: routeInput(.exec, frame, from: port) { $0.receiveExecInput(frame) }
+        case .execResize: routeInput(.exec, frame, from: port) { $0.receiveExecResize(frame) }
+        case .execSignal: routeInput(.exec, frame, from: port) { $0.receiveExecSignal(frame) }
+        case .logsEnd: routeInput(.logs, frame, from: port) { $0.endLogs(frame.stream) }
         case .execOutput, .execExit, .logsSource, .logsChunk, .taskUsage:
             routeStream(frame, from: port) { _ in frame.wipeSecret() }
         case .failure:
@@ -90,8 +83,6 @@ struct FrameRouter {
     private func routeRequest(_ frame: FramedMessage, from port: ChannelEnd) {
         // The frame may hold a value or a token in the clear.
         switch (try? Request.decode(wiping: frame.body), daemon) {
-        case (let request?, _) where isMonitor && !request.isForMonitors:
-            port.sendReply(Reply(failure: .notForMonitors), stream: frame.stream)
         case (let request?, let daemon?): daemon.receiveRequest(request, on: frame.stream, from: port)
         case (let request?, nil): manager?.receiveRequest(request, on: frame.stream, from: port)
         case (nil, _?): port.failStream(.malformedRequest, stream: frame.stream)
@@ -104,14 +95,28 @@ struct FrameRouter {
     private func routeOpening(
         _ kind: StreamKind, _ frame: FramedMessage, from port: ChannelEnd, toAgent deliver: (AgentDriver) -> Void
     ) {
+        do throws(Failure) { try port.origin.authorize(kind.permission) } catch {
+            if port.sender == .client { return port.failStream(error, stream: frame.stream) }
+            // Nothing is relayed for a worker. An agent follows the node of its session, whose role may have changed.
+            if let agent = agent(frame, port) { deliver(agent) }
+            return
+        }
         let opening = manager == nil ? nil : try? StreamOpening(kind, decoding: frame.body)
-        if let manager, let opening, port.sender == .client || port.sender == .managers && opening.taskID == .none {
+        if let manager, let opening, port.sender == .client || opening.taskID == .none {
             manager.openRelay(opening, on: frame.stream, from: port)
         } else if let daemon {
             port.sendMessage(kind.refusal(manager == nil ? daemon.notManager : .malformedRequest, stream: frame.stream))
         } else if let agent = agent(frame, port) {
             deliver(agent)
         }
+    }
+
+    /// A client that may not open a stream may not continue or cancel one either.
+    private func routeInput(
+        _ kind: StreamKind, _ frame: FramedMessage, from port: ChannelEnd, toAgent deliver: (AgentDriver) -> Void
+    ) {
+        if port.sender == .client, (try? port.origin.authorize(kind.permission)) == nil { return frame.wipeSecret() }
+        routeStream(frame, from: port, toAgent: deliver)
     }
 
     /// A later frame of a stream goes where the stream's opening went.
@@ -125,6 +130,4 @@ struct FrameRouter {
 
 extension Failure {
     fileprivate static let malformedRequest = Failure(.invalid, "the request is malformed")
-    fileprivate static let notForMonitors = Failure(
-        .denied, "the monitor socket only shows the cluster's state", try: "the control socket")
 }

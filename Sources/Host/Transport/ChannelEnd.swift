@@ -34,6 +34,8 @@ package class ChannelEnd {
 
     /// The user at the other end of a control socket.
     package var credentials: Credentials? { nil }
+    /// Whether the other end came through the monitor socket.
+    package var isMonitor = false
     /// The key that the handshake authenticated.
     package internal(set) var remoteKey: PublicKey?
     /// This end's key in that handshake. The channel keeps both when its nodes renew their certificates.
@@ -65,6 +67,13 @@ package class ChannelEnd {
 extension ChannelEnd {
     /// The kind of peer, for `FrameType.senders`.
     package var sender: FrameType.Senders { node == .none ? .client : role == .manager ? .managers : .workers }
+
+    /// Who asks over this channel.
+    package var origin: Origin {
+        guard node == .none else { return role == .manager ? .manager(node) : .worker(node) }
+        guard let user = credentials else { return .unidentified }
+        return isMonitor ? .monitor(uid: user.uid, gid: user.gid) : .client(uid: user.uid, gid: user.gid)
+    }
 
     package func streamAddress(_ stream: UInt32) -> StreamAddress { StreamAddress(channel: number, stream: stream) }
 

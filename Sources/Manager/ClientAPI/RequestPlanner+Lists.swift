@@ -19,11 +19,7 @@ extension RequestPlanner {
         case .listRollouts(let list): reply.result = .rollouts(try listRollouts(list, &page, observed))
         case .listServices(let list): reply.result = .services(try listServices(list, &page, observed))
         case .listTasks(let list): reply.result = .tasks(try listTasks(list, &page, observed))
-        case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .changeNode, .deleteNode,
-            .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig, .putService, .replaceService,
-            .deleteService, .putPiece, .deployStack, .watchEvents, .createBackup, .restoreCluster, .noteBackup,
-            .readAudit, .changeCluster, .getUnlockKey, .unlockNode, .replaceConfig, .changeRollout, .previewChange, nil:
-            throw Failure(.unimplemented, "this manager does not support that request")
+        default: throw Failure(.unimplemented, "this manager does not support that request")
         }
         reply.index = store.index
         reply.nextPage = page.next

@@ -6,20 +6,8 @@ import Wire
 
 /// Turns a client's request into a command for the log or into an answer from the store.
 ///
-/// Authorisation is decided here: anyone who reaches the control socket is a cluster administrator, and a forwarding
-/// manager speaks for the actor that it names. Refusals here are only early checks; the preconditions are evaluated
-/// again when the command is applied.
+/// Refusals here are only early checks; the preconditions are evaluated again when the command is applied.
 package struct RequestPlanner {
-    /// Where a request is to be answered.
-    package enum Route: Equatable, Sendable {
-        /// By the daemon that was asked: it concerns this process.
-        case here
-        /// By any manager, once it has applied everything that was committed when the request arrived.
-        case anyManager
-        /// By the leader: the request changes something, or needs the leader's observations.
-        case leader
-    }
-
     /// A command that is ready for the log except for its value's envelope.
     package struct Planned: Sendable {
         package var command: Command
@@ -42,21 +30,6 @@ package struct RequestPlanner {
 
     package init(_ store: ReplicatedStore) {
         self.store = store
-    }
-
-    package static func place(of request: Request) -> Route {
-        switch request.operation {
-        case .getStatus(let status): status.local ? .here : .leader
-        case .initCluster, .joinCluster, .leaveCluster, .restoreCluster, .unlockNode, nil: .here
-        case .watchEvents, .createBackup, .readAudit: .anyManager
-        case .getJoinToken(let token): token.isChange ? .leader : .anyManager
-        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .listRollouts:
-            request.stale ? .anyManager : .leader
-        case .changeNode, .deleteNode, .putSecret, .replaceSecret, .deleteSecret, .putConfig, .deleteConfig,
-            .putService, .replaceService, .deleteService, .putPiece, .deployStack, .noteBackup, .changeCluster,
-            .getUnlockKey, .replaceConfig, .changeRollout, .previewChange:
-            .leader
-        }
     }
 }
 
@@ -96,10 +69,7 @@ extension RequestPlanner {
                         $0.action = change.action
                     }))
         case .previewChange(let preview):
-            let operation: Operation? =
-                preview.secret.map { .replaceSecret($0) } ?? preview.config.map { .replaceConfig($0) }
-                ?? preview.service.map { .replaceService($0) } ?? preview.stack.map { .deployStack($0) }
-            return try plan(Request { $0.operation = operation }, generator: &generator)
+            return try plan(Request { $0.operation = preview.operations.first }, generator: &generator)
         case .deleteSecret(let delete):
             var command = RemoveSecret()
             command.id = try store.findSecret(delete.reference).id

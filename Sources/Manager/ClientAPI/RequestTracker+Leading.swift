@@ -10,9 +10,8 @@ extension RequestTracker {
     mutating func leadRequest(_ asked: OpenRequest, _ view: some RequestView) {
         switch asked.request.operation {
         case .getStatus: confirmLeader(for: asked, then: .showStatus)
-        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .listRollouts, .getUnlockKey:
-            confirmLeader(for: asked, then: .read)
         case .previewChange: planCommand(asked, view)
+        case _ where !asked.request.isChange && asked.request.route == .leader: confirmLeader(for: asked, then: .read)
         default: leadChange(asked, view)
         }
     }

@@ -27,13 +27,6 @@ package struct RequestTracker {
     /// A request's number in this book; never reused.
     package typealias Number = UInt64
 
-    /// The other end of the channel that a request came on.
-    package enum Origin: Equatable, Sendable {
-        case client(uid: UInt32, gid: UInt32)
-        case manager(NodeID)
-        case worker(NodeID)
-    }
-
     /// The result of `seal`.
     package enum Sealed: Equatable, Sendable {
         /// Empty: the secret has this value already.
@@ -144,35 +137,32 @@ extension RequestTracker {
     ) {
         lastNumber += 1
         var asked = OpenRequest(number: lastNumber, request: request, replyTo: stream)
-        if case .client = origin { counts.asked += 1 } else { asked.isForwarded = true }
+        if origin.node == nil { counts.asked += 1 } else { asked.isForwarded = true }
         if let refusal = refusal(of: request, by: origin) { return failRequest(asked, refusal) }
-        switch origin {
-        case .client(let uid, let gid): completeClientRequest(&asked, uid: uid, gid: gid, view)
-        case .manager(let node), .worker(let node):
+        if let node = origin.node {
             asked.request.via = node
             asked.deadline = view.now + Self.forwardedTimeout
             // A manager that has just joined lacks the keys for the digest.
             if request.digest.isEmpty { asked.request.digest = view.digest(of: request) }
+        } else {
+            completeLocalRequest(&asked, by: origin, view)
         }
         serveRequest(asked, view)
     }
 
     private func refusal(of request: Request, by origin: Origin) -> Failure? {
-        // A leaving manager that has lost its vote is a worker according to its row, and still asks whether it may
-        // leave.
-        if case .worker = origin, !request.isLeaving { return Failure(.denied, "only a manager may make that request") }
+        do throws(Failure) { try origin.authorize(request.permission) } catch { return error }
         if isStopped { return .managerStops }
         if waiting.count + forwards.count >= Self.maxInFlight { return .managerIsBusy }
-        if case .client = origin { return nil }
+        if origin.node == nil { return nil }
         guard request.digest.count > Request.digestBytes else { return nil }
         return Failure(.invalid, "the request's digest is too long")
     }
 
     /// Overwrites the fields that only a manager may set.
-    private mutating func completeClientRequest(
-        _ asked: inout OpenRequest, uid: UInt32, gid: UInt32, _ view: some RequestView
-    ) {
-        asked.request.actor = view.actor(uid: uid, gid: gid)
+    private mutating func completeLocalRequest(_ asked: inout OpenRequest, by origin: Origin, _ view: some RequestView)
+    {
+        asked.request.actor = view.actor(of: origin)
         asked.request.via = .none
         asked.request.page = asked.request.isChange ? .none : .first
         // With an ID a change is executed once, also when this manager has to ask a second leader.
@@ -193,7 +183,7 @@ extension RequestTracker {
         }
         var asked = asked
         asked.reason = nil
-        switch RequestPlanner.place(of: asked.request) {
+        switch asked.request.route {
         case .here, .leader: if view.isLeading { leadRequest(asked, view) } else { forwardRequest(asked, view) }
         case .anyManager where asked.request.stale: answerFromStore(asked, view)
         case .anyManager where view.isLeading || view.leader != nil: confirmLeader(for: asked, then: .read)

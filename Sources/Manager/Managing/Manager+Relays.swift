@@ -15,7 +15,7 @@ extension Manager {
         registerChannelEnd(port)
         var opening = opening
         if case .exec(var start) = opening, port.sender == .client {
-            start.actor = actor(uid: port.credentials?.uid ?? 0, gid: port.credentials?.gid ?? 0)
+            start.actor = actor(of: port.origin)
             opening = .exec(start)
         }
         stepRelays(.opened(opening, on: port.streamAddress(stream), byClient: port.sender == .client))

@@ -19,16 +19,10 @@ extension Manager {
     /// Takes a request from a client or another node; the answer goes to `stream` of `port`.
     package func receiveRequest(_ request: Request, on stream: UInt32, from port: ChannelEnd) {
         registerChannelEnd(port)
-        let origin: RequestTracker.Origin =
-            switch port.sender {
-            case .managers: .manager(port.node)
-            case .workers: .worker(port.node)
-            default: .client(uid: port.credentials?.uid ?? 0, gid: port.credentials?.gid ?? 0)
-            }
-        stepRequests(.asked(request, on: port.streamAddress(stream), by: origin))
+        stepRequests(.asked(request, on: port.streamAddress(stream), by: port.origin))
     }
 
-    /// Makes a request as a client of this manager's socket would.
+    /// Makes a request of the daemon itself, which is served like a client's.
     ///
     /// - Parameter done: called once, on the loop, with the refusal or `nil`.
     package func submitRequest(_ operation: Operation, within limit: Duration, done: @escaping (Failure?) -> Void) {
@@ -43,7 +37,8 @@ extension Manager {
             $0.operation = operation
             $0.timeoutMilliseconds = limit.milliseconds
         }
-        receiveRequest(request, on: near.openStream(), from: far)
+        registerChannelEnd(far)
+        stepRequests(.asked(request, on: far.streamAddress(near.openStream()), by: .daemon))
     }
 
     func stepRequests(_ event: RequestTracker.Event) {

@@ -6,6 +6,15 @@ import Wire
 package enum StreamKind: Sendable {
     case exec, logs, usage
 
+    /// What the stream's asker must be allowed.
+    package var permission: Permission {
+        switch self {
+        case .exec: Permission(.exec, .task)
+        case .logs: Permission(.read, .logs)
+        case .usage: Permission(.read, .usage)
+        }
+    }
+
     /// Whether the asker may send this type after the stream's first frame.
     func isInput(_ type: FrameType) -> Bool {
         switch self {

@@ -1,6 +1,8 @@
 import Wire
 
 /// The operation that a request asks for.
+///
+/// A new case compiles only once it has a row in the table below and a place in `RequestPlanner.plan`.
 public indirect enum Operation: OneOf {
     case getStatus(GetStatus)
     case initCluster(InitCluster)
@@ -142,4 +144,89 @@ public indirect enum Operation: OneOf {
             if case .readAudit(let message) = $0 { message } else { nil }
         }
     }
+}
+
+// MARK: - The table
+
+extension Operation {
+    var row: RequestRow {
+        typealias Row = RequestRow
+        return switch self {
+        case .initCluster: Row(.here, .changes, .create, .daemon)
+        case .joinCluster: Row(.here, .changes, .join, .daemon)
+        case .leaveCluster: Row(.here, .changes, .leave, .daemon)
+        case .restoreCluster: Row(.here, .changes, .create, .daemon)
+        case .unlockNode: Row(.here, .reads, .unlock, .daemon)
+
+        case .getStatus(let get): Row(get.local ? .here : .leader, .reads, .view, .cluster)
+        case .changeCluster(let change): Row(.leader, .changes, .update, .cluster, level: change.level)
+        case .watchEvents: Row(.anyManager, .reads, .view, .events)
+        case .readAudit: Row(.anyManager, .reads, .read, .audit)
+        case .getJoinToken(let get) where get.isChange: Row(.leader, .changes, .create, .keys)
+        case .getJoinToken: Row(.anyManager, .reads, .read, .keys)
+        case .getUnlockKey: Row(.leader, .reads, .read, .keys)
+        case .createBackup: Row(.anyManager, .reads, .read, .backup)
+        case .noteBackup: Row(.leader, .changes, .update, .backup)
+
+        case .listNodes(let list): Row(.leader, .lists(list), .view, .node)
+        case .changeNode: Row(.leader, .changes, .update, .node)
+        case .deleteNode: Row(.leader, .changes, .remove, .node)
+
+        case .listSecrets(let list): Row(.leader, .lists(list), .view, .secret)
+        case .putSecret: Row(.leader, .changes, .create, .secret)
+        case .replaceSecret(let replace): Row(.leader, .changes, .update, .secret, level: replace.change?.level)
+        case .deleteSecret: Row(.leader, .changes, .remove, .secret)
+
+        // A config that is asked for by name comes with its data.
+        case .listConfigs(let list): Row(.leader, .lists(list), list.references.isEmpty ? .view : .read, .config)
+        case .putConfig: Row(.leader, .changes, .create, .config)
+        case .replaceConfig(let replace): Row(.leader, .changes, .update, .config, level: replace.change?.level)
+        case .deleteConfig: Row(.leader, .changes, .remove, .config)
+
+        case .listServices(let list): Row(.leader, .lists(list), .view, .service)
+        case .putService(let put): Row(.leader, .changes, .create, .service, level: put.spec?.level)
+        case .replaceService(let replace): Row(.leader, .changes, .update, .service, level: replace.spec?.level)
+        case .deleteService: Row(.leader, .changes, .remove, .service)
+        case .listTasks: Row(.leader, .lists(byName: false), .view, .task)
+
+        case .putPiece(let put): Row(.leader, .changes, .update, .stack, level: put.level)
+        case .deployStack: Row(.leader, .changes, .update, .stack)
+
+        case .listRollouts(let list): Row(.leader, .lists(list), .view, .rollout)
+        case .changeRollout: Row(.leader, .changes, .update, .rollout)
+        case .previewChange(let preview): Row(.leader, .reads, .update, preview.object, level: preview.level)
+        }
+    }
+}
+
+// MARK: - Properties that depend on a request's fields
+
+extension ChangeCluster {
+    fileprivate var level: UInt32? { compromised.isEmpty ? nil : FeatureLevel.sets }
+}
+
+extension VersionChange {
+    fileprivate var level: UInt32? { along.isEmpty && !retire ? nil : FeatureLevel.sets }
+}
+
+extension ServiceSpec {
+    fileprivate var level: UInt32? { task?.program?.reaction == nil ? nil : FeatureLevel.sets }
+}
+
+extension PutPiece {
+    fileprivate var level: UInt32? { if case .service(let put)? = piece { put.spec?.level } else { nil } }
+}
+
+extension PreviewChange {
+    /// The changes that are set; the first one is previewed.
+    package var operations: [Operation] {
+        let all: [Operation?] = [
+            secret.map(Operation.replaceSecret), config.map(Operation.replaceConfig),
+            service.map(Operation.replaceService), stack.map(Operation.deployStack),
+        ]
+        return all.compactMap { $0 }
+    }
+
+    fileprivate var level: UInt32? { operations.map { $0.level }.max() }
+    fileprivate var object: Permission.Object { operations.first?.row.permission.object ?? .cluster }
 }

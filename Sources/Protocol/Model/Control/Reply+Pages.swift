@@ -46,17 +46,6 @@ extension Reply {
     }
 }
 
-extension Operation {
-    fileprivate var namesObjects: Bool {
-        switch self {
-        case .listNodes(let list), .listSecrets(let list), .listConfigs(let list), .listServices(let list),
-            .listRollouts(let list):
-            !list.references.isEmpty
-        default: false
-        }
-    }
-}
-
 extension StoredTask {
     /// Orders tasks by service and position, then newest first.
     fileprivate static func precedes(_ left: StoredTask, _ right: StoredTask) -> Bool {

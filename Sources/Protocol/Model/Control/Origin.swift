@@ -1,0 +1,43 @@
+/// Who asks, as the kernel or a handshake has established it; never taken from a message.
+package enum Origin: Equatable, Sendable {
+    /// A user of the control socket.
+    case client(uid: UInt32, gid: UInt32)
+    /// A user of the monitor socket.
+    case monitor(uid: UInt32, gid: UInt32)
+    /// A connection to either socket for which the kernel gave no credentials.
+    case unidentified
+    /// This daemon itself, which records a backup or an unlock, or leaves its cluster.
+    case daemon
+    case manager(NodeID)
+    case worker(NodeID)
+
+    /// The one decision on who may ask for what: requests, exec, logs and usage, on both sockets and on links.
+    ///
+    /// Every user of the control socket is an administrator, and a manager speaks for the actor that it names.
+    ///
+    /// - Throws: `denied`.
+    package func authorize(_ permission: Permission) throws(Failure) {
+        switch self {
+        case .client, .daemon, .manager: return
+        case .monitor:
+            if permission.action == .view { return }
+            throw Failure(.denied, "the monitor socket only shows the cluster's state", try: "the control socket")
+        case .worker:
+            // A leaving manager that has lost its vote is a worker according to its row, and still asks to leave.
+            if permission == Permission(.leave, .daemon) { return }
+            throw Failure(.denied, "only a manager may make that request")
+        case .unidentified:
+            throw Failure(
+                .denied, "the daemon can't tell who is asking", why: "the connection has no peer credentials",
+                try: "connect to the daemon's unix socket again")
+        }
+    }
+
+    /// The node that asks over its link; `nil`: the request was made at this daemon.
+    package var node: NodeID? {
+        switch self {
+        case .manager(let node), .worker(let node): node
+        case .client, .monitor, .unidentified, .daemon: nil
+        }
+    }
+}

@@ -1,0 +1,27 @@
+/// What a request or a stream asks to do, and to which kind of object.
+package struct Permission: Equatable, Sendable {
+    package enum Action: Sendable {
+        /// Shows states and specs, but no token, key, config's data or task's output.
+        case view
+        /// Shows contents.
+        case read
+        case create, update, remove, exec
+        case join, leave, unlock
+    }
+
+    package enum Object: Sendable {
+        /// The daemon that is asked, and its membership of a cluster.
+        case daemon
+        case cluster, keys, backup, audit, events
+        case node, secret, config, service, stack, rollout
+        case task, logs, usage
+    }
+
+    package let action: Action
+    package let object: Object
+
+    package init(_ action: Action, _ object: Object) {
+        self.action = action
+        self.object = object
+    }
+}

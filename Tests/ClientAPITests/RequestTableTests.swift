@@ -1,0 +1,70 @@
+import Bytes
+import Model
+import Testing
+import Wire
+
+/// The expected operations are written out, so that a new row can't gain a property unnoticed.
+@Suite struct RequestTableTests {
+    /// The names of the operations whose empty request has a property; `unknown` stands for one of a later version.
+    private func operations(where hasProperty: (Request) -> Bool) throws -> Set<String> {
+        var names: Set<String> = hasProperty(Request()) ? ["unknown"] : []
+        for field in MessageSchema(Request.self).fields where field.label == .oneof("operation") {
+            let tag = field.number << 3 | 2
+            let request = try Request.decode([UInt8(tag & 0x7f) | 0x80, UInt8(tag >> 7), 0])
+            if hasProperty(request) { names.insert(field.name) }
+        }
+        return names
+    }
+
+    private func isAllowed(_ request: Request, _ origin: Origin) -> Bool {
+        (try? origin.authorize(request.permission)) != nil
+    }
+
+    @Test(arguments: [Origin.client(uid: 1000, gid: 100), .daemon, .manager(.m2)])
+    func `clients, managers and the daemon may make every request`(origin: Origin) throws {
+        #expect(try operations { !isAllowed($0, origin) } == [])
+    }
+
+    @Test func `a worker may only leave, and a connection without credentials may ask nothing`() throws {
+        #expect(try operations { isAllowed($0, .worker(.w4)) } == ["leave_cluster"])
+        #expect(try operations { isAllowed($0, .unidentified) } == [])
+    }
+
+    @Test func `a monitor sees states but no config's data, even as root`() throws {
+        let monitor = Origin.monitor(uid: 0, gid: 0)
+        let expected: Set = [
+            "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_rollouts",
+            "watch_events",
+        ]
+        #expect(try operations { isAllowed($0, monitor) } == expected)
+        #expect(!isAllowed(Request { $0.operation = .configs("c") }, monitor))
+    }
+
+    @Test func `only reads, previews and unlocking are no changes`() throws {
+        let expected: Set = [
+            "get_status", "list_nodes", "list_secrets", "list_configs", "list_services", "list_tasks", "list_rollouts",
+            "watch_events", "get_join_token", "create_backup", "get_unlock_key", "unlock_node", "preview_change",
+            "read_audit", "unknown",
+        ]
+        #expect(try operations { !$0.isChange } == expected)
+    }
+
+    @Test func `requests about a daemon's membership act on that daemon`() throws {
+        let expected: Set = ["init_cluster", "join_cluster", "leave_cluster", "restore_cluster", "unlock_node"]
+        #expect(try operations { $0.actsOnDaemon } == expected)
+    }
+
+    @Test func `a request needs a higher level only for the fields of that level`() throws {
+        #expect(try operations { $0.operation?.level ?? 0 > FeatureLevel.lowest } == [])
+        let retire = ReplaceSecret { $0.change = VersionChange { $0.retire = true } }
+        let spec = ServiceSpec { $0.task = TaskSpec { $0.program = ProgramSpec { $0.reaction = Reaction() } } }
+        let put = PutService { $0.spec = spec }
+        let newer: [Operation] = [
+            .replaceSecret(retire), .previewChange(PreviewChange { $0.secret = retire }),
+            .replaceConfig(ReplaceConfig { $0.change = VersionChange { $0.along = [SourceVersion()] } }),
+            .putService(put), .putPiece(PutPiece { $0.piece = .service(put) }),
+            .replaceService(ReplaceService { $0.spec = spec }), .changeCluster(ChangeCluster { $0.compromised = "w" }),
+        ]
+        for operation in newer { #expect(operation.level == FeatureLevel.sets) }
+    }
+}
