@@ -31,6 +31,7 @@ private final class RecordingChannelEnd: ChannelEnd {
         isOpen = true
     }
 
+    override var credentials: Credentials? { Credentials(uid: 0, gid: 0, pid: 1) }
     override var claimedMember: MemberID? { MemberID(2) }
     override func sendFrame(_ type: FrameType, stream: UInt32, flags: FrameFlags, _ body: Bytes) {
         sent.append(FramedMessage(type: type, stream: stream, flags: flags, body: body))

@@ -13,7 +13,7 @@ package struct DaemonSettings: Sendable {
     package var peers: [(manager: String, address: String)] = []
     /// A file whose content unlocks this manager; empty: none.
     package var unlockFile = ""
-    /// A second socket, which serves only what `Request.isForMonitors` allows; empty: none.
+    /// A second socket, which serves only what `Origin.authorize` allows a monitor; empty: none.
     package var monitorSocket = ""
     package var monitorGroup: UInt32?
     /// The highest feature level that this node offers as a manager.
