@@ -1,101 +1,61 @@
+import Bytes
 import Wire
 
 /// Every message of this module, for checks that apply to all of them: the schema in `proto/`, and round trips.
-///
-/// Grouped by file, in each file's order. A test finds messages that are in `proto/` but missing here.
 public enum MessageRegistry {
-    public static let messages: [any Message.Type] = [
-        Bootstrap.self, CreateSecret.self, UpdateSecret.self, RemoveSecret.self, CreateConfig.self, RemoveConfig.self,
-        CreateService.self, UpdateService.self, RemoveService.self, AddNode.self, UpdateNode.self, RemoveNode.self,
-        NodeObservation.self, ObserveNodes.self, ApproveMember.self, TaskChange.self, UpdateProgress.self,
-        ImagePin.self, ChangeTasks.self, StagedSecret.self, StagedConfig.self, StagedService.self, StagePiece.self,
-        PublishStack.self,
-        RotateToken.self, Outcome.self,
-        Proposal.self,
-        WatchEvents.self, ClusterEvent.self, EventList.self,
-        Reply.self, Joined.self, ShownToken.self, MemberStatus.self, ClusterStatus.self, ShownNode.self,
-        NodeList.self, ShownSecret.self, SecretList.self, ShownConfig.self, ConfigList.self, ShownService.self,
-        ServiceList.self, ShownTask.self, TaskList.self,
-        Request.self, GetStatus.self, InitCluster.self, JoinCluster.self, LeaveCluster.self, GetJoinToken.self,
-        ListObjects.self, Filter.self, ChangeNode.self, DeleteNode.self, PutSecret.self, ReplaceSecret.self,
-        DeleteObject.self, PutConfig.self, PutService.self, ReplaceService.self, ListTasks.self,
-        PutPiece.self, DeployStack.self,
-        BackupRecipient.self, CreateBackup.self, BackupChunk.self, RestoreCluster.self,
-        Entry.self, HardState.self, LogPosition.self, Configuration.self,
-        Failure.self,
-        LinkParameters.self, ResponderPayload.self, InitiatorPayload.self, Welcome.self, Goodbye.self, Ping.self,
-        Pong.self, DialBulk.self, Credit.self, Enrol.self, EnrolAnswer.self, ClusterKeys.self, ClusterKeysStored.self,
-        Actor.self,
-        ClusterSpec.self, JoinToken.self, IssuingKey.self, KeyEpoch.self, Cluster.self,
-        NoteBackup.self, BackupRecord.self,
-        ConfigSpec.self, Config.self,
-        Meta.self,
-        NodeSpec.self, NodeDescription.self, NodeStatus.self, Node.self, ManagerAddress.self,
-        Driver.self, SecretSpec.self, StoredVersion.self, Secret.self,
-        FileTarget.self, SecretReference.self, ConfigReference.self, Mount.self, HealthCheck.self, Ulimit.self,
-        ProgramSpec.self,
-        ReplicatedMode.self, GlobalMode.self, UpdateConfig.self, ServiceSpec.self, UpdateStatus.self, Service.self,
-        TaskStatus.self, StoredTask.self,
-        ContainerSpec.self, NetworkAttachment.self, Resources.self, RestartPolicy.self, Placement.self, TaskSpec.self,
-        AssignedValue.self, AssignedConfig.self, RemovedValue.self, AssignmentChange.self, RemovedTask.self,
-        RemovedConfig.self, Assignment.self, HeldVersion.self, AssignmentApplied.self, TaskReport.self,
-        ReportTasks.self, ReportTasksAnswer.self,
-        ExecStart.self, ExecInput.self, ExecOutput.self, ExecResize.self, ExecSignal.self, ExecExit.self,
-        LogsStart.self, LogsPosition.self, LogsSource.self, LogsChunk.self, LogLine.self, LogsEnd.self,
-        GetUsage.self, TaskUsage.self,
-        Register.self, Registered.self, Redirect.self, Heartbeat.self, HeartbeatAnswer.self, Unregistered.self,
-        SnapshotOffer.self, SnapshotChunk.self, SnapshotAnswer.self, SnapshotMark.self,
-        NodeIdentity.self, TaskNote.self, BackupHead.self,
-        KeyState.self,
-        RootTransition.self,
-        LockPolicy.self,
-        Credential.self,
-        ClusterKeysWanted.self,
-        UnlockAnswer.self,
-        RenewalDue.self,
-        Renew.self,
+    public static let messages: [any Message.Type] = {
+        var collector = MessageCollector()
+        for root in roots { collector.collect(root) }
+        return collector.messages
+    }()
+
+    /// The messages that are no field of another. A test finds messages that are in `proto/` but are not reached.
+    private static let roots: [any Message.Type] = [
+        Outcome.self, Proposal.self, Reply.self, Request.self, BackupChunk.self, Entry.self, HardState.self,
+        ResponderPayload.self, InitiatorPayload.self, Welcome.self, Goodbye.self, Ping.self, Pong.self, DialBulk.self,
+        Credit.self, ClusterKeys.self, ClusterKeysStored.self, Assignment.self, AssignmentApplied.self,
+        ReportTasks.self, ReportTasksAnswer.self, ExecStart.self, ExecInput.self, ExecOutput.self, ExecResize.self,
+        ExecSignal.self, ExecExit.self, LogsStart.self, LogsSource.self, LogsChunk.self, LogsEnd.self, GetUsage.self,
+        TaskUsage.self, Register.self, Registered.self, Redirect.self, Heartbeat.self, HeartbeatAnswer.self,
+        Unregistered.self, SnapshotOffer.self, SnapshotChunk.self, SnapshotAnswer.self, NodeIdentity.self,
+        TaskNote.self, BackupHead.self, ClusterKeysWanted.self, UnlockAnswer.self, RenewalDue.self, Renew.self,
         Renewed.self,
-        RenewNode.self,
-        Rewrap.self,
-        TurnKeys.self,
-        ChangeCluster.self,
-        GetUnlockKey.self,
-        UnlockNode.self,
-        KeyStatus.self,
-        HookStatus.self,
-        Standing.self,
-        Reaction.self,
-        SourceVersion.self,
-        VersionRange.self,
-        Exposure.self,
-        RolloutSpec.self,
-        VersionChange.self,
-        RolloutStep.self,
-        DeployedVersion.self,
-        RolloutPosition.self,
-        RolloutBatch.self,
-        TaskTrouble.self,
-        Rollout.self,
-        UpdateConfigData.self,
-        SteerRollout.self,
-        RolloutProgress.self,
-        Release.self,
-        HookResult.self,
-        AssignedVersions.self,
-        ReplaceConfig.self,
-        ChangeRollout.self,
-        PreviewChange.self,
-        ShownRollout.self,
-        RolloutList.self,
-        PlannedObject.self,
-        PlannedTask.self,
-        ChangePreview.self,
-        AuditRecord.self,
-        AuditHead.self,
-        ReadAudit.self,
-        AuditPage.self,
-        NodeCounts.self,
-        RaiseLevel.self,
-        RecordExec.self,
     ]
+}
+
+/// Finds the messages that a message's fields hold, at any depth.
+private struct MessageCollector: Coder, OneOfCoder {
+    private(set) var messages: [any Message.Type] = []
+
+    mutating func collect(_ type: Any.Type) {
+        guard let type = type as? any Message.Type, !messages.contains(where: { $0 == type }) else { return }
+        messages.append(type)
+        var message = type.init()
+        // Only a coder throws, and this one does not.
+        try? message.fields(&self)
+    }
+
+    mutating func singular<K: Kind>(_: K.Type, _: UInt32, _: StaticString, _: inout K.Value) { collect(K.Value.self) }
+    mutating func optional<K: Kind>(_: K.Type, _: UInt32, _: StaticString, _: inout K.Value?) { collect(K.Value.self) }
+
+    mutating func repeated<K: Kind>(_: K.Type, _: UInt32, _: StaticString, _: inout [K.Value], packed: Bool) {
+        collect(K.Value.self)
+    }
+
+    mutating func map<K: Kind, V: Kind>(
+        _: K.Type, _: V.Type, _: UInt32, _: StaticString, _: inout SortedMap<K.Value, V.Value>
+    ) where K.Value: MapKey {
+        collect(V.Value.self)
+    }
+
+    mutating func oneof<T: OneOf>(_: StaticString, _ value: inout T?) throws(WireError) { try T.members(&self, &value) }
+
+    mutating func member<K: Kind, T: OneOf>(
+        _: K.Type, _: UInt32, _: StaticString, _: inout T?, _: (consuming K.Value) -> T, _: (T) -> K.Value?
+    ) {
+        collect(K.Value.self)
+    }
+
+    func secret(_: UInt32, _: StaticString, _: inout SecretBox?) {}
+    func unknown(_: inout UnknownFields) {}
 }
