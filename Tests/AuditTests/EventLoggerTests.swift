@@ -77,7 +77,7 @@ struct EventLoggerTests {
             ])
     }
 
-    @Test func `a flood of changes is rationed, and hides no warning`() {
+    @Test func `a flood of changes is rate-limited, and hides no warning`() {
         let bench = Bench()
         let node = bench.manager.addNode(2)
         #expect((1...500).flatMap { _ in bench.commit(backup) }.count == 200)

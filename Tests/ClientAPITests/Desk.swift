@@ -5,7 +5,7 @@ import Wire
 
 @testable import ClientAPI
 
-/// A store built by requests, as the gateway sees it; commands are applied as the leader would apply them.
+/// A store built by requests, as the request planner sees it; commands are applied as the leader would apply them.
 struct Desk {
     var store = ReplicatedStore()
     var generator = SplitMix(seed: 1)

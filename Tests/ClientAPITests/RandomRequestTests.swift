@@ -8,7 +8,7 @@ import Wire
 
 @testable import ClientAPI
 
-/// A driver that gives the book random answers, in random order, while leaders change and channels close.
+/// A driver that gives the tracker random answers, in random order, while leaders change and channels close.
 private final class RandomDriver {
     let bench = RequestBench()
     private(set) var askers: [StreamAddress] = []
@@ -121,7 +121,7 @@ private final class RandomDriver {
 
 /// `RequestBench` checks that no reply follows a stream's last one.
 @Test(arguments: 1...40 as ClosedRange<UInt64>)
-func `every request on an open channel gets exactly one last reply, and the book ends empty`(seed: UInt64) {
+func `every request on an open channel gets exactly one last reply, and the tracker ends empty`(seed: UInt64) {
     let driver = RandomDriver(seed: seed)
     let bench = driver.bench
     for _ in 0..<400 { driver.takeRandomStep() }

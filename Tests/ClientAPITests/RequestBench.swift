@@ -17,7 +17,7 @@ extension TestManager: RequestView {
     }
 }
 
-/// The request book of `m1`, in a cluster with the voters `m1`, `m2` and `m3` and the worker `w4`. The test is the driver.
+/// The request tracker of `m1`, in a cluster with the voters `m1`, `m2` and `m3` and the worker `w4`. The test is the driver.
 ///
 /// A reply after a stream's last one fails the test.
 final class RequestBench {
@@ -154,7 +154,7 @@ extension RequestBench {
     @discardableResult
     func apply() -> [Step] { step(.applied(number, .success(manager.commit(proposal, sealed: sealed)))) }
 
-    /// Commits the removal of a member that the book has asked for.
+    /// Commits the removal of a member that the tracker has asked for.
     @discardableResult
     func commitRemoval(of member: MemberID) -> [Step] {
         manager.members.voters.removeAll { $0 == member }

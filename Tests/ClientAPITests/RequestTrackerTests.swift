@@ -7,7 +7,7 @@ import Wire
 
 @testable import ClientAPI
 
-/// How requests enter the book, and how the book ends.
+/// How requests enter the tracker, and how the tracker ends.
 @Suite struct RequestTrackerTests {
     private let follower = RequestBench(leader: .m2)
     private let leader = RequestBench()
@@ -111,7 +111,7 @@ import Wire
         #expect(follower.reply.failure == .noLeader && follower.isTrackerEmpty)
     }
 
-    @Test func `a leader that has not begun its duties is reported as not ready`() {
+    @Test func `a leader that has not begun its work is reported as not ready`() {
         leader.manager.isLeading = false
         #expect(leader.ask(.putConfig("c")) == [])
         leader.tick(after: .requestTimeout)

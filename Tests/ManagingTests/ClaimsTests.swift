@@ -9,16 +9,16 @@ import Wire
 @Suite struct ClaimsTests {
     @Test func `a worker's later claims are an event, and match no constraint until they are accepted`() throws {
         let bench = try ManagerBench()
-        let port = try bench.worker()
+        let channelEnd = try bench.worker()
         let before = bench.manager.store.index
-        bench.register(port) {
+        bench.register(channelEnd) {
             $0.description?.hostname = "db1"
             $0.description?.architecture = "s390x"
             $0.description?.attributes["vault"] = "yes"
         }
-        try #require(bench.wait { bench.manager.store.node(port.node)?.description?.hostname == "db1" })
+        try #require(bench.wait { bench.manager.store.node(channelEnd.node)?.description?.hostname == "db1" })
         func matches() throws -> [Bool] {
-            let row = try #require(bench.manager.store.node(port.node))
+            let row = try #require(bench.manager.store.node(channelEnd.node))
             let texts = [
                 "node.hostname==w1", "node.hostname==db1", "node.platform.arch==s390x", "engine.labels.vault==yes",
             ]
@@ -37,6 +37,6 @@ import Wire
         bench.receive(request, from: client)
         try #require(bench.wait { client.count(.reply) == 1 })
         #expect(try matches() == [true, false, true, true])
-        #expect(bench.manager.store.node(port.node)?.unacceptedClaims == ["node.hostname=db1"])
+        #expect(bench.manager.store.node(channelEnd.node)?.unacceptedClaims == ["node.hostname=db1"])
     }
 }

@@ -82,7 +82,7 @@ import Testing
         member.stop(on: linux.loop)
     }
 
-    @Test func `an idle manager turns its log key again and again, and then starts with the last key alone`() throws {
+    @Test func `an idle manager rotates its log key again and again, and then starts with the last key alone`() throws {
         var member = try found(snapshotAfter: 100)
         var keys = keys
         for id in 2...4 as ClosedRange<UInt32> {
@@ -132,8 +132,8 @@ import Testing
         return member
     }
 
-    private func start(_ turned: LogKeys? = nil) throws -> Member {
-        let keys = turned ?? keys
+    private func start(_ rotated: LogKeys? = nil) throws -> Member {
+        let keys = rotated ?? keys
         let identity = LogIdentity(
             cluster: ClusterID(high: 1, low: 1), member: MemberID(1), incarnation: Incarnation(high: 1, low: 1))
         let logger = Logger(level: .error) { [errors] line in errors.lines.withLock { $0.append(line) } }

@@ -132,24 +132,24 @@ final class ManagerBench {
         var add = AddNode()
         add.node = node
         try commit(.addNode(add))
-        let port = TestChannelEnd(node.id)
-        register(port)
+        let channelEnd = TestChannelEnd(node.id)
+        register(channelEnd)
         try #require(wait { self.manager.store.node(node.id)?.status?.state == .ready })
-        return port
+        return channelEnd
     }
 
-    func register(_ port: TestChannelEnd, _ change: (inout Register) -> Void = { _ in }) {
+    func register(_ channelEnd: TestChannelEnd, _ change: (inout Register) -> Void = { _ in }) {
         var register = Register()
         register.sealKey = Bytes([UInt8](repeating: 5, count: 32))
         var description = NodeDescription()
         description.runners = ["process"]
         register.description = description
         change(&register)
-        receive(.register, from: port, register)
+        receive(.register, from: channelEnd, register)
     }
 
     /// Creates a service with one task on each of the workers.
-    func run(_ ports: [TestChannelEnd], configs: [String] = [], isRunning: Bool = true) throws -> [TaskID] {
+    func run(_ channelEnds: [TestChannelEnd], configs: [String] = [], isRunning: Bool = true) throws -> [TaskID] {
         var program = ProgramSpec()
         program.command = ["/bin/sleep", "1"]
         for name in configs {
@@ -164,44 +164,47 @@ final class ManagerBench {
         spec.task = TaskSpec()
         spec.task?.program = program
         spec.replicated = ReplicatedMode()
-        spec.replicated?.replicas = UInt64(ports.count)
+        spec.replicated?.replicas = UInt64(channelEnds.count)
         var create = CreateService()
         create.id = ServiceID(high: 7, low: 1)
         create.spec = spec
         try commit(.createService(create))
-        func task(of port: TestChannelEnd) -> TaskID? { manager.store.tasks(on: port.node).first?.id }
-        try #require(wait { ports.allSatisfy { task(of: $0) != nil } })
-        for port in ports where isRunning { report(port, try #require(task(of: port)), .running) }
-        return try ports.map { try #require(task(of: $0)) }
+        func task(of channelEnd: TestChannelEnd) -> TaskID? { manager.store.tasks(on: channelEnd.node).first?.id }
+        try #require(wait { channelEnds.allSatisfy { task(of: $0) != nil } })
+        for channelEnd in channelEnds where isRunning {
+            report(channelEnd, try #require(task(of: channelEnd)), .running)
+        }
+        return try channelEnds.map { try #require(task(of: $0)) }
     }
 
-    func report(_ port: TestChannelEnd, _ task: TaskID, _ state: TaskState, pid: UInt32 = 0) {
+    func report(_ channelEnd: TestChannelEnd, _ task: TaskID, _ state: TaskState, pid: UInt32 = 0) {
         var one = TaskReport()
         one.taskID = task
         one.status = TaskStatus()
         one.status?.state = state
         one.status?.pid = pid
         var report = ReportTasks()
-        report.session = port.last(.registered, Registered.self)?.session ?? .none
+        report.session = channelEnd.last(.registered, Registered.self)?.session ?? .none
         report.number = 1
         report.tasks = [one]
-        receive(.reportTasks, from: port, report)
+        receive(.reportTasks, from: channelEnd, report)
     }
 
     func receive(
-        _ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], from port: TestChannelEnd,
+        _ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], from channelEnd: TestChannelEnd,
         _ message: some Message
     ) {
-        routeFrame(FramedMessage(type: type, stream: stream, flags: flags, body: message.encoded()), from: port)
+        routeFrame(FramedMessage(type: type, stream: stream, flags: flags, body: message.encoded()), from: channelEnd)
     }
 
     /// Sends a request on stream 1, without waiting for its answer.
-    func receive(_ request: Request, from port: TestChannelEnd) {
-        routeFrame(FramedMessage(type: .request, stream: 1, flags: .end, body: request.encodedForWiping()), from: port)
+    func receive(_ request: Request, from channelEnd: TestChannelEnd) {
+        routeFrame(
+            FramedMessage(type: .request, stream: 1, flags: .end, body: request.encodedForWiping()), from: channelEnd)
     }
 
-    private func routeFrame(_ frame: FramedMessage, from port: TestChannelEnd) {
-        FrameRouter(manager: manager).routeFrame(frame, from: port)
+    private func routeFrame(_ frame: FramedMessage, from channelEnd: TestChannelEnd) {
+        FrameRouter(manager: manager).routeFrame(frame, from: channelEnd)
     }
 
     /// Runs the loop until the work deferred to the end of the turn is done.

@@ -29,14 +29,14 @@ import Testing
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
-        let port = TestChannelEnd(NodeID(high: 1, low: 1))
-        member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), port, 1)
-        #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .unspecified)
+        let channelEnd = TestChannelEnd(NodeID(high: 1, low: 1))
+        member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), channelEnd, 1)
+        #expect(channelEnd.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .unspecified)
         let count = SnapshotTransfers.maxPortions + 1
         var consumed = 0
-        for _ in 0..<count { member.transfers.receiveChunk(SnapshotChunk(), port, 1) { consumed += 1 } }
+        for _ in 0..<count { member.transfers.receiveChunk(SnapshotChunk(), channelEnd, 1) { consumed += 1 } }
         #expect(linux.loop.run(until: { consumed == count }))
-        #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused)
+        #expect(channelEnd.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused)
         member.stop(on: linux.loop)
     }
 
@@ -44,16 +44,16 @@ import Testing
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
-        let port = TestChannelEnd(NodeID(high: 1, low: 1))
-        member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), port, 1)
+        let channelEnd = TestChannelEnd(NodeID(high: 1, low: 1))
+        member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), channelEnd, 1)
         // This chunk is invalid, but the member finds that out only after the next offer.
         var chunk = SnapshotChunk()
         chunk.data = Bytes([UInt8](repeating: 255, count: 64))
         var isConsumed = false
-        member.transfers.receiveChunk(chunk, port, 1) { isConsumed = true }
-        member.transfers.receiveOffer(Self.offer(6), from: MemberID(1), port, 3)
+        member.transfers.receiveChunk(chunk, channelEnd, 1) { isConsumed = true }
+        member.transfers.receiveOffer(Self.offer(6), from: MemberID(1), channelEnd, 3)
         #expect(linux.loop.run(until: { isConsumed }))
-        #expect(port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .unspecified)
+        #expect(channelEnd.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .unspecified)
         member.stop(on: linux.loop)
     }
 
@@ -61,14 +61,14 @@ import Testing
         let linux = LinuxEnvironment()
         let folder = TemporaryFolder("member")
         let member = try Self.waiting(linux, in: folder)
-        let port = TestChannelEnd(NodeID(high: 1, low: 1))
-        member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), port, 1)
+        let channelEnd = TestChannelEnd(NodeID(high: 1, low: 1))
+        member.transfers.receiveOffer(Self.offer(5), from: MemberID(1), channelEnd, 1)
         var chunk = SnapshotChunk()
         // One piece of four bytes.
         chunk.data = [8, 0, 0, 0, 1, 2, 3, 4]
         chunk.last = true
-        member.transfers.receiveChunk(chunk, port, 1) {}
-        #expect(linux.loop.run(until: { port.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused }))
+        member.transfers.receiveChunk(chunk, channelEnd, 1) {}
+        #expect(linux.loop.run(until: { channelEnd.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused }))
         #expect(linux.loop.run(until: { (try? linux.files.list(folder["snapshots"]))?.isEmpty == true }))
         member.stop(on: linux.loop)
     }

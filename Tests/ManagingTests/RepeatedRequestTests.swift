@@ -140,10 +140,10 @@ extension ManagerBench {
         request.id = id.map { RequestID(high: 1, low: $0) } ?? RequestID(random: &generator)
         request.known = known
         request.operation = operation
-        let port = TestChannelEnd()
-        receive(request, from: port)
-        try #require(wait { port.count(.reply) > 0 })
-        return try #require(port.last(.reply))
+        let channelEnd = TestChannelEnd()
+        receive(request, from: channelEnd)
+        try #require(wait { channelEnd.count(.reply) > 0 })
+        return try #require(channelEnd.last(.reply))
     }
 }
 

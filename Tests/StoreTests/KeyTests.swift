@@ -100,7 +100,7 @@ private final class KeyHand {
 
     // MARK: Keys
 
-    @Test func `a backup is outdated by a link key or a root, also by one that turned before level 6`() {
+    @Test func `a backup is outdated by a link key or a root, also by one that was rotated before level 6`() {
         for kind in [KeyKind.payload, .link, .root] {
             let keys = KeyHand()
             func noteBackup() { keys.run(.noteBackup(NoteBackup(.stored, index: keys.store.index))) }

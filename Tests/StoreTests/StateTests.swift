@@ -183,7 +183,7 @@ import Wire
     }
 
     @Test(arguments: [UInt64(1)])
-    func `a shelf keeps its keys in order, and its copies are unaffected by changes`(seed: UInt64) {
+    func `an ordered map keeps its keys in order, and its copies are unaffected by changes`(seed: UInt64) {
         var generator = SplitMix(seed: seed)
         var map = OrderedMap<UInt64, Int>()
         var model: [UInt64: Int] = [:]

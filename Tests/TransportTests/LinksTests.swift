@@ -185,7 +185,7 @@ private struct World {
         defer { withExtendedLifetime(table) { for links in [links, world.links] { links.closeAllLinks() } } }
         links.dialNode(world.identity.nodeID, "\(listener.address)")
         must(world.wait { world.links.peers[node] != nil })
-        // Only the link itself retains the port.
+        // Only the link itself retains the channel.
         var number: UInt64?
         world.links.peers[node]?.openBulkChannel { number = $0?.number }
         must(world.wait { number != nil })

@@ -53,13 +53,15 @@ extension Daemon {
     }
 
     /// Answers the requests that concern this process, and passes all others to its manager.
-    func receiveRequest(_ request: Request, on stream: UInt32, from port: ChannelEnd) {
+    func receiveRequest(_ request: Request, on stream: UInt32, from channelEnd: ChannelEnd) {
         func answer(_ result: Result<Reply, Failure>) {
-            do throws(Failure) { port.sendReply(try result.get(), stream: stream) } catch {
-                port.sendReply(Reply(failure: error), stream: stream)
+            do throws(Failure) { channelEnd.sendReply(try result.get(), stream: stream) } catch {
+                channelEnd.sendReply(Reply(failure: error), stream: stream)
             }
         }
-        do throws(Failure) { try port.origin.authorize(request.permission) } catch { return answer(.failure(error)) }
+        do throws(Failure) { try channelEnd.origin.authorize(request.permission) } catch {
+            return answer(.failure(error))
+        }
         switch request.operation {
         case .unlockNode(let wish): unlockNode(wish, answer)
         case .getStatus(let get) where get.local || currentManager == nil:
@@ -72,10 +74,10 @@ extension Daemon {
         case .initCluster(let wish): createCluster(wish, answer)
         case .joinCluster(let wish): joinCluster(wish, within: request.effectiveTimeout, answer)
         case .leaveCluster(let wish): leaveCluster(wish, answer)
-        case .restoreCluster(let wish): restoreCluster(wish, from: port, stream: stream, answer)
+        case .restoreCluster(let wish): restoreCluster(wish, from: channelEnd, stream: stream, answer)
         default:
             guard let manager = currentManager else { return answer(.failure(notManager)) }
-            manager.receiveRequest(request, on: stream, from: port)
+            manager.receiveRequest(request, on: stream, from: channelEnd)
         }
     }
 

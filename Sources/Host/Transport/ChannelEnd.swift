@@ -15,14 +15,14 @@ package class ChannelEnd {
     /// Whether this is a bulk connection, which carries only snapshots and streams to tasks.
     package var isBulk: Bool { false }
     package var onMessage: ((FramedMessage) -> Void)?
-    /// Called once, when the port has closed.
+    /// Called once, when the channel has closed.
     package var onClosed: (() -> Void)?
     package var isOpen = false
 
     private static nonisolated(unsafe) var last: UInt64 = 0
 
     init() {
-        // Only the loop's thread creates ports.
+        // Only the loop's thread creates channels.
         unsafe Self.last += 1
         number = unsafe Self.last
     }
@@ -45,7 +45,7 @@ package class ChannelEnd {
     /// The member that the peer named in its handshake.
     package var claimedMember: MemberID? { nil }
 
-    package func openStream() -> UInt32 { preconditionFailure("a port without streams") }
+    package func openStream() -> UInt32 { preconditionFailure("a channel without streams") }
     package func sendFrame(_ type: FrameType, stream: UInt32 = 0, flags: FrameFlags = [], _ body: Bytes) {}
     /// Returns credit for consumed data of a stream, so that its sender may continue.
     package func returnCredit(_ bytes: Int, of stream: UInt32) {}
@@ -57,8 +57,8 @@ package class ChannelEnd {
     /// Whether large messages must wait: many at once would exceed what a peer may leave unread, and end the channel.
     package var isCongested: Bool { queuedBytes >= Multiplexer.maxQueuedBytes / 4 }
     package func closeStream(_ stream: UInt32) {}
-    /// Provides the port for snapshots and streams to tasks: the link's bulk connection, or this port if it carries
-    /// everything. `done` is called once, perhaps at once; `nil`: no port is available now.
+    /// Provides the channel for snapshots and streams to tasks: the link's bulk connection, or this channel if it carries
+    /// everything. `done` is called once, perhaps at once; `nil`: no channel is available now.
     package func openBulkChannel(_ done: @escaping (ChannelEnd?) -> Void) { done(self) }
     /// Says goodbye and closes.
     package func closeChannel(_ failure: Failure? = nil) {}
@@ -122,9 +122,9 @@ package final class LocalChannelEnd: ChannelEnd {
     ) -> (LocalChannelEnd, LocalChannelEnd) {
         let first = LocalChannelEnd(environment, isFirst: true, node: node, address: address)
         let second = LocalChannelEnd(environment, isFirst: false, node: node, address: address)
-        for port in [first, second] {
-            port.localKey = key
-            port.remoteKey = key?.publicKey
+        for channelEnd in [first, second] {
+            channelEnd.localKey = key
+            channelEnd.remoteKey = key?.publicKey
         }
         first.other = second
         second.other = first

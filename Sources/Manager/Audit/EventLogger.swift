@@ -8,8 +8,8 @@ import Wire
 
 /// Tells a manager's log what happens in the cluster, one line for each event, and counts those events.
 ///
-/// Every manager tells the whole story, so the log of any survivor is enough. Lines are rationed, since the loop writes
-/// them and consensus waits for the loop; warnings have a ration of their own, so that a flood of changes hides none.
+/// Every manager tells the whole story, so the log of any survivor is enough. Lines have a rate limit, since the loop writes
+/// them and consensus waits for the loop; warnings have a limit of their own, so that a flood of changes hides none.
 package struct EventLogger {
     package enum Event {
         case applied(Applied)
@@ -35,7 +35,7 @@ package struct EventLogger {
     /// The managers that are not heard: since when, and whether that was told.
     private var missing: [NodeID: (since: Moment, isTold: Bool)] = [:]
     /// The lines of the current second, by level, including those that were left out.
-    private var linesLeft: [LogLevel: Int] = [:]
+    private var lineCounts: [LogLevel: Int] = [:]
     private var rateLimitEnd = Moment.zero
 
     /// - Parameter last: the last entry of the log at the start.
@@ -158,18 +158,18 @@ extension EventLogger {
     }
 }
 
-// MARK: - Rations
+// MARK: - Rate limits
 
 extension EventLogger {
     private mutating func passRateLimit(_ level: LogLevel) -> Bool {
-        linesLeft[level, default: 0] += 1
-        return linesLeft[level, default: 0] <= Self.maxLines
+        lineCounts[level, default: 0] += 1
+        return lineCounts[level, default: 0] <= Self.maxLines
     }
 
     private mutating func resetRateLimits(at now: Moment) -> [Logger.Line] {
         guard now >= rateLimitEnd else { return [] }
-        let omitted = linesLeft.values.reduce(0) { $0 + max(0, $1 - Self.maxLines) }
-        linesLeft = [:]
+        let omitted = lineCounts.values.reduce(0) { $0 + max(0, $1 - Self.maxLines) }
+        lineCounts = [:]
         rateLimitEnd = now + .seconds(1)
         guard omitted > 0 else { return [] }
         return [

@@ -26,10 +26,10 @@ struct Page {
     ///
     /// - Throws: any error of `find`.
     mutating func rows<Kind, Object, Row: Message>(
-        of shelf: OrderedMap<ID<Kind>, Object>, named references: [String], find: (String) throws(Failure) -> Object,
+        of map: OrderedMap<ID<Kind>, Object>, named references: [String], find: (String) throws(Failure) -> Object,
         accept: (Object) -> Bool, row: (Object) -> Row
     ) throws(Failure) -> [Row] {
-        guard !references.isEmpty else { return rows(of: shelf, accept: accept, row: row) }
+        guard !references.isEmpty else { return rows(of: map, accept: accept, row: row) }
         var rows: [Row] = []
         for (number, reference) in zip(UInt64(1)..., references) where number >= start.low {
             guard addRow(row(try find(reference)), at: PageID(high: 0, low: number), to: &rows) else { break }
@@ -39,10 +39,10 @@ struct Page {
 
     /// The page's rows out of all accepted objects, by ID.
     mutating func rows<Kind, Object, Row: Message>(
-        of shelf: OrderedMap<ID<Kind>, Object>, accept: (Object) -> Bool, row: (Object) -> Row
+        of map: OrderedMap<ID<Kind>, Object>, accept: (Object) -> Bool, row: (Object) -> Row
     ) -> [Row] {
         var rows: [Row] = []
-        shelf.scan(from: ID(high: start.high, low: start.low)) { id, object in
+        map.scan(from: ID(high: start.high, low: start.low)) { id, object in
             !accept(object) || addRow(row(object), at: PageID(high: id.high, low: id.low), to: &rows)
         }
         return rows

@@ -61,7 +61,7 @@ extension RequestTracker {
     mutating func valueSealed(_ number: Number, _ sealed: Sealed, _ view: some RequestView) {
         guard let asked = takeRequest(number), case .sealing(let command, let secret) = asked.state else { return }
         switch sealed {
-        // The payload key was turned while the value was being sealed, and the old one may soon be gone (K3).
+        // The payload key was rotated while the value was being sealed, and the old one may soon be gone (K3).
         case .envelope(let envelope)
         where ![0, view.store.cluster?.payloadEpoch].contains(ValueEnvelope.epoch(of: envelope)):
             keepWaiting(asked)

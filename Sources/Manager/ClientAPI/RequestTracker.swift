@@ -24,7 +24,7 @@ package protocol RequestView: ManagerView {
 ///                │                                        └──deadline──▶ abandoned ──applied──▶ forgotten
 ///             waiting ◀── any state, when the leader or the room for an answer is missing
 package struct RequestTracker {
-    /// A request's number in this book; never reused.
+    /// A request's number in this tracker; never reused.
     package typealias Number = UInt64
 
     /// The result of `seal`.
@@ -69,7 +69,7 @@ package struct RequestTracker {
         case propose(Number, Proposal, sealed: Bytes)
         case removeMember(Number, MemberID)
         case transferLeadership
-        /// These five hand a stream over, and the book forgets its request.
+        /// These five hand a stream over, and the tracker forgets its request.
         case preview(Proposal, sealed: Bytes, to: StreamAddress)
         case showToken(Handle, to: StreamAddress)
         case showUnlockKey(to: StreamAddress)
@@ -391,7 +391,7 @@ extension RequestTracker {
         effects.append(.reply(reply, to: asked.replyTo, isLast: true))
     }
 
-    /// Takes a request out of the book. The caller answers it, hands it over, or puts it back with `keepRequest`.
+    /// Takes a request out of the tracker. The caller answers it, hands it over, or puts it back with `keepRequest`.
     mutating func takeRequest(_ number: Number) -> OpenRequest? { open.removeValue(forKey: number) }
 
     mutating func keepRequest(_ asked: OpenRequest, as state: OpenRequest.State) {

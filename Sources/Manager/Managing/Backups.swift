@@ -11,7 +11,7 @@ import Wire
 /// The contents of a backup: the store at one index, captured at once, and the cluster's keys.
 struct BackupSource: Sendable {
     let head: BackupHead
-    /// Names the services that a careful manager leaves out; empty: none.
+    /// Names the services that a manager in safe mode leaves out; empty: none.
     let warning: String
     private let saved: SavedStore
     private let keys: ClusterKeyring
@@ -52,7 +52,7 @@ extension Manager {
     private static let maxBackups = 4
 
     /// Sends a client the cluster's state as it is now.
-    func sendBackup(_ create: CreateBackup, on stream: UInt32, to port: ChannelEnd) {
+    func sendBackup(_ create: CreateBackup, on stream: UInt32, to channelEnd: ChannelEnd) {
         do throws(Failure) {
             guard let recipient = create.recipient else {
                 throw Failure(.invalid, "a backup needs a key or a passphrase", try: "--to KEY, or a passphrase")
@@ -62,10 +62,11 @@ extension Manager {
             }
             let source = try BackupSource(self)
             backupsUnderWay += 1
-            BackupSender(source, recipient, stream, port, environment) { [weak self] in self?.backupsUnderWay -= 1 }
-                .beginBackup()
+            BackupSender(source, recipient, stream, channelEnd, environment) { [weak self] in self?.backupsUnderWay -= 1
+            }
+            .beginBackup()
         } catch {
-            port.sendReply(Reply(failure: error), stream: stream)
+            channelEnd.sendReply(Reply(failure: error), stream: stream)
         }
     }
 }
@@ -75,7 +76,7 @@ private final class BackupSender {
     private let source: BackupSource
     private let recipient: BackupRecipient
     private let stream: UInt32
-    private let port: ChannelEnd
+    private let channelEnd: ChannelEnd
     private let environment: any Environment
     private let done: () -> Void
 
@@ -87,13 +88,13 @@ private final class BackupSender {
     private var stalled: (bytes: Int, since: Moment)?
 
     init(
-        _ source: BackupSource, _ recipient: BackupRecipient, _ stream: UInt32, _ port: ChannelEnd,
+        _ source: BackupSource, _ recipient: BackupRecipient, _ stream: UInt32, _ channelEnd: ChannelEnd,
         _ environment: any Environment, done: @escaping () -> Void
     ) {
         self.source = source
         self.recipient = recipient
         self.stream = stream
-        self.port = port
+        self.channelEnd = channelEnd
         self.environment = environment
         self.done = done
     }
@@ -110,19 +111,19 @@ private final class BackupSender {
                 switch result {
                 case .success(let writer): sendNextPortion(writer)
                 case .failure(let error):
-                    port.sendReply(Reply(failure: Failure(error, "that")), stream: stream)
+                    channelEnd.sendReply(Reply(failure: Failure(error, "that")), stream: stream)
                     done()
                 }
             })
     }
 
     private func sendNextPortion(_ writer: BackupWriter) {
-        guard port.isOpen else {
+        guard channelEnd.isOpen else {
             // The retained objects are freed off the loop.
             return environment.work.job({ writer.abandonBackup() }, done: done)
         }
-        let held = port.heldBytes(of: stream)
-        guard held < Self.ahead, !port.isFull else {
+        let held = channelEnd.heldBytes(of: stream)
+        guard held < Self.ahead, !channelEnd.isFull else {
             let now = environment.time.now
             let since = stalled.flatMap { $0.bytes == held ? $0.since : nil } ?? now
             stalled = (held, since)
@@ -139,7 +140,7 @@ private final class BackupSender {
             done: { [self] result in
                 switch result {
                 case .success(let portion?):
-                    port.sendFrame(
+                    channelEnd.sendFrame(
                         .backupChunk, stream: stream, flags: .response, BackupChunk(portion).encoded())
                     sendNextPortion(writer)
                 case .success(nil):
@@ -147,7 +148,7 @@ private final class BackupSender {
                         $0.index = source.head.index
                         $0.warning = source.warning
                     }
-                    port.sendReply(reply, stream: stream)
+                    channelEnd.sendReply(reply, stream: stream)
                     done()
                 case .failure(let failure): abandonBackup(writer, failure)
                 }
@@ -155,8 +156,8 @@ private final class BackupSender {
     }
 
     private func abandonBackup(_ writer: BackupWriter, _ failure: Failure) {
-        port.closeStream(stream)
-        port.sendReply(Reply(failure: failure), stream: stream)
+        channelEnd.closeStream(stream)
+        channelEnd.sendReply(Reply(failure: failure), stream: stream)
         environment.work.job({ writer.abandonBackup() }, done: done)
     }
 }

@@ -17,27 +17,27 @@ extension Leadership {
     /// processors.
     private static let sealedTogether = 16
 
-    func sessionEvent(_ event: Dispatcher.Event, on port: ChannelEnd) {
-        sessionChannelEnds[port.number] = port
+    func sessionEvent(_ event: Dispatcher.Event, on channelEnd: ChannelEnd) {
+        sessionChannelEnds[channelEnd.number] = channelEnd
         stepDispatcher(event)
     }
 
-    func channelEndClosed(_ port: ChannelEnd) {
-        guard sessionChannelEnds.removeValue(forKey: port.number) != nil else { return }
-        stepDispatcher(.channelLost(port.node, port.number))
+    func channelEndClosed(_ channelEnd: ChannelEnd) {
+        guard sessionChannelEnds.removeValue(forKey: channelEnd.number) != nil else { return }
+        stepDispatcher(.channelLost(channelEnd.node, channelEnd.number))
     }
 
     func carryOut(_ effect: Dispatcher.Effect) {
         switch effect {
         case .send(let channel, let message):
-            if let port = sessionChannelEnds[channel] { sendToAgent(message, over: port) }
+            if let channelEnd = sessionChannelEnds[channel] { sendToAgent(message, over: channelEnd) }
         case .close(let channel, let failure):
-            guard let port = sessionChannelEnds.removeValue(forKey: channel) else { return }
+            guard let channelEnd = sessionChannelEnds.removeValue(forKey: channel) else { return }
             // The link to another manager carries more than its agent's session.
-            if port.role == .worker {
-                port.closeChannel(failure)
+            if channelEnd.role == .worker {
+                channelEnd.closeChannel(failure)
             } else {
-                port.sendFrame(.redirect, Redirect().encoded())
+                channelEnd.sendFrame(.redirect, Redirect().encoded())
             }
         case .seal(let node, let session, let requests): sealDeliveries(requests, node, session)
         case .drain(let node, let session): awaitDrain(node, session, pause: .milliseconds(1))
@@ -52,16 +52,16 @@ extension Leadership {
         }
     }
 
-    private func sendToAgent(_ message: Dispatcher.Message, over port: ChannelEnd) {
+    private func sendToAgent(_ message: Dispatcher.Message, over channelEnd: ChannelEnd) {
         switch message {
-        case .registered(let answer): port.sendFrame(.registered, answer.encoded())
-        case .heartbeatAnswer(let answer): port.sendFrame(.heartbeatAnswer, answer.encoded())
-        case .unregistered(let answer): port.sendFrame(.unregistered, answer.encoded())
-        case .reportAnswer(let answer): port.sendFrame(.reportTasksAnswer, answer.encoded())
+        case .registered(let answer): channelEnd.sendFrame(.registered, answer.encoded())
+        case .heartbeatAnswer(let answer): channelEnd.sendFrame(.heartbeatAnswer, answer.encoded())
+        case .unregistered(let answer): channelEnd.sendFrame(.unregistered, answer.encoded())
+        case .reportAnswer(let answer): channelEnd.sendFrame(.reportTasksAnswer, answer.encoded())
         case .assignment(let assignment):
-            logDeliveries(assignment, to: port.node)
-            environment.quarantine.during(dispatcher.workItem(sendingTo: port.node)) {
-                port.sendFrame(.assignment, assignment.encoded())
+            logDeliveries(assignment, to: channelEnd.node)
+            environment.quarantine.during(dispatcher.workItem(sendingTo: channelEnd.node)) {
+                channelEnd.sendFrame(.assignment, assignment.encoded())
             }
         }
     }
@@ -81,10 +81,10 @@ extension Leadership {
 
     /// Polls a session's connection until it has taken its data; less and less often if the node reads slowly.
     private func awaitDrain(_ node: NodeID, _ session: SessionID, pause: Duration) {
-        guard let port = dispatcher.channel(of: node).flatMap({ sessionChannelEnds[$0] }) else { return }
+        guard let channelEnd = dispatcher.channel(of: node).flatMap({ sessionChannelEnds[$0] }) else { return }
         environment.time.after(pause) { [weak self] in
-            guard let self, port.isOpen else { return }
-            if port.queuedBytes <= Multiplexer.aheadBytes { return stepDispatcher(.drained(node, session)) }
+            guard let self, channelEnd.isOpen else { return }
+            if channelEnd.queuedBytes <= Multiplexer.aheadBytes { return stepDispatcher(.drained(node, session)) }
             awaitDrain(node, session, pause: min(pause * 2, .milliseconds(50)))
         }
     }
@@ -98,7 +98,7 @@ extension Leadership {
         guard let sealer = manager.keys.sealer(for: store.cluster),
             let nodeKey = dispatcher.channel(of: node).flatMap({ sessionChannelEnds[$0]?.localKey })
         else { return stepDispatcher(.sealed(node, session, [])) }
-        // An assignment may be older than the last turn of the payload key.
+        // An assignment may be older than the last rotation of the payload key.
         let requests = requests.map { request in
             var request = request
             let current = store.secret(request.secret)?.versions.last { $0.number == request.version }

@@ -9,10 +9,10 @@ import Store
 import Transport
 import Wire
 
-// MARK: - Turning keys
+// MARK: - Rotating keys
 
 extension Leadership {
-    /// Spares the duties that depend on the cluster's keys the wait for their next tick.
+    /// Spares the work that depends on the cluster's keys the wait for its next tick.
     func clusterChanged() {
         guard !isStopped else { return }
         manager.adoptOwnLock()
@@ -63,18 +63,20 @@ extension Leadership {
         renewalEffects.runEffects(renewals.step(event, keys: manager.keys, manager), by: carryOut)
     }
 
-    private func port(to node: NodeID) -> ChannelEnd? {
+    private func channelEnd(to node: NodeID) -> ChannelEnd? {
         node == manager.identity.nodeID ? manager.ownAgentChannel : manager.links.peers[node]
     }
 
     private func carryOut(_ effect: Renewals.Effect) {
         switch effect {
-        case .ask(let node, let due): port(to: node)?.sendFrame(.renewalDue, due.encoded())
+        case .ask(let node, let due): channelEnd(to: node)?.sendFrame(.renewalDue, due.encoded())
         case .probe(let node, let address):
             manager.probeAddress(address) { [weak self] in self?.stepRenewals(.probed(node, error: $0)) }
         case .propose(let command): proposeCommand(.renewNode(command)) { $0.stepRenewals(.concluded(command.id, $1)) }
         case .answer(let node, let renewed):
-            if let port = port(to: node), port.isOpen { port.sendFrame(.renewed, renewed.encodedForWiping()) }
+            if let channelEnd = channelEnd(to: node), channelEnd.isOpen {
+                channelEnd.sendFrame(.renewed, renewed.encodedForWiping())
+            }
         case .warn(let node, let problem):
             manager.logger.warning(
                 "node \(manager.store.node(node)?.name ?? ""): \(problem)", ["node": node.description])

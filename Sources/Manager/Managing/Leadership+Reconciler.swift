@@ -9,7 +9,7 @@ import Store
 import Transport
 import Wire
 
-// MARK: - Duties to nodes and members
+// MARK: - Reconciling nodes and members
 
 extension Leadership {
     func stepReconciler(_ event: Reconciler.Event) {

@@ -57,22 +57,22 @@ extension Manager {
     private func reportKeys() {
         guard let (_, channel) = leaderLink else { return }
         lastKeyReport = (channel, now)
-        if let port = ports[channel] { reportKeys(to: port) }
+        if let channelEnd = channelEnds[channel] { reportKeys(to: channelEnd) }
     }
 
-    private func reportKeys(to port: ChannelEnd) {
+    private func reportKeys(to channelEnd: ChannelEnd) {
         let report = ClusterKeysStored {
             $0.nodeID = identity.nodeID
             $0.commitment = storedCommitment
             $0.purged = keys.holder.keyring.purged
             $0.time = wallClock
         }
-        port.sendFrame(.clusterKeysStored, report.encoded())
+        channelEnd.sendFrame(.clusterKeysStored, report.encoded())
     }
 
     /// The keys are on disk before they are confirmed. The leader sends them again until then.
-    package func receiveClusterKeys(_ frame: FramedMessage, from port: ChannelEnd) {
-        guard let sent = try? ClusterKeys.decode(frame.body), let link = port.linkKeys,
+    package func receiveClusterKeys(_ frame: FramedMessage, from channelEnd: ChannelEnd) {
+        guard let sent = try? ClusterKeys.decode(frame.body), let link = channelEnd.linkKeys,
             var received = keys.openClusterKeys(sent, over: link)
         else { return logger.warning("the received cluster keys can't be opened") }
         // The answer to `ClusterKeysWanted` has all keys of its sender, whose store may be behind.
@@ -85,13 +85,13 @@ extension Manager {
             guard !commitment.isEmpty else { return manager.leadIfReady() }
             if manager.storedCommitment.isEmpty { manager.logger.debug("the cluster's keys were received") }
             manager.storedCommitment = commitment
-            manager.reportKeys(to: port)
+            manager.reportKeys(to: channelEnd)
         }
     }
 
-    package func receiveKeysStored(_ frame: FramedMessage, from port: ChannelEnd) {
-        guard let report = try? ClusterKeysStored.decode(frame.body), report.nodeID == port.node else { return }
-        links.noteClock(of: port.node, report.time)
+    package func receiveKeysStored(_ frame: FramedMessage, from channelEnd: ChannelEnd) {
+        guard let report = try? ClusterKeysStored.decode(frame.body), report.nodeID == channelEnd.node else { return }
+        links.noteClock(of: channelEnd.node, report.time)
         leadership?.keysReported(report)
     }
 
@@ -99,12 +99,12 @@ extension Manager {
         for peer in links.managerPeers { peer.sendFrame(.clusterKeysWanted, ClusterKeysWanted().encoded()) }
     }
 
-    package func receiveKeysWanted(from port: ChannelEnd) {
+    package func receiveKeysWanted(from channelEnd: ChannelEnd) {
         var generator = environment.makeGenerator()
-        guard port.node == leader, let link = port.linkKeys,
-            let sealed = keys.sealClusterKeys(of: nil, to: port.node, over: link, from: &generator)
+        guard channelEnd.node == leader, let link = channelEnd.linkKeys,
+            let sealed = keys.sealClusterKeys(of: nil, to: channelEnd.node, over: link, from: &generator)
         else { return }
-        port.sendFrame(.clusterKeys, sealed.encoded())
+        channelEnd.sendFrame(.clusterKeys, sealed.encoded())
     }
 }
 
@@ -122,7 +122,7 @@ extension Manager {
         case .store(let change)?: changeKeyring(change) { $0.stepPurge(.stored(isDone: $1)) }
         case .rotateLog?: member.rotateLogKey(to: LogKeys(keyring)) { [weak self] in self?.stepPurge(.logRotated) }
         case .report?:
-            logger.debug("the log key was turned", ["index": "\(keyring.purged)"])
+            logger.debug("the log key was rotated", ["index": "\(keyring.purged)"])
             reportKeys()
         case nil: break
         }

@@ -10,23 +10,23 @@ import Wire
 // MARK: - Streams through this manager
 
 extension Manager {
-    package func openRelay(_ opening: StreamOpening, on stream: UInt32, from port: ChannelEnd) {
-        guard port.isOpen else { return }
-        registerChannelEnd(port)
+    package func openRelay(_ opening: StreamOpening, on stream: UInt32, from channelEnd: ChannelEnd) {
+        guard channelEnd.isOpen else { return }
+        registerChannelEnd(channelEnd)
         var opening = opening
-        if case .exec(var start) = opening, port.sender == .client {
-            start.actor = actor(of: port.origin)
+        if case .exec(var start) = opening, channelEnd.sender == .client {
+            start.actor = actor(of: channelEnd.origin)
             opening = .exec(start)
         }
-        stepRelays(.opened(opening, on: port.streamAddress(stream), byClient: port.sender == .client))
+        stepRelays(.opened(opening, on: channelEnd.streamAddress(stream), byClient: channelEnd.sender == .client))
     }
 
-    package func isRelaying(_ stream: UInt32, of port: ChannelEnd) -> Bool {
-        relays.carries(port.streamAddress(stream))
+    package func isRelaying(_ stream: UInt32, of channelEnd: ChannelEnd) -> Bool {
+        relays.carries(channelEnd.streamAddress(stream))
     }
 
-    package func relayFrame(_ frame: FramedMessage, from port: ChannelEnd) {
-        stepRelays(.received(frame, from: port.number))
+    package func relayFrame(_ frame: FramedMessage, from channelEnd: ChannelEnd) {
+        stepRelays(.received(frame, from: channelEnd.number))
     }
 
     func stepRelays(_ event: Relays.Event) { relayEffects.runEffects(relays.step(event, self), by: carryOut) }
@@ -34,19 +34,19 @@ extension Manager {
     private func carryOut(_ effect: Relays.Effect) {
         switch effect {
         case .send(let message, let channel):
-            guard let port = ports[channel], port.isOpen else { return message.wipeSecret() }
-            port.sendMessage(message)
+            guard let channelEnd = channelEnds[channel], channelEnd.isOpen else { return message.wipeSecret() }
+            channelEnd.sendMessage(message)
         case .connect(let dial, let channel):
-            guard let control = ports[channel] else { return stepRelays(.connected(dial, nil)) }
+            guard let control = channelEnds[channel] else { return stepRelays(.connected(dial, nil)) }
             control.openBulkChannel { [weak self] bulk in
                 guard let bulk, bulk.isOpen else { return self?.stepRelays(.connected(dial, nil)) ?? () }
                 self?.registerChannelEnd(bulk)
                 self?.stepRelays(.connected(dial, bulk.streamAddress(bulk.openStream())))
             }
-        case .returnCredit(let bytes, let stream): ports[stream.channel]?.returnCredit(bytes, of: stream.stream)
-        case .closeStream(let stream): ports[stream.channel]?.closeStream(stream.stream)
+        case .returnCredit(let bytes, let stream): channelEnds[stream.channel]?.returnCredit(bytes, of: stream.stream)
+        case .closeStream(let stream): channelEnds[stream.channel]?.closeStream(stream.stream)
         case .finishStream(let stream):
-            if heldBytes(of: stream) == 0 { ports[stream.channel]?.closeStream(stream.stream) }
+            if heldBytes(of: stream) == 0 { channelEnds[stream.channel]?.closeStream(stream.stream) }
         case .discard(let message): message.wipeSecret()
         case .recordExec(let exec, let actor):
             // The program does not wait for its record: an operator needs `exec` most when the disks are full.

@@ -16,10 +16,10 @@ import Wire
 // MARK: - Requests
 
 extension Manager {
-    /// Takes a request from a client or another node; the answer goes to `stream` of `port`.
-    package func receiveRequest(_ request: Request, on stream: UInt32, from port: ChannelEnd) {
-        registerChannelEnd(port)
-        stepRequests(.asked(request, on: port.streamAddress(stream), by: port.origin))
+    /// Takes a request from a client or another node; the answer goes to `stream` of `channelEnd`.
+    package func receiveRequest(_ request: Request, on stream: UInt32, from channelEnd: ChannelEnd) {
+        registerChannelEnd(channelEnd)
+        stepRequests(.asked(request, on: channelEnd.streamAddress(stream), by: channelEnd.origin))
     }
 
     /// Makes a request of the daemon itself, which is served like a client's.
@@ -49,10 +49,10 @@ extension Manager {
         switch effect {
         case .reply(let reply, let stream, let isLast): sendReply(reply, to: stream, isLast: isLast)
         case .forward(let number, let request, let channel):
-            let port = ports[channel]
-            let stream = StreamAddress(channel: channel, stream: port?.openStream() ?? 0)
+            let channelEnd = channelEnds[channel]
+            let stream = StreamAddress(channel: channel, stream: channelEnd?.openStream() ?? 0)
             stepRequests(.forwarded(number, on: stream))
-            port?.sendFrame(.request, stream: stream.stream, flags: .end, request.encodedForWiping())
+            channelEnd?.sendFrame(.request, stream: stream.stream, flags: .end, request.encodedForWiping())
         case .confirm(let number):
             member.readIndex { [weak self] in self?.stepRequests(.confirmed(number, isCurrent: $0.failure == nil)) }
         case .seal(let number, let plan):
@@ -86,7 +86,7 @@ extension Manager {
                 shownUnlockKey.map(Result.success) ?? .failure(.keysAreMissing), version: UInt64(epoch), to: stream)
         case .watchEvents(let watch, let stream): stepWatchers(.watching(watch, on: stream))
         case .sendBackup(let create, let stream):
-            if let port = ports[stream.channel] { sendBackup(create, on: stream.stream, to: port) }
+            if let channelEnd = channelEnds[stream.channel] { sendBackup(create, on: stream.stream, to: channelEnd) }
         case .wakeAt(let moment): requestAlarm.wakeAt(moment)
         }
     }
@@ -94,7 +94,7 @@ extension Manager {
     private func sendReply(_ reply: Reply, to stream: StreamAddress, isLast: Bool = true) {
         var reply = reply
         if case .status(let status)? = reply.result { reply.result = .status(addingOwnStatus(to: status)) }
-        ports[stream.channel]?.sendReply(reply, stream: stream.stream, isLast: isLast)
+        channelEnds[stream.channel]?.sendReply(reply, stream: stream.stream, isLast: isLast)
     }
 
     private func sendShown(_ shown: Result<ShownToken, Failure>, version: UInt64 = 0, to stream: StreamAddress) {

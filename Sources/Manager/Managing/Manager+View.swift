@@ -41,11 +41,13 @@ extension Manager: RequestView {
     package func clockSkew(of node: NodeID) -> Int64? { links.clockSkew(of: node) }
 
     package func backlog(of channel: ChannelID) -> Backlog? {
-        guard let port = ports[channel], port.isOpen else { return nil }
-        return Backlog(isFull: port.isFull, isCongested: port.isCongested)
+        guard let channelEnd = channelEnds[channel], channelEnd.isOpen else { return nil }
+        return Backlog(isFull: channelEnd.isFull, isCongested: channelEnd.isCongested)
     }
 
-    package func heldBytes(of stream: StreamAddress) -> Int { ports[stream.channel]?.heldBytes(of: stream.stream) ?? 0 }
+    package func heldBytes(of stream: StreamAddress) -> Int {
+        channelEnds[stream.channel]?.heldBytes(of: stream.stream) ?? 0
+    }
 
     package func presence(of node: NodeID) -> Presence { leadership?.dispatcher.presence(of: node) ?? .awaited }
     package func sessionChannel(of node: NodeID) -> ChannelID? { leadership?.dispatcher.channel(of: node) }

@@ -73,7 +73,7 @@ package final class Manager {
     private lazy var tickAlarm = Alarm(environment.time, wake: { [unowned self] in tickCores() })
 
     /// The open channels that cores may name.
-    private(set) var ports: [ChannelID: ChannelEnd] = [:]
+    private(set) var channelEnds: [ChannelID: ChannelEnd] = [:]
     /// The values of this turn that wait to be sealed.
     var unsealed: [(number: RequestTracker.Number, plan: RequestPlanner.Planned)] = []
     /// The number of backups being sent to clients.
@@ -93,7 +93,7 @@ package final class Manager {
     /// The store's time and last member when this manager began to lead; `nil`: it has had other members since.
     private var knownAlone: (time: Timestamp, lastMember: MemberID)?
 
-    /// How often the leader's duties are checked against the state, and waiting requests are retried.
+    /// How often the leader's work is checked against the state, and waiting requests are retried.
     private static let tickInterval = Duration.milliseconds(100)
     /// Short enough to leave the node most of its lease for the restart.
     private static let handoverLimit = Duration.seconds(1)
@@ -173,8 +173,8 @@ package final class Manager {
 
     /// Ends the streams of this socket's clients, because the node goes on without its manager.
     package func dismissClients() {
-        for number in ports.keys.sorted() where ports[number]?.sender == .client {
-            ports[number]?.closeChannel(Failure(.unavailable, "this node is no longer a manager"))
+        for number in channelEnds.keys.sorted() where channelEnds[number]?.sender == .client {
+            channelEnds[number]?.closeChannel(Failure(.unavailable, "this node is no longer a manager"))
         }
     }
 
@@ -203,7 +203,7 @@ package final class Manager {
         for line in eventLogger.step(event, self) { logger.write(line) }
     }
 
-    /// The leader's duties begin once an entry of its term is committed and applied: then the store is up to date.
+    /// The leader's work begins once an entry of its term is committed and applied: then the store is up to date.
     func leadIfReady() {
         guard leadership == nil, !isStopped, member.consensus.hasCommittedOwnTerm, store.term == member.consensus.term
         else { return lacksKeysSince = nil }
@@ -231,9 +231,9 @@ package final class Manager {
 // MARK: - Channels
 
 extension Manager {
-    /// Lets the cores name a port until it closes.
-    func registerChannelEnd(_ port: ChannelEnd) {
-        if port.isOpen, ports[port.number] == nil { ports[port.number] = port }
+    /// Lets the cores name a channel until it closes.
+    func registerChannelEnd(_ channelEnd: ChannelEnd) {
+        if channelEnd.isOpen, channelEnds[channelEnd.number] == nil { channelEnds[channelEnd.number] = channelEnd }
     }
 
     package func linkOpened(_ peer: Peer) {
@@ -244,15 +244,15 @@ extension Manager {
         if peer.parameters.member != .none { member.memberReached(peer.parameters.member) }
     }
 
-    package func channelEndClosed(_ port: ChannelEnd) {
-        ports[port.number] = nil
-        if port === ownAgentChannel { ownAgentChannel = nil }
-        stepRelays(.channelClosed(port.number))
-        member.transfers.streamsClosed(port)
-        if port.isBulk { return }
-        leadership?.channelEndClosed(port)
-        stepRequests(.channelClosed(port.number))
-        if let row = store.node(port.node), row.member != .none { member.memberUnreachable(row.member) }
+    package func channelEndClosed(_ channelEnd: ChannelEnd) {
+        channelEnds[channelEnd.number] = nil
+        if channelEnd === ownAgentChannel { ownAgentChannel = nil }
+        stepRelays(.channelClosed(channelEnd.number))
+        member.transfers.streamsClosed(channelEnd)
+        if channelEnd.isBulk { return }
+        leadership?.channelEndClosed(channelEnd)
+        stepRequests(.channelClosed(channelEnd.number))
+        if let row = store.node(channelEnd.node), row.member != .none { member.memberUnreachable(row.member) }
     }
 
     /// A manager of this cluster that has no row here was refused.

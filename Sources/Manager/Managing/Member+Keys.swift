@@ -5,7 +5,7 @@ import RaftLog
 import Storage
 import Store
 
-// MARK: - Turning the log key
+// MARK: - Rotating the log key
 
 extension Member {
     /// Moves log and snapshots to the newest of `keys`, while the member keeps working (L8).

@@ -38,7 +38,7 @@ package final class Member {
     let logger: Logger
     let identity: LogIdentity
     var keys: LogKeys
-    /// Called when the turn of the log key that is in progress has finished.
+    /// Called when the rotation of the log key that is in progress has finished.
     var turnDone: (() -> Void)?
     let writer: LogWriter
     let writing: any SerialWorker

@@ -9,7 +9,7 @@ import Wire
 ///     offered ──answered with an offset──▶ sending ──last portion──▶ waiting ──answered──▶ done
 final class SnapshotSender {
     let stream: UInt32
-    private let port: any SnapshotChannel
+    private let channelEnd: any SnapshotChannel
     private let mark: LogMark
     private let term: Term
     private let environment: any Environment
@@ -26,17 +26,17 @@ final class SnapshotSender {
     static let answerTimeout = Duration.seconds(10)
 
     init(
-        _ port: any SnapshotChannel, _ mark: LogMark, term: Term, _ environment: any Environment,
+        _ channelEnd: any SnapshotChannel, _ mark: LogMark, term: Term, _ environment: any Environment,
         _ work: any SerialWorker,
         makeReader: @escaping @Sendable () throws(LogError) -> SnapshotReader
     ) {
-        self.port = port
+        self.channelEnd = channelEnd
         self.mark = mark
         self.term = term
         self.environment = environment
         self.work = work
         source = SnapshotSource(makeReader)
-        stream = port.openStream()
+        stream = channelEnd.openStream()
     }
 
     /// - Parameters:
@@ -48,7 +48,7 @@ final class SnapshotSender {
         var offer = SnapshotOffer()
         offer.mark = mark.place
         offer.term = term
-        port.sendFrame(.snapshotOffer, stream: stream, flags: [], offer.encoded())
+        channelEnd.sendFrame(.snapshotOffer, stream: stream, flags: [], offer.encoded())
         environment.time.after(Self.answerTimeout) { [weak self] in
             guard let self, self.done != nil, offset == nil else { return }
             abandonTransfer("the offer was not answered in time")
@@ -70,13 +70,13 @@ final class SnapshotSender {
         guard done != nil else { return }
         // The stream is closed first, or data that waits for credit would delay the failure.
         finishTransfer(false)
-        port.sendFailure(Failure(.unavailable, why), stream: stream)
+        channelEnd.sendFailure(Failure(.unavailable, why), stream: stream)
     }
 
     private func sendNextPortion(from offset: UInt64) {
         guard done != nil else { return }
-        guard port.isOpen else { return finishTransfer(false) }
-        guard port.heldBytes(of: stream) < Self.ahead, !port.isFull else {
+        guard channelEnd.isOpen else { return finishTransfer(false) }
+        guard channelEnd.heldBytes(of: stream) < Self.ahead, !channelEnd.isFull else {
             environment.time.after(.milliseconds(5)) { [weak self] in self?.sendNextPortion(from: offset) }
             return
         }
@@ -101,7 +101,7 @@ final class SnapshotSender {
         chunk.offset = offset
         chunk.data = portion ?? Bytes()
         chunk.last = portion == nil
-        port.sendFrame(.snapshotChunk, stream: stream, flags: [], chunk.encoded())
+        channelEnd.sendFrame(.snapshotChunk, stream: stream, flags: [], chunk.encoded())
         // After the last chunk, the follower answers once it has loaded the snapshot.
         if !chunk.last { sendNextPortion(from: offset + UInt64(chunk.data.count)) }
     }
@@ -109,7 +109,7 @@ final class SnapshotSender {
     private func finishTransfer(_ isSettled: Bool) {
         guard let done else { return }
         self.done = nil
-        port.closeStream(stream)
+        channelEnd.closeStream(stream)
         done(isSettled)
     }
 }

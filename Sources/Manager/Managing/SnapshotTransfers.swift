@@ -36,14 +36,14 @@ extension SnapshotChannel {
 ///
 /// Storage decides which offer is accepted; this class carries that out. `proto/README.md` §3.1, types 17 to 19.
 package final class SnapshotTransfers {
-    /// A stream, by its port and number.
+    /// A stream, by its channel and number.
     private struct Key: Hashable {
-        var port: UInt64
+        var channelEnd: UInt64
         var stream: UInt32
     }
 
     private struct Offer {
-        weak var port: (any SnapshotChannel)?
+        weak var channelEnd: (any SnapshotChannel)?
         var stream: UInt32
     }
 
@@ -69,15 +69,15 @@ package final class SnapshotTransfers {
 
     /// Sends the newest snapshot to a follower; calls `done` with whether the follower has it, once that is known.
     package func sendSnapshot(
-        _ mark: LogMark, term: Term, over port: any SnapshotChannel, done: @escaping (Bool) -> Void
+        _ mark: LogMark, term: Term, over channelEnd: any SnapshotChannel, done: @escaping (Bool) -> Void
     ) {
         let (files, identity, keys) = (member.snapshots, member.identity, member.keys(toRead: mark))
         let sender = SnapshotSender(
-            port, mark, term: term, member.environment, member.snapshotting,
+            channelEnd, mark, term: term, member.environment, member.snapshotting,
             makeReader: { () throws(LogError) in
                 try SnapshotReader(files, identity: identity, keys: keys, name: SnapshotFile.name(mark))
             })
-        let key = Key(port: port.number, stream: sender.stream)
+        let key = Key(channelEnd: channelEnd.number, stream: sender.stream)
         senders[key] = sender
         member.stepStorage(.reading(mark))
         let unreadable: (LogError) -> Void = { [weak member] in member?.foundUnreadable(mark, $0) }
@@ -88,19 +88,23 @@ package final class SnapshotTransfers {
         }
     }
 
-    package func receiveAnswer(_ answer: SnapshotAnswer, _ port: any SnapshotChannel, _ stream: UInt32) {
-        if let sender = senders[Key(port: port.number, stream: stream)] { return sender.offerAnswered(answer) }
+    package func receiveAnswer(_ answer: SnapshotAnswer, _ channelEnd: any SnapshotChannel, _ stream: UInt32) {
+        if let sender = senders[Key(channelEnd: channelEnd.number, stream: stream)] {
+            return sender.offerAnswered(answer)
+        }
         // The follower may be waiting for a transfer that was abandoned meanwhile.
         guard answer.outcome == .unspecified else { return }
-        port.sendFailure(Failure(.unavailable, "the snapshot is no longer being sent"), stream: stream)
+        channelEnd.sendFailure(Failure(.unavailable, "the snapshot is no longer being sent"), stream: stream)
     }
 
     // MARK: - Receiving
 
-    package func receiveOffer(_ offer: SnapshotOffer, from: MemberID, _ port: any SnapshotChannel, _ stream: UInt32) {
+    package func receiveOffer(
+        _ offer: SnapshotOffer, from: MemberID, _ channelEnd: any SnapshotChannel, _ stream: UInt32
+    ) {
         lastOffer += 1
-        offers[lastOffer] = Offer(port: port, stream: stream)
-        numbers[Key(port: port.number, stream: stream)] = lastOffer
+        offers[lastOffer] = Offer(channelEnd: channelEnd, stream: stream)
+        numbers[Key(channelEnd: channelEnd.number, stream: stream)] = lastOffer
         guard let mark = offer.mark, offer.term >= member.consensus.term else {
             return concludeOffer(lastOffer, .refused)
         }
@@ -109,9 +113,9 @@ package final class SnapshotTransfers {
 
     /// Handles a portion; calls `consumed` when it is no longer needed, so that its sender continues.
     package func receiveChunk(
-        _ chunk: SnapshotChunk, _ port: any SnapshotChannel, _ stream: UInt32, consumed: @escaping () -> Void
+        _ chunk: SnapshotChunk, _ channelEnd: any SnapshotChannel, _ stream: UInt32, consumed: @escaping () -> Void
     ) {
-        guard let offer = numbers[Key(port: port.number, stream: stream)] else { return consumed() }
+        guard let offer = numbers[Key(channelEnd: channelEnd.number, stream: stream)] else { return consumed() }
         guard member.snapshotting.pending < Self.maxPortions else {
             member.logger.warning("a snapshot was rejected: it arrives in too many small chunks")
             consumed()
@@ -125,13 +129,14 @@ package final class SnapshotTransfers {
         portion = nil
     }
 
-    /// Ends the transfer on `stream`, or without a stream all transfers of the port.
-    package func streamsClosed(_ port: any SnapshotChannel, stream: UInt32? = nil) {
-        for key in senders.keys.filter({ $0.port == port.number && (stream ?? $0.stream) == $0.stream }) {
+    /// Ends the transfer on `stream`, or without a stream all transfers of the channel.
+    package func streamsClosed(_ channelEnd: any SnapshotChannel, stream: UInt32? = nil) {
+        for key in senders.keys.filter({ $0.channelEnd == channelEnd.number && (stream ?? $0.stream) == $0.stream }) {
             senders[key]?.channelLost()
         }
-        for (key, offer) in numbers.filter({ $0.key.port == port.number && (stream ?? $0.key.stream) == $0.key.stream })
-        {
+        for (key, offer) in numbers.filter({
+            $0.key.channelEnd == channelEnd.number && (stream ?? $0.key.stream) == $0.key.stream
+        }) {
             numbers[key] = nil
             offers[offer] = nil
             member.stepStorage(.cut(offer: offer))
@@ -147,13 +152,13 @@ package final class SnapshotTransfers {
 
     func concludeOffer(_ offer: UInt64, _ outcome: SnapshotOutcome) {
         sendAnswer(SnapshotAnswer { $0.outcome = outcome }, to: offer, flags: [.end, .response])
-        guard let gone = offers.removeValue(forKey: offer), let port = gone.port else { return }
-        numbers[Key(port: port.number, stream: gone.stream)] = nil
+        guard let gone = offers.removeValue(forKey: offer), let channelEnd = gone.channelEnd else { return }
+        numbers[Key(channelEnd: channelEnd.number, stream: gone.stream)] = nil
     }
 
     private func sendAnswer(_ answer: SnapshotAnswer, to offer: UInt64, flags: FrameFlags) {
-        guard let offer = offers[offer], let port = offer.port, port.isOpen else { return }
-        port.sendFrame(.snapshotAnswer, stream: offer.stream, flags: flags, answer.encoded())
+        guard let offer = offers[offer], let channelEnd = offer.channelEnd, channelEnd.isOpen else { return }
+        channelEnd.sendFrame(.snapshotAnswer, stream: offer.stream, flags: flags, answer.encoded())
     }
 
     func appendPortion() {

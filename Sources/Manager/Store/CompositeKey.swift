@@ -1,4 +1,4 @@
-/// A pair of keys, ordered by the first, then the second: a many-to-many index is a shelf of these.
+/// A pair of keys, ordered by the first, then the second: a many-to-many index is an ordered map of these.
 struct CompositeKey<First: Comparable & Hashable & Sendable, Second: Comparable & Hashable & Sendable>: Comparable,
     Hashable,
     Sendable

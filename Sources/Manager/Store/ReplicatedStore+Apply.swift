@@ -156,7 +156,7 @@ extension ReplicatedStore {
         guard var cluster, command.level > level, command.level <= FeatureLevel.own else {
             throw Failure(.conflict, "the cluster can't go from level \(level) to level \(command.level)")
         }
-        // Earlier levels did not record which entry turned a key, but each turn asked for a purge.
+        // Earlier levels did not record which entry rotated a key, but each rotation asked for a purge.
         if level < FeatureLevel.sets, command.level >= FeatureLevel.sets, max(cluster.linkEpoch, cluster.rootEpoch) > 1,
             let purge = cluster.keyState?.purge
         {

@@ -28,7 +28,7 @@ extension ReplicatedStore {
     package var allServices: [Service] { services.values }
     package var allTasks: [StoredTask] { tasks.values }
 
-    /// The rows that a duty examines in one tick: a few milliseconds of work.
+    /// The rows that a scan examines in one tick: a few milliseconds of work.
     package static let nodesPerTick = 500
 
     /// The next `nodesPerTick` nodes, ordered by ID. Moves `cursor` to the node after them, or to `.none` at the end.
@@ -43,7 +43,7 @@ extension ReplicatedStore {
         return rows
     }
 
-    /// The number of nodes of such a standing. Cheap, however many there are.
+    /// The number of nodes of such a category. Cheap, however many there are.
     package func countNodes(where matches: (NodeCategory) -> Bool) -> UInt64 {
         UInt64(indexes.nodes.categories.reduce(0) { $0 + (matches($1.key) ? $1.value : 0) })
     }

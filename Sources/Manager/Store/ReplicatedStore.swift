@@ -4,7 +4,7 @@ import Wire
 
 /// The state that all managers agree on: the objects, and the requests that were executed.
 ///
-/// A value type: equal entries make equal stores (S1). A copy is a snapshot, instant and cheap to keep, since shelves
+/// A value type: equal entries make equal stores (S1). A copy is a snapshot, instant and cheap to keep, since its maps
 /// share their unchanged parts. Time, randomness and sealed bytes come from the entries; values are never opened.
 ///
 /// Objects by ID and the request memory are saved; the indexes are derived from them and rebuilt by `StoreLoader`.

@@ -52,7 +52,7 @@ extension ReplicatedStore {
         }
     }
 
-    /// A task's trouble as a rollout keeps it.
+    /// A task's failure as a rollout keeps it.
     package func trouble(of task: StoredTask, _ reason: String) -> TaskTrouble {
         TaskTrouble {
             $0.task = task.name

@@ -13,7 +13,7 @@ extension ReplicatedStore {
     /// The first ID of the range from which level 1 gave services their users.
     package static let firstUserBase: UInt32 = 200_000
 
-    /// Whether the cluster was founded at level 1, and no later leader has listed its keys or recreated it.
+    /// Whether the cluster was created at level 1, and no later leader has listed its keys or recreated it.
     ///
     /// Level 1 hashed the texts of failures, so such a store has no state hash: all managers begin theirs together.
     var isOfFirstLevel: Bool { cluster?.level == 1 && cluster?.keyState == nil && !wasRecreated }

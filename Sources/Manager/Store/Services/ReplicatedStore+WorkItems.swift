@@ -1,19 +1,19 @@
 import Model
 
 extension ReplicatedStore {
-    /// The duty for a service at its current revision, or for the remaining tasks of a removed service.
+    /// The work item for a service at its current revision, or for the remaining tasks of a removed service.
     package func workItem(_ kind: WorkItem.Kind, for service: ServiceID) -> WorkItem {
         WorkItem(kind, service, services[service]?.meta?.specRevision)
     }
 
-    /// The duty of sending a node its assignment. The duty changes when a spec arrives on the node or leaves it.
+    /// The work item of sending a node its assignment. The work item changes when a spec arrives on the node or leaves it.
     package func workItem(sendingTo node: NodeID) -> WorkItem {
         let specs = Set(
             tasks(on: node).filter { $0.desired <= .running }.map { $0.serviceID.low ^ $0.serviceRevision.rawValue })
         return WorkItem(.sending, node, Revision(specs.reduce(0, &+)))
     }
 
-    /// Whether the duty's object still exists unchanged.
+    /// Whether the work item's object still exists unchanged.
     package func hasWork(for workItem: WorkItem) -> Bool {
         guard workItem.object != .none else { return true }
         switch workItem.kind {
@@ -31,14 +31,14 @@ extension ReplicatedStore {
         }
     }
 
-    /// The skipped saving duties that still apply: while there is one, the whole state can't be saved.
+    /// The skipped saving work items that still apply: while there is one, the whole state can't be saved.
     package func skippedSavingItems(_ quarantine: CrashQuarantine) -> [WorkItem] {
         quarantine.omitted.filter { $0.kind == .saving && hasWork(for: $0) }
     }
 }
 
 extension CrashQuarantine {
-    /// A sentence for each duty that is omitted and, as far as `store` shows, still has work. A worker has no store.
+    /// A sentence for each work item that is omitted and, as far as `store` shows, still has work. A worker has no store.
     package func notices(of daemon: String, _ store: ReplicatedStore?) -> [String] {
         omitted.filter { store?.hasWork(for: $0) ?? true }.map { workItem in
             workItem.notice(

@@ -66,7 +66,7 @@ package struct SavedStore: Sendable {
             }[...]
     }
 
-    /// The duty of producing the stream, which backups need too; `WorkItem(.saving)` is writing it to a snapshot.
+    /// The work item of producing the stream, which backups need too; `WorkItem(.saving)` is writing it to a snapshot.
     static let workItem = WorkItem(.saving, ServiceID.none, Revision(1))
     static let format: UInt32 = 1
     static let requestsAtOnce = 256

@@ -64,7 +64,7 @@ public struct Rewrap: Message {
 /// `proto/command.proto`.
 @frozen
 public struct TurnKeys: Message {
-    /// The keys of a cluster that an earlier version founded.
+    /// The keys of a cluster that an earlier version created.
     public var listed: [KeyEpoch] = []
     /// New keys of the next epoch; they replace any that are staged.
     public var staged: [KeyEpoch] = []

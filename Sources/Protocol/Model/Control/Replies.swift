@@ -232,7 +232,7 @@ public struct ClusterStatus: Message {
     /// This manager's disk has no room for entries.
     public var full = false
     public var backups: BackupRecord?
-    /// The duties that the leader and this daemon skip after repeated crashes; one sentence each.
+    /// The work items that the leader and this daemon skip after repeated crashes; one sentence each.
     public var careful: [String] = []
     /// From the leader.
     public var keys: KeyStatus?
