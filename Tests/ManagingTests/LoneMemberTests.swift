@@ -149,7 +149,9 @@ import Testing
         return member
     }
 
-    private func wait(until condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: .seconds(60)) }
+    private func wait(until condition: () -> Bool) -> Bool {
+        linux.loop.run(until: condition, limit: scaled(.seconds(60)))
+    }
 
     /// Waits for `condition` while storage's timers run a hundred times as fast.
     private func hurry(_ member: Member, until condition: () -> Bool) -> Bool {

@@ -98,7 +98,7 @@ final class ManagerBench {
     deinit {
         var isStopped = false
         manager.stopManager { isStopped = true }
-        _ = linux.loop.run(until: { isStopped }, limit: .seconds(20))
+        _ = linux.loop.run(until: { isStopped }, limit: scaled(.seconds(20)))
     }
 
     /// A daemon that has not started, and so is part of no cluster.
@@ -111,7 +111,7 @@ final class ManagerBench {
             parts: { preconditionFailure("the daemon has not started") }, fatal: { _ in })
     }
 
-    func wait(_ condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: .seconds(20)) }
+    func wait(_ condition: () -> Bool) -> Bool { linux.loop.run(until: condition, limit: scaled(.seconds(20))) }
 
     /// Commits a command that sets up the test.
     func commit(_ command: Command, at time: Timestamp? = nil) throws {

@@ -1,6 +1,7 @@
 import Linux
 import Model
 import Store
+import TestSupport
 import Testing
 
 @testable import Managing
@@ -13,7 +14,7 @@ extension Member {
         proposal.command = command
         var result: Result<Applied, Failure>?
         proposeEntry(proposal) { result = $0 }
-        try #require(loop.run(until: { result != nil }, limit: .seconds(60)))
+        try #require(loop.run(until: { result != nil }, limit: scaled(.seconds(60))))
         #expect(try result?.get().outcome.failure == nil)
     }
 
@@ -21,6 +22,6 @@ extension Member {
     func stop(on loop: Loop) {
         var isStopped = false
         stopMember { isStopped = true }
-        #expect(loop.run(until: { isStopped }, limit: .seconds(60)))
+        #expect(loop.run(until: { isStopped }, limit: scaled(.seconds(60))))
     }
 }

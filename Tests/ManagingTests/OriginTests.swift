@@ -2,6 +2,7 @@ import Bytes
 import Model
 import Platform
 import Store
+import TestSupport
 import Testing
 import Transport
 import Wire
@@ -56,7 +57,7 @@ import Wire
     @Test func `the daemon's own request is served, and audited like root's`() throws {
         let bench = try ManagerBench()
         var answers: [Failure?] = []
-        bench.manager.submitRequest(Self.change, within: .seconds(600)) { answers.append($0) }
+        bench.manager.submitRequest(Self.change, within: scaled(.seconds(20))) { answers.append($0) }
         try #require(bench.wait { !answers.isEmpty })
         #expect(answers == [nil])
         for uid: UInt32 in [0, 1000] {

@@ -72,4 +72,47 @@ import Wire
         #expect(Self.hash(events) == 1003)
         #expect(store.weight == 1004)
     }
+
+    /// The records of a store's stream, without their frames.
+    private static func records(of store: ReplicatedStore) throws -> [(kind: SavedKind, body: Bytes)] {
+        var rest = stream(pieces(store))[...]
+        var records: [(kind: SavedKind, body: Bytes)] = []
+        while !rest.isEmpty {
+            let length = rest.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
+            let kind = try #require(SavedKind(rawValue: UInt32(rest[rest.startIndex + 4])))
+            records.append((kind, Bytes(rest.dropFirst(8).prefix(length))))
+            rest = rest.dropFirst(8 + length)
+        }
+        return records
+    }
+
+    @Test func `every kind of record is saved, and loaded again`() throws {
+        let store = try Self.storeOfEveryKind().store
+        let records = try Self.records(of: store)
+        #expect(Set(records.map(\.kind)) == Set(SavedKind.allCases))
+        var loader = StoreLoader()
+        for record in records { try loader.loadRecord(record.kind, record.body) }
+        let loaded = try loader.finishLoading()
+        #expect(pieces(loaded) == pieces(store))
+        #expect(loaded.weight == store.weight && loaded.footprint == store.footprint)
+        #expect(loaded.activeRollouts == store.activeRollouts)
+    }
+
+    @Test func `a row that comes twice is refused, and so is a content that no row awaits`() throws {
+        let records = try Self.records(of: Self.storeOfEveryKind().store)
+        let rowKinds = SavedKind.rowKinds.map { $0.savedAs }
+        var loader = StoreLoader()
+        var repeated: [(kind: SavedKind, body: Bytes)] = []
+        for (number, record) in records.enumerated() {
+            let strays: [(kind: SavedKind, body: Bytes)] = [(.sealed, [1]), (.configData, [1])]
+            for wrong in repeated + strays.filter({ $0.kind != record.kind }) {
+                var trial = loader
+                #expect(throws: StoreError.saved(.malformed(record: number))) {
+                    try trial.loadRecord(wrong.kind, wrong.body)
+                }
+            }
+            try loader.loadRecord(record.kind, record.body)
+            if rowKinds.contains(record.kind) { repeated = [record] }
+        }
+    }
 }

@@ -9,6 +9,7 @@ import Membership
 import Model
 import Platform
 import Sealing
+import TestSupport
 import Testing
 import Wire
 
@@ -116,7 +117,7 @@ private struct World {
         return (links, theirs, row.id)
     }
 
-    func wait(_ condition: () -> Bool) -> Bool { host.loop.run(until: condition, limit: .seconds(20)) }
+    func wait(_ condition: () -> Bool) -> Bool { host.loop.run(until: condition, limit: scaled(.seconds(20))) }
 
     /// Lets the manager accept connections on a free port.
     func listen() throws -> any Listener {

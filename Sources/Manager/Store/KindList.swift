@@ -4,7 +4,7 @@ import Model
 // The stored kinds, listed. Their numbers are in snapshots and state hashes, and never change.
 
 /// The kinds of a saved store's records.
-enum SavedKind: UInt32 {
+enum SavedKind: UInt32, CaseIterable {
     case head = 1
     case cluster = 2
     case node = 3

@@ -343,9 +343,10 @@ extension ReplicatedStore {
             || rollout.reachesAll && old?.reachesAll == true && rollout.state != .rollingBack
         if !isAsBefore { for step in rollout.steps { recordExposures(to: step.source) } }
         while indexes.rollouts.ended.count > StoreLimits.endedRollouts,
-            let oldest = indexes.rollouts.ended.first(from: CompositeKey(.zero, .none))
+            let oldest = indexes.rollouts.ended.first(from: CompositeKey(.zero, .none)),
+            let ended = rollouts[oldest.key.second]
         {
-            removeObject(Rollout { $0.id = oldest.key.second }, at)
+            removeObject(ended, at)
         }
     }
 
