@@ -24,7 +24,7 @@ extension Mutant {
         Mutant(
             "logs-end-outgrows", "a worker's answer to `logs` is passed on whole, with the task's ID added",
             in: "Manager/Relaying/Relays+Logs.swift",
-            "(task, failure?.bounded)", "(task, PLANTED ? failure : failure?.bounded)"),
+            "= failure?.bounded", "= PLANTED ? failure : failure?.bounded"),
         Mutant(
             "status-kept-whole", "the leader keeps a worker's task status unabridged",
             in: "Manager/Dispatching/Dispatcher+Reports.swift",
