@@ -8,7 +8,7 @@ import Wire
 
 @testable import ClientAPI
 
-/// A driver that gives the book random answers, in random order, while leaders change and channels close.
+/// A driver that gives the tracker random answers, in random order, while leaders change and channels close.
 private final class RandomDriver {
     let bench = RequestBench()
     private(set) var askers: [StreamAddress] = []
@@ -71,7 +71,7 @@ private final class RandomDriver {
             .putConfig(name), .deleteConfig(.named(name)), .putSecret(name), .nodes, .configs(), .leave,
             .getStatus(GetStatus()), .watchEvents(WatchEvents()), .token(.worker, rotate: pick(true, false)),
             .forceRemoval(of: pick("m1", "m2", "w4")), nil)
-        let client = RequestTracker.Origin.client(uid: 0, gid: 0)
+        let client = Origin.client(uid: 0, gid: 0)
         let request = Request {
             $0.id = pick(.none, RequestID(high: 1, low: UInt64(askers.count / 4)))
             ($0.stale, $0.timeoutMilliseconds) = (pick(true, false, false), pick(0, 200, 3000))
@@ -120,8 +120,8 @@ private final class RandomDriver {
 }
 
 /// `RequestBench` checks that no reply follows a stream's last one.
-@Test(arguments: Effort.seeds(1...40 as ClosedRange<UInt64>))
-func `every request on an open channel gets exactly one last reply, and the book ends empty`(seed: UInt64) {
+@Test(arguments: Effort.seeds(UInt64(1)...40))
+func `every request on an open channel gets exactly one last reply, and the tracker ends empty`(seed: UInt64) {
     let driver = RandomDriver(seed: seed)
     let bench = driver.bench
     for _ in 0..<400 { driver.takeRandomStep() }

@@ -17,7 +17,7 @@ extension TestManager: RequestView {
     }
 }
 
-/// The request book of `m1`, in a cluster with the voters `m1`, `m2` and `m3` and the worker `w4`. The test is the driver.
+/// The request tracker of `m1`, in a cluster with the voters `m1`, `m2` and `m3` and the worker `w4`. The test is the driver.
 ///
 /// A reply after a stream's last one fails the test.
 final class RequestBench {
@@ -121,15 +121,12 @@ extension RequestBench {
     /// Makes a request on a new stream. A node's request comes on the channel with the node's number.
     @discardableResult
     func ask(
-        _ operation: Operation?, by origin: RequestTracker.Origin = .client(uid: 1000, gid: 100),
+        _ operation: Operation?, by origin: Origin = .client(uid: 1000, gid: 100),
         on channel: ChannelID = clientChannel, _ fill: (inout Request) -> Void = { _ in }
     ) -> [Step] {
         var request = Request(fill)
         request.operation = operation
-        switch origin {
-        case .client: asker.channel = channel
-        case .manager(let node), .worker(let node): asker.channel = node.high
-        }
+        asker.channel = origin.node?.high ?? channel
         asker.stream += 2
         return step(.asked(request, on: asker, by: origin))
     }
@@ -157,7 +154,7 @@ extension RequestBench {
     @discardableResult
     func apply() -> [Step] { step(.applied(number, .success(manager.commit(proposal, sealed: sealed)))) }
 
-    /// Commits the removal of a member that the book has asked for.
+    /// Commits the removal of a member that the tracker has asked for.
     @discardableResult
     func commitRemoval(of member: MemberID) -> [Step] {
         manager.members.voters.removeAll { $0 == member }

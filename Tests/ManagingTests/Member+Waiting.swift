@@ -2,6 +2,7 @@ import TestSupport
 import Linux
 import Model
 import Store
+import TestSupport
 import Testing
 
 @testable import Managing

@@ -42,7 +42,9 @@ private final class KeyHand {
             for piece in pieces(store) { try loader.loadPortion(piece.bytes) }
             let loaded = try loader.finishLoading()
             #expect(loaded.cluster == store.cluster && loaded.allNodes == store.allNodes)
-            #expect(loaded.weight == store.weight && loaded.indexes.payloadEpochs == store.indexes.payloadEpochs)
+            #expect(
+                loaded.weight == store.weight
+                    && loaded.indexes.secrets.payloadEpochs == store.indexes.secrets.payloadEpochs)
         }
         return outcome.failure?.code
     }
@@ -98,7 +100,7 @@ private final class KeyHand {
 
     // MARK: Keys
 
-    @Test func `a backup is outdated by a link key or a root, also by one that turned before level 6`() {
+    @Test func `a backup is outdated by a link key or a root, also by one that was rotated before level 6`() {
         for kind in [KeyKind.payload, .link, .root] {
             let keys = KeyHand()
             func noteBackup() { keys.run(.noteBackup(NoteBackup(.stored, index: keys.store.index))) }

@@ -10,6 +10,7 @@ import Membership
 import Model
 import Platform
 import Sealing
+import TestSupport
 import Testing
 import Wire
 
@@ -186,7 +187,7 @@ private struct World {
         defer { withExtendedLifetime(table) { for links in [links, world.links] { links.closeAllLinks() } } }
         links.dialNode(world.identity.nodeID, "\(listener.address)")
         must(world.wait { world.links.peers[node] != nil })
-        // Only the link itself retains the port.
+        // Only the link itself retains the channel.
         var number: UInt64?
         world.links.peers[node]?.openBulkChannel { number = $0?.number }
         must(world.wait { number != nil })

@@ -10,9 +10,8 @@ extension RequestTracker {
     mutating func leadRequest(_ asked: OpenRequest, _ view: some RequestView) {
         switch asked.request.operation {
         case .getStatus: confirmLeader(for: asked, then: .showStatus)
-        case .listNodes, .listSecrets, .listConfigs, .listServices, .listTasks, .listRollouts, .getUnlockKey:
-            confirmLeader(for: asked, then: .read)
         case .previewChange: planCommand(asked, view)
+        case _ where !asked.request.isChange && asked.request.route == .leader: confirmLeader(for: asked, then: .read)
         default: leadChange(asked, view)
         }
     }
@@ -62,7 +61,7 @@ extension RequestTracker {
     mutating func valueSealed(_ number: Number, _ sealed: Sealed, _ view: some RequestView) {
         guard let asked = takeRequest(number), case .sealing(let command, let secret) = asked.state else { return }
         switch sealed {
-        // The payload key was turned while the value was being sealed, and the old one may soon be gone (K3).
+        // The payload key was rotated while the value was being sealed, and the old one may soon be gone (K3).
         case .envelope(let envelope)
         where ![0, view.store.cluster?.payloadEpoch].contains(ValueEnvelope.epoch(of: envelope)):
             keepWaiting(asked)

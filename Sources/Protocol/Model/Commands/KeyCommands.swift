@@ -64,7 +64,7 @@ public struct Rewrap: Message {
 /// `proto/command.proto`.
 @frozen
 public struct TurnKeys: Message {
-    /// The keys of a cluster that an earlier version founded.
+    /// The keys of a cluster that an earlier version created.
     public var listed: [KeyEpoch] = []
     /// New keys of the next epoch; they replace any that are staged.
     public var staged: [KeyEpoch] = []
@@ -91,49 +91,6 @@ public struct TurnKeys: Message {
         try coder.messages(5, "retired", &retired)
         try coder.message(6, "root", &root)
         try coder.bytes(7, "unlock_key", &unlockKey)
-        try coder.unknown(&unknown)
-    }
-}
-
-/// Changes the cluster's settings, or asks for new keys. Both a request and its command. `ChangeCluster` in
-/// `proto/command.proto`.
-@frozen
-public struct ChangeCluster: Message {
-    /// From an hour to a year; 0: unchanged.
-    public var certificateSeconds: UInt64 = 0
-    /// 0: unchanged.
-    public var taskHistory: UInt32 = 0
-    public var autolock: Bool?
-    public var peerUnlock: Bool?
-    public var passphrase: BackupRecipient?
-    public var removePassphrase = false
-    public var rotate: [KeyKind] = []
-    /// An operator has been shown the unlock key of this epoch.
-    public var seenUnlockEpoch: UInt32 = 0
-    /// Records that this manager is unlocked by its peers; refused if the policy or its row forbids that.
-    public var unlocked = NodeID.none
-    /// Up to 3,660; 0: unchanged. Ignored below level 4.
-    public var auditDays: UInt32 = 0
-    /// A node, which may have been removed, whose versions are marked as exposed; nothing else changes. Level 6.
-    public var compromised = ""
-    public var unknown = UnknownFields()
-
-    @inlinable
-    public init() {}
-
-    @inlinable
-    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
-        try coder.uint64(1, "certificate_seconds", &certificateSeconds)
-        try coder.uint32(2, "task_history", &taskHistory)
-        try coder.bool(3, "autolock", &autolock)
-        try coder.bool(4, "peer_unlock", &peerUnlock)
-        try coder.message(5, "passphrase", &passphrase)
-        try coder.bool(6, "remove_passphrase", &removePassphrase)
-        try coder.enumerations(7, "rotate", &rotate)
-        try coder.uint32(8, "seen_unlock_epoch", &seenUnlockEpoch)
-        try coder.bytes(9, "unlocked", &unlocked)
-        try coder.uint32(10, "audit_days", &auditDays)
-        try coder.string(11, "compromised", &compromised)
         try coder.unknown(&unknown)
     }
 }

@@ -1,0 +1,232 @@
+import Wire
+
+/// The operation that a request asks for.
+///
+/// A new case compiles only once it has a row in the table below and a place in `RequestPlanner.plan`.
+public indirect enum Operation: OneOf {
+    case getStatus(GetStatus)
+    case initCluster(InitCluster)
+    case joinCluster(JoinCluster)
+    case leaveCluster(LeaveCluster)
+    case getJoinToken(GetJoinToken)
+    case listNodes(ListObjects)
+    case changeNode(ChangeNode)
+    case deleteNode(DeleteNode)
+    case listSecrets(ListObjects)
+    case putSecret(PutSecret)
+    case replaceSecret(ReplaceSecret)
+    case deleteSecret(DeleteObject)
+    case listConfigs(ListObjects)
+    case putConfig(PutConfig)
+    case deleteConfig(DeleteObject)
+    case replaceConfig(ReplaceConfig)
+    case listServices(ListObjects)
+    case putService(PutService)
+    case replaceService(ReplaceService)
+    case deleteService(DeleteObject)
+    case listTasks(ListTasks)
+    case putPiece(PutPiece)
+    case deployStack(DeployStack)
+    case watchEvents(WatchEvents)
+    case createBackup(CreateBackup)
+    case restoreCluster(RestoreCluster)
+    case noteBackup(NoteBackup)
+    case changeCluster(ChangeCluster)
+    case getUnlockKey(GetUnlockKey)
+    case unlockNode(UnlockNode)
+    case listRollouts(ListObjects)
+    case changeRollout(ChangeRollout)
+    case previewChange(PreviewChange)
+    case readAudit(ReadAudit)
+
+    @inlinable
+    public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
+        try coder.message(16, "get_status", &value, Self.getStatus) {
+            if case .getStatus(let message) = $0 { message } else { nil }
+        }
+        try coder.message(17, "init_cluster", &value, Self.initCluster) {
+            if case .initCluster(let message) = $0 { message } else { nil }
+        }
+        try coder.message(18, "join_cluster", &value, Self.joinCluster) {
+            if case .joinCluster(let message) = $0 { message } else { nil }
+        }
+        try coder.message(19, "leave_cluster", &value, Self.leaveCluster) {
+            if case .leaveCluster(let message) = $0 { message } else { nil }
+        }
+        try coder.message(20, "get_join_token", &value, Self.getJoinToken) {
+            if case .getJoinToken(let message) = $0 { message } else { nil }
+        }
+        try coder.message(24, "list_nodes", &value, Self.listNodes) {
+            if case .listNodes(let message) = $0 { message } else { nil }
+        }
+        try coder.message(25, "change_node", &value, Self.changeNode) {
+            if case .changeNode(let message) = $0 { message } else { nil }
+        }
+        try coder.message(26, "delete_node", &value, Self.deleteNode) {
+            if case .deleteNode(let message) = $0 { message } else { nil }
+        }
+        try coder.message(32, "list_secrets", &value, Self.listSecrets) {
+            if case .listSecrets(let message) = $0 { message } else { nil }
+        }
+        try coder.message(33, "put_secret", &value, Self.putSecret) {
+            if case .putSecret(let message) = $0 { message } else { nil }
+        }
+        try coder.message(34, "replace_secret", &value, Self.replaceSecret) {
+            if case .replaceSecret(let message) = $0 { message } else { nil }
+        }
+        try coder.message(35, "delete_secret", &value, Self.deleteSecret) {
+            if case .deleteSecret(let message) = $0 { message } else { nil }
+        }
+        try coder.message(40, "list_configs", &value, Self.listConfigs) {
+            if case .listConfigs(let message) = $0 { message } else { nil }
+        }
+        try coder.message(41, "put_config", &value, Self.putConfig) {
+            if case .putConfig(let message) = $0 { message } else { nil }
+        }
+        try coder.message(42, "delete_config", &value, Self.deleteConfig) {
+            if case .deleteConfig(let message) = $0 { message } else { nil }
+        }
+        try coder.message(43, "replace_config", &value, Self.replaceConfig) {
+            if case .replaceConfig(let message) = $0 { message } else { nil }
+        }
+        try coder.message(48, "list_services", &value, Self.listServices) {
+            if case .listServices(let message) = $0 { message } else { nil }
+        }
+        try coder.message(49, "put_service", &value, Self.putService) {
+            if case .putService(let message) = $0 { message } else { nil }
+        }
+        try coder.message(50, "replace_service", &value, Self.replaceService) {
+            if case .replaceService(let message) = $0 { message } else { nil }
+        }
+        try coder.message(51, "delete_service", &value, Self.deleteService) {
+            if case .deleteService(let message) = $0 { message } else { nil }
+        }
+        try coder.message(52, "list_tasks", &value, Self.listTasks) {
+            if case .listTasks(let message) = $0 { message } else { nil }
+        }
+        try coder.message(56, "put_piece", &value, Self.putPiece) {
+            if case .putPiece(let message) = $0 { message } else { nil }
+        }
+        try coder.message(57, "deploy_stack", &value, Self.deployStack) {
+            if case .deployStack(let message) = $0 { message } else { nil }
+        }
+        try coder.message(60, "watch_events", &value, Self.watchEvents) {
+            if case .watchEvents(let message) = $0 { message } else { nil }
+        }
+        try coder.message(64, "create_backup", &value, Self.createBackup) {
+            if case .createBackup(let message) = $0 { message } else { nil }
+        }
+        try coder.message(65, "restore_cluster", &value, Self.restoreCluster) {
+            if case .restoreCluster(let message) = $0 { message } else { nil }
+        }
+        try coder.message(66, "note_backup", &value, Self.noteBackup) {
+            if case .noteBackup(let message) = $0 { message } else { nil }
+        }
+        try coder.message(67, "change_cluster", &value, Self.changeCluster) {
+            if case .changeCluster(let message) = $0 { message } else { nil }
+        }
+        try coder.message(68, "get_unlock_key", &value, Self.getUnlockKey) {
+            if case .getUnlockKey(let message) = $0 { message } else { nil }
+        }
+        try coder.message(69, "unlock_node", &value, Self.unlockNode) {
+            if case .unlockNode(let message) = $0 { message } else { nil }
+        }
+        try coder.message(72, "list_rollouts", &value, Self.listRollouts) {
+            if case .listRollouts(let message) = $0 { message } else { nil }
+        }
+        try coder.message(73, "change_rollout", &value, Self.changeRollout) {
+            if case .changeRollout(let message) = $0 { message } else { nil }
+        }
+        try coder.message(74, "preview_change", &value, Self.previewChange) {
+            if case .previewChange(let message) = $0 { message } else { nil }
+        }
+        try coder.message(76, "read_audit", &value, Self.readAudit) {
+            if case .readAudit(let message) = $0 { message } else { nil }
+        }
+    }
+}
+
+// MARK: - The table
+
+extension Operation {
+    var row: RequestRow {
+        typealias Row = RequestRow
+        return switch self {
+        case .initCluster: Row(.here, .changes, .create, .daemon)
+        case .joinCluster: Row(.here, .changes, .join, .daemon)
+        case .leaveCluster: Row(.here, .changes, .leave, .daemon)
+        case .restoreCluster: Row(.here, .changes, .create, .daemon)
+        case .unlockNode: Row(.here, .reads, .unlock, .daemon)
+
+        case .getStatus(let get): Row(get.local ? .here : .leader, .reads, .view, .cluster)
+        case .changeCluster(let change): Row(.leader, .changes, .update, .cluster, level: change.level)
+        case .watchEvents: Row(.anyManager, .reads, .view, .events)
+        case .readAudit: Row(.anyManager, .reads, .read, .audit)
+        case .getJoinToken(let get) where get.isChange: Row(.leader, .changes, .create, .keys)
+        case .getJoinToken: Row(.anyManager, .reads, .read, .keys)
+        case .getUnlockKey: Row(.leader, .reads, .read, .keys)
+        case .createBackup: Row(.anyManager, .reads, .read, .backup)
+        case .noteBackup: Row(.leader, .changes, .update, .backup)
+
+        case .listNodes(let list): Row(.leader, .lists(list), .view, .node)
+        case .changeNode: Row(.leader, .changes, .update, .node)
+        case .deleteNode: Row(.leader, .changes, .remove, .node)
+
+        case .listSecrets(let list): Row(.leader, .lists(list), .view, .secret)
+        case .putSecret: Row(.leader, .changes, .create, .secret)
+        case .replaceSecret(let replace): Row(.leader, .changes, .update, .secret, level: replace.change?.level)
+        case .deleteSecret: Row(.leader, .changes, .remove, .secret)
+
+        // A config that is asked for by name comes with its data.
+        case .listConfigs(let list): Row(.leader, .lists(list), list.references.isEmpty ? .view : .read, .config)
+        case .putConfig: Row(.leader, .changes, .create, .config)
+        case .replaceConfig(let replace): Row(.leader, .changes, .update, .config, level: replace.change?.level)
+        case .deleteConfig: Row(.leader, .changes, .remove, .config)
+
+        case .listServices(let list): Row(.leader, .lists(list), .view, .service)
+        case .putService(let put): Row(.leader, .changes, .create, .service, level: put.spec?.level)
+        case .replaceService(let replace): Row(.leader, .changes, .update, .service, level: replace.spec?.level)
+        case .deleteService: Row(.leader, .changes, .remove, .service)
+        case .listTasks: Row(.leader, .lists(byName: false), .view, .task)
+
+        case .putPiece(let put): Row(.leader, .changes, .update, .stack, level: put.level)
+        case .deployStack: Row(.leader, .changes, .update, .stack)
+
+        case .listRollouts(let list): Row(.leader, .lists(list), .view, .rollout)
+        case .changeRollout: Row(.leader, .changes, .update, .rollout)
+        case .previewChange(let preview): Row(.leader, .reads, .update, preview.object, level: preview.level)
+        }
+    }
+}
+
+// MARK: - Properties that depend on a request's fields
+
+extension ChangeCluster {
+    fileprivate var level: UInt32? { compromised.isEmpty ? nil : FeatureLevel.sets }
+}
+
+extension VersionChange {
+    fileprivate var level: UInt32? { along.isEmpty && !retire ? nil : FeatureLevel.sets }
+}
+
+extension ServiceSpec {
+    fileprivate var level: UInt32? { task?.program?.reaction == nil ? nil : FeatureLevel.sets }
+}
+
+extension PutPiece {
+    fileprivate var level: UInt32? { if case .service(let put)? = piece { put.spec?.level } else { nil } }
+}
+
+extension PreviewChange {
+    /// The changes that are set; the first one is previewed.
+    package var operations: [Operation] {
+        let all: [Operation?] = [
+            secret.map(Operation.replaceSecret), config.map(Operation.replaceConfig),
+            service.map(Operation.replaceService), stack.map(Operation.deployStack),
+        ]
+        return all.compactMap { $0 }
+    }
+
+    fileprivate var level: UInt32? { operations.map { $0.level }.max() }
+    fileprivate var object: Permission.Object { operations.first?.row.permission.object ?? .cluster }
+}
