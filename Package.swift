@@ -40,9 +40,9 @@ func tests(_ name: String, _ arrows: Target.Dependency...) -> Target {
 
 /// What lies beside the tests and is not Swift.
 let data = [
-    "Raft": ["Transcripts", "Vectors"], "Compose": ["Stacks"], "WireTools": ["Golden", "Captures"],
+    "Raft": ["Transcripts"], "Compose": ["Stacks"], "WireTools": ["Golden", "Captures"],
     "Fuzz": ["Cases", "Oracle", "README.md"], "Storage": ["Vectors"], "Noise": ["Vectors"], "Runners": ["Vectors"],
-    "Wire": ["Vectors/Conformance", "Vectors/Protobuf"], "Integration": ["Releases"],
+    "Wire": ["Vectors/Protobuf"], "Integration": ["Releases"],
 ]
 
 /// A library of Debian's, imported by the one module that owns it.

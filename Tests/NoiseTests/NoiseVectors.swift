@@ -30,8 +30,9 @@ private let patterns: [String: Pattern] = {
 }()
 
 @Suite struct NoiseVectors {
-    @Test func `the published vectors are reproduced byte for byte`() throws {
-        let vectors = try Vectors.json(Vectors.handshakes)["vectors"] as? [[String: Any]] ?? []
+    @Test(.enabled(if: Vectors.published.exists, "\(Vectors.published.skipReason)"))
+    func `the published vectors are reproduced byte for byte`() throws {
+        let vectors = try Vectors.handshakes()["vectors"] as? [[String: Any]] ?? []
         #expect(vectors.count == 36)
         for vector in vectors {
             let name = vector["protocol_name"] as? String ?? ""
@@ -82,7 +83,7 @@ private let patterns: [String: Pattern] = {
     }
 
     @Test func `rekeying and key derivation give the expected bytes`() throws {
-        let extra = try Vectors.json(Vectors.extras)
+        let extra = try Vectors.extras()
         let rekeyings = extra["rekey_ChaChaPoly"] as? [[String: Any]] ?? []
         let derivations = (extra["hkdf_noise"] as? [[String: Any]] ?? []).filter { $0["hash"] as? String == "BLAKE2b" }
         #expect(rekeyings.count > 0 && derivations.count > 0)

@@ -4,15 +4,19 @@ import Foundation
 import Noise
 import TestSupport
 
-/// The published handshake vectors and the other files in their folder.
+/// Known answers for the Noise Protocol Framework.
 enum Vectors {
-    static let handshakes = "noise-25519-chachapoly-blake2b.json"
-    /// Vectors for rekeying, key derivation and keys that must be refused.
-    static let extras = "extra-rekey-hkdf-smallorder.json"
+    static let published = VectorFolder(external: "noise-vectors")
 
-    static let folder = VectorFolder("Tests/NoiseTests/Vectors")
+    /// The handshakes of cacophony and flynn/noise.
+    static func handshakes() throws -> [String: Any] { try json("noise-25519-chachapoly-blake2b.json", in: published) }
 
-    static func json(_ file: String) throws -> [String: Any] {
+    /// Our own vectors for rekeying, key derivation and keys that must be refused.
+    static func extras() throws -> [String: Any] {
+        try json("extra-rekey-hkdf-smallorder.json", in: VectorFolder("Tests/NoiseTests/Vectors"))
+    }
+
+    private static func json(_ file: String, in folder: VectorFolder) throws -> [String: Any] {
         try JSONSerialization.jsonObject(with: folder.data(file)) as? [String: Any] ?? [:]
     }
 }

@@ -3,8 +3,11 @@ import Raft
 import TestSupport
 import Testing
 
-/// The data that etcd's Raft library publishes for its quorums.
-private let published = VectorFolder("Tests/RaftTests/Vectors")
+/// The data that etcd's Raft library publishes for its quorums: `quorum/testdata/` of github.com/etcd-io/raft.
+///
+/// A case is a command, a line `----` and the expected output, whose last line is the answer. `cfg` and `cfgj` list the
+/// voters of the two halves; `idx` or `votes` gives one value for each distinct voter in that order, `_` for a silent one.
+private let published = VectorFolder(external: "etcd-raft/quorum")
 
 private func list(_ name: String, in line: Substring) -> [Substring]? {
     guard let start = line.firstRange(of: " " + name + "=(")?.upperBound else {
@@ -13,7 +16,9 @@ private func list(_ name: String, in line: Substring) -> [Substring]? {
     return line[start...].prefix { $0 != ")" }.split { $0 == "," || $0 == " " }
 }
 
-@Test(arguments: ["joint_commit", "joint_vote", "majority_commit", "majority_vote"])
+@Test(
+    .enabled(if: published.exists, "\(published.skipReason)"),
+    arguments: ["joint_commit", "joint_vote", "majority_commit", "majority_vote"])
 func `quorums answer as published`(name: String) throws {
     let lines = try published.text("\(name).txt").split(separator: "\n", omittingEmptySubsequences: false)
     var cases = 0

@@ -4,7 +4,8 @@ import TestSupport
 import Testing
 import Wire
 
-@Suite struct ConformanceVectors {
+@Suite(.enabled(if: ConformanceFiles.folder.exists, "\(ConformanceFiles.folder.skipReason)"))
+struct ConformanceVectors {
     @Test func `every case of the public suite is decoded and encoded again, or refused`() throws {
         let cases = try ConformanceFiles.cases()
         #expect(!cases.isEmpty)
