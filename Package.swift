@@ -186,7 +186,7 @@ let targets: [Target] = [
         "Conformance", "Cryptography", "Dispatching", "HostChecks", "Identity", "Link", "Model", "Noise", "Planning",
         "Provisioning", "Raft", "RaftLog", "Runners", "Sealing", "SimulatedDisks", "Storage", "Store", "TestSupport",
         "Text", "Wire", "Worker"),
-    tests("HTTP", "Bytes", "HTTP"),
+    tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HostChecks", "HostChecks"),
     tests("Identity", "Bytes", "Cryptography", "Identity", "Model", "Wire"),
     tests(

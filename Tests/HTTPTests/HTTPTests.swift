@@ -1,4 +1,5 @@
 import Bytes
+import TestSupport
 import Testing
 
 @testable import HTTP
@@ -126,8 +127,9 @@ private enum Recorded {
         }
     }
 
-    @Test func `a damaged response is either refused or parsed to its end`() {
-        var generator = SystemRandomNumberGenerator()
+    @Test(arguments: Effort.seeds([1] as [UInt64]))
+    func `a damaged response is either refused or parsed to its end`(seed: UInt64) {
+        var generator = SplitMix(seed: seed)
         var accepted = 0
         for (text, _, _) in Recorded.all {
             for place in text.utf8.indices {

@@ -1,3 +1,4 @@
+import Bytes
 import Foundation
 import TestSupport
 import Testing
@@ -5,13 +6,14 @@ import Testing
 /// Real kills: acknowledged changes survive them.
 @Suite(.serialized, .enabled(if: isRoot, "daemons need root"))
 struct CrashTests {
-    @Test func `every acknowledged secret survives the death of all managers, twenty times`() throws {
+    @Test(arguments: Effort.seeds([1] as [UInt64]))
+    func `every acknowledged secret survives the death of all managers, twenty times`(seed: UInt64) throws {
         let cluster = try TestCluster("crash")
         defer { cluster.tearDown() }
         let managers = ["m1", "m2", "m3"]
         try cluster.form(managers: managers)
         var acknowledged: Set<String> = []
-        var generator = SystemRandomNumberGenerator()
+        var generator = SplitMix(seed: seed)
         for round in 0..<20 {
             // A client at each manager creates secrets until its manager dies.
             let clients = try managers.map { node in
@@ -21,7 +23,7 @@ struct CrashTests {
                         "-c",
                         """
                         for i in $(seq 1000); do
-                            echo value | "$0" --host "unix://$1" --timeout 2s secret create "r$2-$3-$i" - >/dev/null \
+                            echo value | "$0" --host "unix://$1" --timeout \(Int(scaled(2)))s secret create "r$2-$3-$i" - >/dev/null \
                                 2>&1 && echo "r$2-$3-$i" || exit 0
                         done
                         """,
@@ -31,7 +33,7 @@ struct CrashTests {
             let isLoaded = eventually { clients.map { $0.output.split(separator: "\n").count }.reduce(0, +) >= 5 }
             #expect(isLoaded, "round \(round): no client got through")
             usleep(UInt32.random(in: 0...100_000, using: &generator))  // A random moment, not a wait.
-            for node in managers.shuffled() { cluster.kill(node) }
+            for node in managers.shuffled(using: &generator) { cluster.kill(node) }
             for client in clients {
                 for line in client.wait().lines { acknowledged.insert(line) }
             }

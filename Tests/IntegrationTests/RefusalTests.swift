@@ -1,4 +1,6 @@
+import Bytes
 import Foundation
+import TestSupport
 import Testing
 
 /// Mistakes by users and strangers: each gets its message and its exit code, and the daemons keep running.
@@ -61,18 +63,26 @@ struct RefusalTests {
         #expect(try cluster.must("m1", "exec", "web.1", "wc", "-c", "/run/secrets/big").hasPrefix("511999 "))
     }
 
-    @Test func `garbage on the port ends that connection and nothing else`() throws {
+    @Test(arguments: Effort.seeds([1] as [UInt64]))
+    func `garbage on the port ends that connection and nothing else`(seed: UInt64) throws {
         let cluster = try TestCluster("garbage")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
-        var generator = SystemRandomNumberGenerator()
-        for round in 0..<50 {
-            let bytes = Data((0..<(round * 7)).map { _ in UInt8.random(in: 0...255, using: &generator) })
-            // bash opens the connection, so that the test needs no socket code of its own.
-            let port = cluster.address("m1").split(separator: ":")[1]
-            _ = try run(
-                "/bin/bash", ["-c", "exec 3<>/dev/tcp/127.0.0.1/\(port); cat >&3; exec 3>&-"], input: bytes)
+        let port = try #require(Int(cluster.address("m1").split(separator: ":")[1]))
+        var generator = SplitMix(seed: seed)
+        func sendGarbage(bytes count: Int) throws -> WaitingSocket {
+            let socket = try WaitingSocket(tcp: port)
+            let bytes = (0..<count).map { _ in UInt8.random(in: 0...255, using: &generator) }
+            #expect(socket.send(bytes), "\(count) bytes were not sent")
+            return socket
         }
+        // The connections are open together, since the daemon waits two seconds for the rest of a short hello.
+        let counts = stride(from: 0, to: 350, by: 7)
+        for (count, socket) in zip(counts, try counts.map(sendGarbage)) {
+            try #require(socket.endsSilently(), "the daemon answered \(count) bytes, or kept their connection")
+        }
+        // These senders hang up first.
+        for count in counts { _ = try sendGarbage(bytes: count) }
         #expect(cluster.isAlive("m1"))
         try cluster.must("m1", "secret", "ls")
     }

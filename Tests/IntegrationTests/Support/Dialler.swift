@@ -87,6 +87,13 @@ final class WaitingSocket {
         unsafe Glibc.send(descriptor, bytes, bytes.count, Int32(MSG_NOSIGNAL)) == bytes.count
     }
 
+    /// Waits for the other end to close or reset the connection; `false`: a byte came first, or the wait timed out.
+    func endsSilently() -> Bool {
+        var byte: UInt8 = 0
+        let count = unsafe recv(descriptor, &byte, 1, 0)
+        return count == 0 || count < 0 && errno == ECONNRESET
+    }
+
     /// The next bytes received; empty: no more will come.
     func receive() -> [UInt8] {
         var buffer = [UInt8](repeating: 0, count: 65_536)
