@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import TestSupport
 import Testing
 import Wire
 
@@ -182,8 +183,9 @@ import Wire
         #expect(!hand.store.changes(since: last).isWhole)
     }
 
-    @Test func `a shelf keeps its keys in order, and its copies are unaffected by changes`() {
-        var generator = SystemRandomNumberGenerator()
+    @Test(arguments: Effort.seeds([1] as [UInt64]))
+    func `an ordered map keeps its keys in order, and its copies are unaffected by changes`(seed: UInt64) {
+        var generator = SplitMix(seed: seed)
         var map = OrderedMap<UInt64, Int>()
         var model: [UInt64: Int] = [:]
         for step in 0..<5000 {
