@@ -93,6 +93,32 @@ struct NightTests {
         }
     }
 
+    @Test func `a client waits while a locked manager asks its peers, but not once they are down`() throws {
+        let cluster = try TestCluster("asking")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1", "m2", "m3"], options: ["--autolock"])
+        let asking = "why: this manager is asking the other managers to unlock it"
+        // A kill leaves no mark of a stop, so only the daemon's answer can make the client wait.
+        cluster.kill("m3")
+        let waiting: Running
+        do {
+            for node in ["m1", "m2"] { cluster.signal(node, SIGSTOP) }
+            defer { for node in ["m1", "m2"] { cluster.signal(node, SIGCONT) } }
+            try cluster.start("m3")
+            waiting = try Running(productsFolder.path + "/conclave", ["--host", cluster.socket("m3"), "secret", "ls"])
+            let hasty = try cluster.conclave("m3", "--timeout", "1s", "secret", "ls")
+            #expect(hasty.code == 7 && hasty.errors.contains(asking), "\(hasty.all)")
+            #expect(waiting.isRunning)
+        }
+        let waited = waiting.wait()
+        #expect(waited.code == 0, "\(waited.all)")
+
+        cluster.cutPower()
+        try cluster.start("m3")
+        let refused = try cluster.conclave("m3", "--timeout", "10s", "secret", "ls")
+        #expect(refused.code == 7 && !refused.errors.contains(asking), "\(refused.all)")
+    }
+
     @Test func `a request whose answer was lost is sent again, and made once`() throws {
         let cluster = try TestCluster("resend")
         defer { cluster.tearDown() }

@@ -124,7 +124,8 @@ public final class ClusterClient {
 
     /// Whether the failure comes from a manager that has just restarted, and that its peers are about to unlock.
     private func isLockedBriefly(_ failure: Failure) -> Bool {
-        failure.code == .locked && awaitsRestart && hosts[place].hasStopped(within: ControlHost.unlockLimit)
+        guard failure.code == .locked, awaitsRestart else { return false }
+        return failure.why == Failure.askingPeers.why || hosts[place].hasStopped(within: ControlHost.unlockLimit)
     }
 
     func makeRequest(_ operation: Operation, stale: Bool) throws(Failure) -> Request {

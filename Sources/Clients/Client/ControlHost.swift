@@ -10,8 +10,10 @@ enum ControlHost: Equatable {
     /// `ssh://[user@]host[:port]`: the default control socket of another host, through `conclave dial-stdio` there.
     case ssh(String)
 
-    /// How long after a daemon's stop a client waits for its restart, and then for the other managers to unlock it.
+    /// How long after a daemon's stop a client waits for its restart.
     static let restartLimit = Duration.seconds(15)
+    /// How long after a daemon's stop a client waits for its unlock in any case. Up to 0.3.0, a locked daemon's failure
+    /// does not say that it is asking its peers.
     static let unlockLimit = Duration.seconds(5)
 
     /// The places in a list with commas; at least one.

@@ -39,7 +39,7 @@ extension Daemon {
     }
 
     var notManager: Failure {
-        if case .locked = phase { return .locked }
+        if case .locked(let locked) = phase { return locked.requestFailure }
         guard case .inside = phase else {
             return Failure(
                 .denied, "This node is not a swarm manager.",
@@ -66,7 +66,7 @@ extension Daemon {
             var failure = Failure.locked
             failure.advice += "; to leave without the key, stop conclaved and remove \(state.path)"
             answer(.failure(failure))
-        case _ where isLocked: answer(.failure(.locked))
+        case _ where isLocked: answer(.failure(notManager))
         case .initCluster(let wish): createCluster(wish, answer)
         case .joinCluster(let wish): joinCluster(wish, within: request.effectiveTimeout, answer)
         case .leaveCluster(let wish): leaveCluster(wish, answer)

@@ -21,10 +21,15 @@ final class LockedNode {
     private var failedAddresses: [String: Moment] = [:]
     /// Why each manager has not handed the part over.
     private var refusals: [NodeID: String] = [:]
+    /// The managers whose last dial failed: they are down, or locked too.
+    private var unreachable: Set<NodeID> = []
+    private let startedAt: Moment
     /// Whether an operator's key is being tried; a passphrase takes much memory, so there is one at a time.
     var isTrying = false
 
     private static let pause = Duration.milliseconds(500)
+    /// How long after its start the node lets clients wait. Peers that refuse for longer need an operator.
+    private static let clientWaitLimit = Duration.seconds(20)
 
     init(
         _ identity: NodeIdentity, slots: [KeySlot], overrides: [(manager: String, address: String)],
@@ -34,6 +39,7 @@ final class LockedNode {
         self.slots = slots
         self.overrides = overrides
         self.environment = environment
+        startedAt = environment.time.now
         var generator = environment.makeGenerator()
         localKey = AgreementKey(random: &generator)
     }
@@ -46,6 +52,12 @@ final class LockedNode {
         guard peerSlot != nil, !others.isEmpty else { return "locked" }
         let reasons = others.map { "\($0.shownName): \(refusals[$0.nodeID] ?? "no answer yet")" }
         return "locked; asking the other managers to unlock it (\(reasons.joined(separator: "; ")))"
+    }
+
+    /// The answer to a client's request. It tells the client to wait while a peer may still hand the part over.
+    var requestFailure: Failure {
+        let hasPeer = peerSlot != nil && others.contains { !unreachable.contains($0.nodeID) }
+        return hasPeer && environment.time.now - startedAt < Self.clientWaitLimit ? .askingPeers : .locked
     }
 
     /// - Parameter opened: called once, with the key of the slot for peers.
@@ -73,7 +85,9 @@ final class LockedNode {
             switch result {
             case .success(let connection) where opened != nil: greetManager(manager, at: text, over: connection, slot)
             case .success(let connection): connection.abort()
-            case .failure: askAgain(manager, failed: text, "it is not running, or is locked too")
+            case .failure:
+                unreachable.insert(manager.nodeID)
+                askAgain(manager, failed: text, "it is not running, or is locked too")
             }
         }
     }
@@ -85,6 +99,7 @@ final class LockedNode {
         let proof = SecretBox(SecretBytes(copying: slot.proof))
         let peer = Peer(dial: connection, hello: hello, key: proof, environment: environment, authority: self)
         peers[manager.nodeID] = peer
+        unreachable.remove(manager.nodeID)
         var refusal: String?
         peer.onClosed = { [weak self] in
             self?.askAgain(

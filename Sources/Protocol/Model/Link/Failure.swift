@@ -105,6 +105,9 @@ extension Failure {
     package static let locked = Failure(
         .locked, "Swarm is encrypted and needs to be unlocked before it can be used.",
         try: "\"conclave swarm unlock\" to unlock it")
+    /// A manager is locked, and expects its peers to unlock it. Clients compare `why`: `proto/README.md` §8.1.
+    package static let askingPeers = Failure(
+        .locked, locked.message, why: "this manager is asking the other managers to unlock it", try: locked.advice)
     /// The daemon's reply does not match the request.
     package static let unexpected = Failure(
         .integrity, "the daemon sent an unexpected answer", try: "compare the versions with: conclave version")
