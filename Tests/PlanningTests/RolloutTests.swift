@@ -27,6 +27,18 @@ import Wire
         #expect(plans.last?.rollouts.map(\.state) == [.monitoring])
     }
 
+    @Test func `the check of O7 finds a wait that has missed its news`() {
+        var world = World(replicas: 2, nil)
+        world.roll()
+        var reported = world
+        reported.report()
+        let rules = [world.ledger, reported.ledger].map { ledger in
+            _ = world.planner.plan(world.store, observed: world.observed, ledger: ledger, news: [], at: world.now)
+            return world.planner.brokenInvariant(world.store, observed: world.observed, ledger: ledger, at: world.now)
+        }
+        #expect(rules.map { $0?.prefix(2) } == [nil, "O7"])
+    }
+
     @Test func `a job that has finished is not run again for a version`() {
         var world = World(replicas: 2, Reaction { $0.restart = true })
         var spec = world.spec

@@ -262,6 +262,7 @@ extension World {
     mutating func plan() {
         for _ in 0..<100 {
             let plan = planner.plan(store, observed: reported, ledger: ledger, news: news, at: now)
+            if let rule = planner.brokenInvariant(store, observed: reported, ledger: ledger, at: now) { fault(rule) }
             news = []
             (wakeAt, seen) = (plan.wakeAt, store.index)
             if let wakeAt, wakeAt <= now { fault("P3: the planner asks to be woken at once") }

@@ -22,6 +22,8 @@ package final class Leadership {
     /// How far each other manager has purged its disk, by its last report.
     var purged: [NodeID: Index] = [:]
     private var planner: Planner
+    /// Set by the simulator alone: every plan is then checked, and a broken invariant is reported here.
+    package var reportViolation: ((String) -> Void)?
     private var pacer = PlanPacer()
     var hookPacer = HookPacer()
     /// The functions that kill the running hooks.
@@ -142,6 +144,12 @@ extension Leadership {
         let plan = planner.plan(
             manager.store, observed: dispatcher.observed, ledger: dispatcher.held, news: dispatcher.takeChangedTasks(),
             at: manager.wallClock)
+        if let reportViolation,
+            let rule = planner.brokenInvariant(
+                manager.store, observed: dispatcher.observed, ledger: dispatcher.held, at: manager.wallClock)
+        {
+            reportViolation(rule)
+        }
         stepPacer(.planned(plan))
         guard !plan.isEmpty else { return }
         proposeCommand(.changeTasks(plan.command)) { $0.stepPacer(.proposalEnded(isApplied: $1 == nil)) }

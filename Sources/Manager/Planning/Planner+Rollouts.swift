@@ -25,7 +25,7 @@ extension Planner {
             if let news, var wait = waits.removeValue(forKey: id) {
                 looked += news.count
                 if wait.lasts(after: news, view) {
-                    assert(RolloutSupervisor.isIdle(rollout, view), "O7: the rollout of \(rollout.name) waits in vain")
+                    wait.isReused = true
                     rolloutWaits[id] = wait
                     if let wake = wait.wakeAt { plan.wake(at: wake) }
                     continue
@@ -43,6 +43,20 @@ extension Planner {
         // News may have come for the rollouts that earlier plans of this round examined.
         if nextRollout != .none { plan.wake(at: view.time.adding(milliseconds: 1000)) }
         nextRollout = .none
+    }
+
+    /// Checks O7 for the plan that was just made from these arguments; `nil`: it holds.
+    ///
+    /// For simulations: the check does all the work that the waits have saved.
+    package func brokenInvariant(
+        _ store: ReplicatedStore, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]], at time: Timestamp
+    ) -> String? {
+        let view = PlanView(store: store, observed: observed, time: time, begun: begun ?? time, ledger: ledger)
+        for id in store.activeRollouts where rolloutWaits[id]?.isReused == true {
+            guard let rollout = store.rollouts[id], !RolloutSupervisor.isIdle(rollout, view) else { continue }
+            return "O7: the rollout of \(rollout.name) waits, although its supervisor has a decision"
+        }
+        return nil
     }
 
     func planReleases(_ view: PlanView, _ plan: inout Plan) {

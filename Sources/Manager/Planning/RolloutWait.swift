@@ -11,6 +11,8 @@ struct RolloutWait: Sendable {
     /// The tasks that keep the rollout from its next step.
     var behind: Set<TaskID>
     let wakeAt: Timestamp?
+    /// Whether a plan has relied on this wait instead of asking the supervisor.
+    var isReused = false
 
     /// Whether the supervisor would still have nothing to decide, given that the rollout's part of the store is
     /// unchanged.

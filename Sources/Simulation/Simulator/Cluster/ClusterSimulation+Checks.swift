@@ -36,6 +36,7 @@ extension ClusterSimulation {
             if let leadership = node.leadership { checkDeliveries(by: leadership, member.store, node) }
             if let leadership = daemon.leadership, leadership !== node.leadership {
                 node.leadership = leadership
+                leadership.reportViolation = { [unowned self] in recordViolation($0) }
                 node.deliveries = 0
                 checkDeliveries(by: leadership, member.store, node)
             }
