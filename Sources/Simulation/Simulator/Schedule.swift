@@ -35,9 +35,9 @@ package struct Schedule<Event> {
             var parent = 0
             while true {
                 var least = parent
-                for child in [2 * parent + 1, 2 * parent + 2] where child < heap.count && precedes(child, least) {
-                    least = child
-                }
+                let left = 2 * parent + 1
+                if left < heap.count, precedes(left, least) { least = left }
+                if left + 1 < heap.count, precedes(left + 1, least) { least = left + 1 }
                 if least == parent { break }
                 heap.swapAt(parent, least)
                 parent = least
@@ -49,6 +49,8 @@ package struct Schedule<Event> {
     }
 
     private func precedes(_ left: Int, _ right: Int) -> Bool {
-        (heap[left].time, heap[left].order) < (heap[right].time, heap[right].order)
+        let first = heap[left]
+        let second = heap[right]
+        return first.time == second.time ? first.order < second.order : first.time < second.time
     }
 }

@@ -77,6 +77,8 @@ final class RotationChecks: ProgramBehaviour {
         String(decoding: content ?? [], as: UTF8.self).split(separator: " ")
     }
 
+    private static func isBad(_ content: [UInt8]) -> Bool { String(decoding: content, as: UTF8.self).hasSuffix(" bad") }
+
     private static func serial(of content: [UInt8]?) -> Int? { words(content).dropFirst().first.flatMap { Int($0) } }
 
     /// The files of the running tasks that the cluster counts on, with those tasks.
@@ -141,10 +143,10 @@ final class RotationChecks: ProgramBehaviour {
     ///
     /// - Parameter beforeSwap: whether only a verification counts that names the staged files.
     private func mustRefuse(_ content: [UInt8], of name: String, _ task: StoredTask, beforeSwap: Bool = false) -> Bool {
+        guard Self.isBad(content) else { return false }
         let file = task.spec.files.first { $0.name == name && $0.pin == 0 }
         let verify: [String] = file?.reaction?.verify ?? []
-        return Self.words(content).last == "bad" && !verify.isEmpty
-            && (!beforeSwap || verify.last == "$CONCLAVE_SECRETS")
+        return !verify.isEmpty && (!beforeSwap || verify.last == "$CONCLAVE_SECRETS")
             && key(of: content, name).flatMap { allowances[$0]?[.none] } == nil
     }
 
@@ -166,7 +168,7 @@ final class RotationChecks: ProgramBehaviour {
         guard let files = words.last?.hasSuffix("..staged") == true ? staged : host.shown[task] else { return 2 }
         if words.last == SimulatedRotator.usualFolder { count("verifications after the swap") }
         let judged = files.filter { words[1] == "all" ? !$0.key.hasSuffix(".previous") : $0.key == words[1] }.values
-        let bad = judged.filter { Self.words($0).last == "bad" }
+        let bad = judged.filter(Self.isBad)
         guard bad.isEmpty else {
             refused.formUnion(files.values)
             seen[task]?.refused.formUnion(bad.compactMap { Self.serial(of: $0) })
@@ -331,19 +333,20 @@ final class RotationChecks: ProgramBehaviour {
         for line in ledger.values.joined() {
             guard let content = content(of: line.source, line.version) else { continue }
             let seen = seen[line.taskID] ?? Seen()
-            if line.confirmed, let task = store.task(line.taskID), let name = store.versioned(line.source)?.name,
+            if line.confirmed, Self.isBad(content), let task = store.task(line.taskID),
+                let name = store.versioned(line.source)?.name,
                 mustRefuse(content, of: name, task), isCounted(line, of: task)
             {
                 cluster.recordViolation("O4: \(task.name) confirms a value of \(name) that its verification refuses")
             }
-            let claims = [
-                ("verified", line.verified != .zero, seen.verified), ("swapped", line.swapped != .zero, seen.shown),
-                ("notified", line.stage == .notified, seen.read),
-            ]
-            for (claim, isMade, truth) in claims where isMade && !truth.contains(content) {
+            func checkClaim(_ claim: String, against truth: Set<[UInt8]>) {
+                guard !truth.contains(content) else { return }
                 cluster.recordViolation(
                     "O4: the ledger says that \(Self.words(content)) was \(claim) in \(line.taskID)")
             }
+            if line.verified != .zero { checkClaim("verified", against: seen.verified) }
+            if line.swapped != .zero { checkClaim("swapped", against: seen.shown) }
+            if line.stage == .notified { checkClaim("notified", against: seen.read) }
         }
     }
 }
