@@ -1,5 +1,6 @@
 import Model
 import Simulator
+import TestSupport
 import Testing
 
 /// Real daemons, with users and faults; longer ones by `Tools/simulate --cluster`.
@@ -80,6 +81,18 @@ func `a cluster outlives absences, wrong clocks, moves and turns of its keys, wi
     let simulation = ClusterSimulation(seed: UInt64(seed))
     try simulation.liveForYears(episodes: 4)
     #expect(simulation.started > 0)
+}
+
+/// Seed 0 kills the leader, and seed 3 cuts a follower's power. More by `Tools/simulate --key-crash`.
+@Test(arguments: Effort.seeds([0, 3]))
+func `all keys are rotated under load, whichever step a manager crashes after`(seed: Int) throws {
+    let beyondLast = try Effort.cases(1...100).first { step in
+        let simulation = ClusterSimulation(seed: UInt64(seed), managers: 3)
+        try simulation.rotateKeys(crashingAt: step)
+        return simulation.crashes == 0
+    }
+    // At the least, each of the five keys writes both copies of the keyring.
+    #expect(try #require(beyondLast) > 10)
 }
 
 /// More by `Tools/simulate --rollouts`.

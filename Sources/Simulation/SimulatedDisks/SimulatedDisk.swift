@@ -61,6 +61,8 @@ package final class SimulatedDisk: SegmentFiles {
     package var failsAt: Int?
     /// The number of the sync from which every call fails. This hits written data more often than names.
     package var failsAtSync: Int?
+    /// The renames that still succeed; every call after the last of them fails. `nil`: no limit.
+    package var renamesLeft: Int?
     /// Whether calls now fail.
     package var hasFailed: Bool { failsAt.map { operations >= $0 } ?? false }
     /// Whether the next `sync` of a file fails, once.
@@ -94,6 +96,7 @@ package final class SimulatedDisk: SegmentFiles {
     package func clearFailures() {
         failsAt = nil
         failsAtSync = nil
+        renamesLeft = nil
         forgetsUnsynced = false
     }
 
@@ -290,6 +293,8 @@ package final class SimulatedDisk: SegmentFiles {
         let change = Change.rename(name, other)
         Self.applyNameChange(change, to: &names)
         changes.append(change)
+        renamesLeft? -= 1
+        if renamesLeft == 0 { failsAt = operations }
     }
 
     package func remove(_ name: String) throws(FileError) {

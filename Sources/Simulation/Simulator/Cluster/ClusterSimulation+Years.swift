@@ -29,7 +29,7 @@ private enum Episode: CaseIterable {
 // MARK: - A cluster that grows old
 
 extension ClusterSimulation {
-    /// Walks a cluster through episodes that add up to years, under faults and load, while a keeper turns its keys.
+    /// Walks a cluster through episodes that add up to years, under faults and load, while a keeper rotates its keys.
     ///
     /// Days pass as jumps of the wall clocks. In the end every node must hold a valid certificate, every manager exactly
     /// the keys that the store names, and every task the newest values.
@@ -58,12 +58,7 @@ extension ClusterSimulation {
             sendRequest(.changeNode(change), to: managers[0]) { _ in }
         }
         try settle()
-        var what: String? = ""
-        // A snapshot that a full disk refused is tried again after a pause, and several turns may follow.
-        try awaitCondition(within: 300, else: { "the keys do not settle: \(what ?? "")" }) {
-            what = unsettledKeys()
-            return what == nil
-        }
+        try awaitSettledKeys()
         try settle()
     }
 
@@ -188,7 +183,7 @@ extension ClusterSimulation {
 // MARK: - Checks
 
 extension ClusterSimulation {
-    private var newestStore: ReplicatedStore? { nodes.compactMap { $0.daemon?.store }.max { $0.index < $1.index } }
+    var newestStore: ReplicatedStore? { nodes.compactMap { $0.daemon?.store }.max { $0.index < $1.index } }
 
     /// Checks K2 and K3 against a store that has applied all that is committed.
     func checkKeys(_ store: ReplicatedStore) {
@@ -214,13 +209,23 @@ extension ClusterSimulation {
         }
     }
 
+    /// Waits until every rotation has ended, and no old key is left on any node.
+    func awaitSettledKeys() throws(Failure) {
+        var what: String? = ""
+        // A snapshot that a full disk refused is tried again after a pause, and several rotations may follow.
+        try awaitCondition(within: 300, else: { "the keys do not settle: \(what ?? "")" }) {
+            what = unsettledKeys()
+            return what == nil
+        }
+    }
+
     /// How certificates and keyrings differ from what the store asks for; `nil` if they do not.
     private func unsettledKeys() -> String? {
         guard let store = newestStore, let cluster = store.cluster, let state = cluster.keyState else {
             return "no leader"
         }
         guard state.wanted.isEmpty, state.stagedEpoch == 0, cluster.oldKeys.isEmpty else {
-            return "keys are turning: \(state.wanted.map(\.word)), \(cluster.oldKeys.map(\.kind.word))"
+            return "keys are rotating: \(state.wanted.map(\.word)), \(cluster.oldKeys.map(\.kind.word))"
         }
         for node in nodes {
             let name = node.host.name

@@ -12,6 +12,8 @@ final class SimulatedUser {
         case all
         /// Secrets and services are created and updated; nothing is removed, and no node is drained.
         case updates
+        /// Secrets are created, and nothing else happens.
+        case newSecrets
     }
 
     struct BelievedService {
@@ -65,10 +67,20 @@ final class SimulatedUser {
         sendRequest(asked)
     }
 
+    /// Creates a service whose task needs all of this user's secrets. The user must be idle.
+    func readAllSecrets() {
+        isIdle = false
+        sendRequest(createService(BelievedService(replicas: 1, secrets: secrets.map(\.name))))
+    }
+
     // MARK: - Requests
 
     private func chooseRequest() -> Asked {
-        cluster.load == .all ? chooseAny() : chooseUpdate()
+        switch cluster.load {
+        case .all: chooseAny()
+        case .updates: chooseUpdate()
+        case .newSecrets: createSecret()
+        }
     }
 
     private func chooseUpdate() -> Asked {
@@ -193,14 +205,18 @@ final class SimulatedUser {
     private func someSecrets() -> [String] { secrets.map(\.name).filter { _ in world.below(2) == 0 } }
 
     private func createService() -> Asked {
-        made += 1
         var believed = BelievedService(replicas: 1 + world.below(4), secrets: someSecrets())
         if cluster.load == .all, world.below(3) == 0 { believed.order = .startFirst }
+        return createService(believed)
+    }
+
+    private func createService(_ believed: BelievedService) -> Asked {
+        made += 1
         let name = "\(believed.order == .startFirst ? Self.startFirst : "web")\(number)-\(made)"
         let put = PutService { $0.spec = spec(name, believed) }
         return Asked(
             request: request(.putService(put)), what: "create service \(name)",
-            done: { [self, believed] _ in services.append((name, believed)) }, refusals: [])
+            done: { [self] _ in services.append((name, believed)) }, refusals: [])
     }
 
     private func scaleService(_ place: Int) -> Asked {

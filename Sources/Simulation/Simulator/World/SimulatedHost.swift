@@ -126,6 +126,13 @@ package final class SimulatedHost {
         if diskFault == nil { failDisk(after: Int(world.below(count)), fault) }
     }
 
+    /// Lets `count` renames succeed, and makes the disk fail right after the last one.
+    func failDisk(afterRenames count: Int, _ fault: DiskFault) {
+        guard diskFault == nil else { return }
+        diskFault = fault
+        files.disk.renamesLeft = count
+    }
+
     /// Lets `count` syncs of the disk succeed, and makes the next one fail.
     func failDisk(after count: Int, _ fault: DiskFault) {
         guard diskFault == nil else { return }
