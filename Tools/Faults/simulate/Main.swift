@@ -16,11 +16,12 @@ import Simulator
 ///     simulate --rollouts [--seed N] [--seeds N] [--seconds N] secrets are rotated in stages, for N seconds of faults
 ///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
 ///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of duty, 1 to 6
+///     simulate --key-crash STEP [--seed N] [--seeds N]         a manager crashes at one step of a key rotation
 @main
 struct Main {
     static let usage = """
         usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
-               simulate (--greed [--requests N] | --fault KIND | --slow-disks) [--seed N] [--seeds N] [--trace]
+               simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks) [--seed N] [--seeds N] [--trace]
                simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
                simulate --years [--episodes N] [--seed N] [--seeds N] [--trace]
                simulate explore [--states N | --search N --path N]
@@ -29,7 +30,7 @@ struct Main {
     static func main() {
         var options: [String: UInt64] = [
             "--seed": 1, "--seeds": 1, "--steps": 20_000, "--seconds": 60, "--states": 10_000_000, "--path": 0,
-            "--search": 0, "--requests": 100, "--fault": 0, "--managers": 3, "--episodes": 6,
+            "--search": 0, "--requests": 100, "--fault": 0, "--managers": 3, "--episodes": 6, "--key-crash": 0,
         ]
         var kind = ""
         var arguments = CommandLine.arguments.dropFirst()
@@ -52,7 +53,7 @@ struct Main {
                 exit(2)
             }
             options[name] = value
-            if name == "--fault" { kind = name }
+            if name == "--fault" || name == "--key-crash" { kind = name }
         }
         let seeds = options["--seed"]!..<(options["--seed"]! + options["--seeds"]!)
         switch kind {
@@ -106,6 +107,12 @@ struct Main {
             runCluster(seeds, kind, "--requests \(requests)", managers: 3, isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.runGreedScenario(requests: Int(requests))
+            }
+        case "--key-crash":
+            let step = Int(clamping: options[kind]!)
+            runCluster(seeds, "\(kind) \(step)", "", managers: 3, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.rotateKeys(crashingAt: step)
             }
         case "--fault":
             guard let workItem = WorkItem.Kind(rawValue: options[kind]!) else {
