@@ -6,6 +6,7 @@ import Platform
 import Sealing
 import SimulatedDisks
 import Simulator
+import TestSupport
 import Testing
 import Wire
 
@@ -18,7 +19,7 @@ private final class DiskHost: Environment, Work {
     var work: any Work { self }
     var time: any Time { preconditionFailure("a state directory needs no clock") }
     var sockets: any Sockets { preconditionFailure("a state directory needs no network") }
-    var quarantine: CrashQuarantine { preconditionFailure("a state directory has no duties") }
+    var quarantine: CrashQuarantine { preconditionFailure("a state directory has no work items") }
     func makeGenerator() -> SecureGenerator { SecureGenerator() }
     func job<R: Sendable>(_ work: @escaping @Sendable () -> R, done: @escaping (R) -> Void) { done(work()) }
     func makeSerial(_ name: String, bound: Int) -> any SerialWorker { preconditionFailure("no thread is needed") }
@@ -137,7 +138,7 @@ private final class KeyringBench {
 
     @Test(arguments: Change.allCases)
     func `a write that failed can be repeated, or given up, without a restart`(change: Change) throws {
-        for operation in 0..<40 {
+        for operation in Effort.cases(0..<40) {
             for isGivenUp in [false, true] {
                 let bench = try KeyringBench(isLocked: change.beginsLocked)
                 var new = keyring(after: change, bench)
@@ -152,7 +153,7 @@ private final class KeyringBench {
         }
     }
 
-    @Test(arguments: 0..<20 as Range<UInt64>)
+    @Test(arguments: Effort.seeds(0..<20 as Range<UInt64>))
     func `once a keyring is locked, no file holds its former key, and a start asks for a slot's`(seed: UInt64) throws {
         let bench = try KeyringBench(isLocked: false)
         let former = try bench.host.files.open("/state/keyring", create: false)

@@ -1,11 +1,13 @@
 import Bytes
 import Model
+import TestSupport
 import Testing
 
 @testable import Raft
 
-@Test func `the window's bytes are those in flight, whatever is freed or reset`() {
-    var random = SplitMix(seed: 9)
+@Test(arguments: Effort.seeds([9] as [UInt64]))
+func `the window's bytes are those in flight, whatever is freed or reset`(seed: UInt64) {
+    var random = SplitMix(seed: seed)
     var window = Window()
     var model: [(last: Index, bytes: Int)] = []
     var last = Index.zero

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Real daemons, with users and faults; longer ones by `Tools/simulate --cluster`.
-@Test(arguments: 1...4)
+@Test(arguments: Effort.seeds(1...4))
 func `a cluster under faults keeps acknowledged changes, sends values only where needed, and settles`(
     seed: Int
 ) throws {
@@ -14,7 +14,7 @@ func `a cluster under faults keeps acknowledged changes, sends values only where
 }
 
 /// Under updates of services and secrets; in simulated time. More seeds by `Tools/simulate --lost-node`.
-@Test(arguments: 1...4)
+@Test(arguments: Effort.seeds(1...4))
 func `a lost node's tasks run elsewhere within the lease and a second, and none runs twice after it returns`(
     seed: Int
 ) throws {
@@ -24,16 +24,17 @@ func `a lost node's tasks run elsewhere within the lease and a second, and none 
 }
 
 /// More seeds by `Tools/simulate --absence`.
-@Test(arguments: 1...2)
+@Test(arguments: Effort.seeds(1...2))
 func `a manager that was away while all others were replaced finds the new ones`(seed: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed), managers: 5)
     try simulation.replaceOthers()
     #expect(simulation.replaced == 4)
 }
 
-@Test func `a seed reproduces a whole cluster run, event for event`() throws {
-    let first = ClusterSimulation(seed: 77)
-    let second = ClusterSimulation(seed: 77)
+@Test(arguments: Effort.seeds([77]))
+func `a seed reproduces a whole cluster run, event for event`(seed: Int) throws {
+    let first = ClusterSimulation(seed: UInt64(seed))
+    let second = ClusterSimulation(seed: UInt64(seed))
     try first.run(seconds: 5)
     try second.run(seconds: 5)
     #expect(first.events == second.events)
@@ -41,15 +42,15 @@ func `a manager that was away while all others were replaced finds the new ones`
 }
 
 /// More seeds by `Tools/simulate --slow-disks`.
-@Test(arguments: 1...3)
+@Test(arguments: Effort.seeds(1...3))
 func `managers whose disks take seconds for a write elect a leader and keep it`(seed: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed), managers: 3)
     try simulation.electOnSlowDisks()
     #expect(simulation.replaced == 1)
 }
 
-/// The seed picks the news: a death, a worker's arrival, or a manager's. More by `Tools/simulate --refusals`.
-@Test(arguments: [(0, 1), (1, 1), (3, 3), (2, 3), (8, 3)])
+/// The seed picks the news: a death, a worker's join, or a manager's. More by `Tools/simulate --refusals`.
+@Test(arguments: Array(zip(Effort.seeds([0, 1, 3, 2, 8]), [1, 1, 3, 3, 3])))
 func `news of a node that full disks refused is committed once there is room`(seed: Int, managers: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed), managers: managers)
     try simulation.refuseNews()
@@ -57,25 +58,27 @@ func `news of a node that full disks refused is committed once there is room`(se
 }
 
 /// More by `Tools/simulate --greed`.
-@Test(arguments: 1...2)
+@Test(arguments: Effort.seeds(1...2))
 func `a greedy user and a hostile worker crash no daemon and harm no other user`(seed: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed), managers: 3)
     try simulation.runGreedScenario(requests: 30)
     #expect(simulation.acknowledged > 0)
 }
 
-@Test(arguments: [WorkItem.Kind.planning, .assigning, .sending, .listening, .running, .saving])
-func `daemons that crash on one object make a careful start, report it, and allow its removal`(kind: WorkItem.Kind)
+@Test(arguments: [WorkItem.Kind.planning, .assigning, .sending, .listening, .running, .saving], Effort.seeds([1]))
+func `daemons that crash on one object start in safe mode, report it, and allow its removal`(
+    kind: WorkItem.Kind, seed: Int
+)
     throws
 {
-    let simulation = ClusterSimulation(seed: 1, managers: 3)
+    let simulation = ClusterSimulation(seed: UInt64(seed), managers: 3)
     try simulation.survive(faultIn: kind)
     #expect(simulation.crashes > 0)
 }
 
 /// More by `Tools/simulate --years`.
-@Test(arguments: 1...6)
-func `a cluster outlives absences, wrong clocks, moves and turns of its keys, with nothing done but unlocking`(
+@Test(arguments: Effort.seeds(1...6))
+func `a cluster outlives absences, wrong clocks, moves and key rotations, with nothing done but unlocking`(
     seed: Int
 ) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed))
@@ -96,7 +99,7 @@ func `all keys are rotated under load, whichever step a manager crashes after`(s
 }
 
 /// More by `Tools/simulate --rollouts`.
-@Test(arguments: 1...3)
+@Test(arguments: Effort.seeds(1...3))
 func `rollouts keep to their batches, come back whole and outlive their leaders`(seed: Int) throws {
     let simulation = ClusterSimulation(seed: UInt64(seed))
     try simulation.rotateSecrets(seconds: 15)

@@ -177,7 +177,7 @@ private struct Deliveries {
     }
 }
 
-@Test(arguments: 1...12)
+@Test(arguments: Effort.seeds(1...12))
 func `a worker is sent only the values that its assigned tasks need`(seed: Int) {
     var deliveries = Deliveries(seed: UInt64(seed))
     for _ in 0..<700 { deliveries.advance() }

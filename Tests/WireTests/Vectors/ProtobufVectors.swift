@@ -60,7 +60,7 @@ import Wire
 
     private func mutate<M: Message>(_ type: M.Type, _ input: [UInt8]) {
         for count in 0..<input.count { _ = try? M.decode(Bytes(Array(input[..<count]))) }
-        for bit in 0..<input.count * 8 {
+        for bit in Effort.cases(0..<input.count * 8) {
             var array = input
             array[bit / 8] ^= 1 << UInt8(bit % 8)
             guard let once = try? M.decode(Bytes(array)).encoded() else { continue }
