@@ -54,9 +54,9 @@ import Testing
         #expect(try opened(record, &receive) == Bytes(utf8: "record \(number)"))
     }
     var late = TransportCipher(key: key, counter: 65_536)
-    var turned = TransportCipher(key: key, counter: 65_535)
-    _ = try sealed(Bytes(), &turned)
-    let record = try sealed(Bytes(utf8: "after"), &turned)
+    var rekeyed = TransportCipher(key: key, counter: 65_535)
+    _ = try sealed(Bytes(), &rekeyed)
+    let record = try sealed(Bytes(utf8: "after"), &rekeyed)
     #expect(throws: NoiseError.forged) { _ = try opened(record, &late) }
 }
 

@@ -92,10 +92,10 @@ private let patterns: [String: Pattern] = {
             let number = UInt64(vector["n"] as? String ?? "")!
             let payload = bytes(vector["payload"])
             for (before, after) in zip(keys, keys.dropFirst()) {
-                var turned = TransportCipher(key: box(bytes(before)), counter: 5)
-                turned.rekey()
+                var rekeyed = TransportCipher(key: box(bytes(before)), counter: 5)
+                rekeyed.rekey()
                 var fresh = TransportCipher(key: box(bytes(after)), counter: 5)
-                #expect(try sealed(payload, &turned) == sealed(payload, &fresh))
+                #expect(try sealed(payload, &rekeyed) == sealed(payload, &fresh))
             }
             var cipher = TransportCipher(key: box(bytes(keys[0])), counter: number)
             #expect(try sealed(payload, &cipher) == bytes(vector["ciphertext_at_n"]))

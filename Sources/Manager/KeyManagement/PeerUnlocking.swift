@@ -21,7 +21,7 @@ package struct PeerUnlocking {
     /// When each manager last asked.
     private var askedAt: [NodeID: Moment] = [:]
 
-    /// Whether another manager has asked under a newer unlock key: this one has then missed a turn, perhaps a removal.
+    /// Whether another manager has asked under a newer unlock key: this one has then missed a rotation, perhaps a removal.
     private var isOutdated = false
     private let startedAt: Moment
 
@@ -50,7 +50,7 @@ package struct PeerUnlocking {
             return .refuse(Failure(.unavailable, "it has just started"))
         }
         if view.isLed { return .askMajority }
-        guard !isOutdated else { return .refuse(Failure(.unavailable, "it has missed a turn of the unlock key")) }
+        guard !isOutdated else { return .refuse(Failure(.unavailable, "it has missed a rotation of the unlock key")) }
         guard isVouchedFor, isKnown else { return .refuse(Failure(.unavailable, "it has no leader")) }
         if !unrecorded.contains(node) { unrecorded.append(node) }
         return .handOver

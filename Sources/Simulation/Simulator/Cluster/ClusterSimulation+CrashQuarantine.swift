@@ -6,7 +6,7 @@ import Store
 // MARK: - An undiscovered bug
 
 extension ClusterSimulation {
-    /// Makes every daemon crash at one kind of duty for one service, or for the worker that runs this service.
+    /// Makes every daemon crash at one kind of work item for one service, or for the worker that runs this service.
     ///
     /// The crashes must stop by themselves and `status` must say why. The service can then be removed, harming no user.
     package func survive(faultIn kind: WorkItem.Kind) throws(Failure) {
@@ -28,7 +28,7 @@ extension ClusterSimulation {
             throw failure("the service is not there")
         }
         world.isFatal = { $0.kind == kind && ($0.service == service && $0.revision != .zero || $0.node == node) }
-        // Each spec that is sent to a node makes that node's duty a different one.
+        // Each spec that is sent to a node makes that node's work item a different one.
         if kind == .sending { for user in users { user.isEnding = true } }
         for node in managers + [worker] { node.kill() }
         for node in managers + [worker] { boot(node) }

@@ -19,8 +19,8 @@ extension ClusterSimulation {
             for: 60, until: { users.allSatisfy { $0.services.count == 2 } }, else: { "there are no services" })
         switch seed % 3 {
         case 0: try refuseDeath(of: workers[0])
-        case 2 where managers.count > 1: try refuseArrival(of: managers[managers.count - 1], as: .manager)
-        default: try refuseArrival(of: workers[0], as: .worker)
+        case 2 where managers.count > 1: try refuseJoin(of: managers[managers.count - 1], as: .manager)
+        default: try refuseJoin(of: workers[0], as: .worker)
         }
         heal()
         try settle()
@@ -38,7 +38,7 @@ extension ClusterSimulation {
     }
 
     /// The node's row is committed while there is room; its first channel opens when there is none.
-    private func refuseArrival(of node: SimulatedNode, as role: Role) throws(Failure) {
+    private func refuseJoin(of node: SimulatedNode, as role: Role) throws(Failure) {
         let id = try rejoin(node, as: role)
         isolate(node)
         try withFullDisks(of: managers.filter { $0 !== node }) { world.cuts = [] }

@@ -301,13 +301,13 @@ final class RotationChecks: ProgramBehaviour {
 
     /// A job whose tasks have only ever finished can't be blamed for an end.
     private func checkFailures(of rollout: Rollout) {
-        for trouble in rollout.troubles where trouble.reason.hasPrefix("it ended") {
-            let tasks = store.allTasks.filter { $0.name == trouble.task && ProgramKind($0.spec) == .job }
-            guard states[rollout.id]?.troubles.contains(trouble) != true,
+        for failure in rollout.troubles where failure.reason.hasPrefix("it ended") {
+            let tasks = store.allTasks.filter { $0.name == failure.task && ProgramKind($0.spec) == .job }
+            guard states[rollout.id]?.troubles.contains(failure) != true,
                 tasks.contains(where: { $0.state == .complete }),
                 tasks.allSatisfy({ $0.status?.error.isEmpty != false })
             else { continue }
-            cluster.recordViolation("O11: the rollout of \(rollout.name) blames \(trouble.task), which has finished")
+            cluster.recordViolation("O11: the rollout of \(rollout.name) blames \(failure.task), which has finished")
         }
     }
 

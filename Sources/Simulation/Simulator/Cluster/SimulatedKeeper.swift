@@ -4,7 +4,7 @@ import Node
 import Sealing
 import Wire
 
-/// An operator who keeps the cluster's keys: turns them at random, changes the lock, and unlocks managers.
+/// An operator who keeps the cluster's keys: rotates them at random, changes the lock, and unlocks managers.
 ///
 /// The keeper knows only the unlock keys that it was shown, so a manager that needs another one stays locked.
 final class SimulatedKeeper {

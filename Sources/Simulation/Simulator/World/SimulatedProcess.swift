@@ -101,7 +101,7 @@ package final class SimulatedProcess: Environment {
     }
 }
 
-/// Kills a process when it begins a duty that the world marks as fatal. The simulator has one thread.
+/// Kills a process when it begins a work item that the world marks as fatal. The simulator has one thread.
 private final class Tripwire: @unchecked Sendable {
     private weak var process: SimulatedProcess?
 

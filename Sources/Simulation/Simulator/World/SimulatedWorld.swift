@@ -30,7 +30,7 @@ package final class SimulatedWorld {
     weak var behaviour: (any ProgramBehaviour)?
     /// The first invariant violation that a simulated part noticed, such as a wipe under a live task.
     package var wrong: String?
-    /// Stands for an undiscovered bug: a daemon crashes in any duty for which this is true.
+    /// Stands for an undiscovered bug: a daemon crashes in any work item for which this is true.
     var isFatal: (WorkItem) -> Bool = { _ in false }
 
     package init(seed: UInt64) { random = SplitMix(seed: seed) }
