@@ -40,9 +40,9 @@ func tests(_ name: String, _ arrows: Target.Dependency...) -> Target {
 
 /// What lies beside the tests and is not Swift.
 let data = [
-    "Raft": ["Transcripts", "Vectors"], "Compose": ["Stacks"], "WireTools": ["Golden", "Captures"],
+    "Raft": ["Transcripts"], "Compose": ["Stacks"], "WireTools": ["Golden", "Captures"],
     "Fuzz": ["Cases", "Oracle", "README.md"], "Storage": ["Vectors"], "Noise": ["Vectors"], "Runners": ["Vectors"],
-    "Wire": ["Vectors/Conformance", "Vectors/Protobuf"], "Integration": ["Releases"],
+    "Wire": ["Vectors/Protobuf"], "Integration": ["Releases"],
 ]
 
 /// A library of Debian's, imported by the one module that owns it.
@@ -186,7 +186,7 @@ let targets: [Target] = [
         "Conformance", "Cryptography", "Dispatching", "HostChecks", "Identity", "Link", "Model", "Noise", "Planning",
         "Provisioning", "Raft", "RaftLog", "Runners", "Sealing", "SimulatedDisks", "Storage", "Store", "TestSupport",
         "Text", "Wire", "Worker"),
-    tests("HTTP", "Bytes", "HTTP"),
+    tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HostChecks", "HostChecks"),
     tests("Identity", "Bytes", "Cryptography", "Identity", "Model", "Wire"),
     tests(

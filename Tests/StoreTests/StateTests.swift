@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import TestSupport
 import Testing
 import Wire
 
@@ -182,7 +183,7 @@ import Wire
         #expect(!hand.store.changes(since: last).isWhole)
     }
 
-    @Test(arguments: [UInt64(1)])
+    @Test(arguments: Effort.seeds([1] as [UInt64]))
     func `an ordered map keeps its keys in order, and its copies are unaffected by changes`(seed: UInt64) {
         var generator = SplitMix(seed: seed)
         var map = OrderedMap<UInt64, Int>()
