@@ -1,18 +1,21 @@
 import Testing
 
-/// The operator's page, from top to bottom, on hosts that have nothing but the package.
+// The operator's tours, on hosts that have nothing but the package.
+
 @Suite(.enabled(if: isRoot, "hosts need root"))
 struct OperationsTests {
-    private let page: Page
-
-    init() throws { page = try Page("Sources/Manual.docc/Operations.md") }
-
-    @Test func `every command of the page works`() throws {
+    @Test func `the pages on nodes, secrets and monitoring work`() throws {
         let hosts = try BootedHosts(4)
         defer { hosts.tearDown() }
-        #expect(page.steps.count > 80)
-        try page.follow(on: hosts)
+        try Tour.operations.followPages(on: hosts)
     }
+}
 
-    @Test func `every command that the page mentions is among those`() { #expect(page.unrunCommands == []) }
+@Suite(.enabled(if: isRoot, "hosts need root"))
+struct RecoveryPagesTests {
+    @Test func `the pages on backups, upgrades, keys and lost managers work`() throws {
+        let hosts = try BootedHosts(3)
+        defer { hosts.tearDown() }
+        try Tour.recovery.followPages(on: hosts)
+    }
 }

@@ -67,7 +67,8 @@ final class WholeHosts: Hosts {
             [
                 "--mount=\(spaces)/mnt", "--uts=\(spaces)/uts", "--net=\(spaces)/net",
                 "--pid=\(spaces)/pid_for_children", "env", "-i", "HOME=\(home)", "LANG=C.UTF-8",
-                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "timeout", "--foreground", "300",
+                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "timeout", "--foreground",
+                "\(scaled(300))",
                 "bash", "-c", "cd; exec 2>&1; \(line)",
             ], input: input.map { Data($0.utf8) })
     }
@@ -85,8 +86,8 @@ final class WholeHosts: Hosts {
 
     /// Ends every process of every host. A node leaves first, so that its tasks' control groups are removed.
     func tearDown() {
-        for (place, holder) in holders.enumerated().reversed() {
-            if holder.isRunning { _ = try? run(place + 1, "./conclave swarm leave --force") }
+        for (index, holder) in holders.enumerated().reversed() {
+            if holder.isRunning { _ = try? run(index + 1, "./conclave swarm leave --force") }
             kill(holder.pid, SIGKILL)
             _ = holder.wait()
         }

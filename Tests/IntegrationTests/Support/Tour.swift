@@ -1,0 +1,47 @@
+import Testing
+
+/// Pages that one test follows in order on the same hosts, so that they share a cluster and an engine.
+enum Tour: CaseIterable {
+    case mainJob, scripts, applications, hostPrograms, rotation, containers, installation, operations, recovery
+
+    /// The pages, from the repository's root.
+    var paths: [String] {
+        switch self {
+        case .mainJob: ["README.md"]
+        case .scripts: Self.users("Scripts")
+        case .applications: Self.users("Secrets/Applications")
+        case .hostPrograms: Self.users("Services/HostPrograms")
+        case .rotation: Self.users("Secrets/Rotation")
+        case .installation: Self.users("Start/Installation")
+        case .containers:
+            Self.users(
+                "Start/FromSwarm", "Services/RunContainer", "Services/Logs", "Services/InspectTask", "Services/Events",
+                "Services/UpdateService", "Services/DeployStack", "Services/HealthChecks", "Services/Images",
+                "Services/ContainerFiles", "Services/Placeholders")
+        case .operations:
+            Self.users(
+                "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Secrets/ChangeSecret",
+                "Secrets/RemoveSecret", "Monitoring/Journal", "Monitoring/Audit", "Monitoring/Metrics",
+                "Cluster/JoinTokens", "Cluster/NodeClaims", "Cluster/ChangeRole", "Cluster/ChangeAddress",
+                "Failures/NodeCompromised", "Cluster/RemoveNode", "Cluster/Certificates", "Failures/DiskFull")
+        case .recovery:
+            Self.users(
+                "Cluster/InstallCluster", "Backups/BackUp", "Backups/TestBackup", "Backups/RestoreSecret",
+                "Cluster/UpgradeCluster", "Cluster/RotateKeys", "Cluster/LockManagers", "Failures/Locked",
+                "Failures/ReplaceManager", "Failures/MostManagersLost", "Failures/AllManagersLost")
+        }
+    }
+
+    private static func users(_ names: String...) -> [String] { names.map { "\(Markdown.manual)/Users/\($0).md" } }
+
+    /// Follows each page, and prints the time that it took.
+    func followPages(on hosts: some Hosts) throws {
+        for path in paths {
+            let text = try Markdown(path).text.replacing("amd64", with: Packages.architecture)
+            let page = try Page(Markdown(path, text: text))
+            try #require(!page.commands.isEmpty, "\(path) has no commands")
+            let time = try ContinuousClock().measure { try page.follow(on: hosts) }
+            print("[\(time.components.seconds) s] \(path)")
+        }
+    }
+}
