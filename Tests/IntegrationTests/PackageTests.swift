@@ -106,7 +106,7 @@ struct PackageTests {
         defer { hosts.tearDown() }
         try hosts.must(0, "scp -F ssh_config \(try Packages.folder())/*.tar.gz 10.0.0.12:")
         #expect(try hosts.run(2, "dpkg -s libsodium23 || dpkg -s libuv1").code != 0)
-        try Page("Sources/Manual.docc/Installation.md").follow(on: hosts)
+        try Tour.installation.followPages(on: hosts)
         #expect(try hosts.run(2, "ldd /usr/local/bin/conclaved").output.contains("not a dynamic executable"))
         try hosts.must(1, "\(service) && conclave service update --constraint-add node.hostname==host2 web && \(reads)")
 

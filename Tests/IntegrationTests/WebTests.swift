@@ -73,7 +73,8 @@ final class WebTests {
         #expect(judged.code == 0, "\(judged.all)")
         #expect(try run("/usr/bin/promtool", ["check", "rules", rules]).code == 0)
         let (page, alerts) = (
-            try Page("Sources/Manual.docc/Operations.md").text, try String(contentsOfFile: rules, encoding: .utf8)
+            try Markdown("Sources/Manual.docc/Users/Monitoring/Metrics.md").text,
+            try String(contentsOfFile: rules, encoding: .utf8)
         )
         let names = metrics.matches(of: /# TYPE conclave_(\w+)/).map(\.1)
         #expect(

@@ -1,7 +1,7 @@
 import DockerJSON
 import Model
 
-// `Manual.docc/Operations.md` explains each of these figures.
+// `Manual.docc/Users/Monitoring/Metrics.md` explains each of these figures.
 extension ClusterSample {
     private typealias Sample = Metric.Sample
 

@@ -1,4 +1,4 @@
-# Alert rules for the metrics of conclave-web. The page Operations explains each alert, and what to do.
+# Alert rules for the metrics of conclave-web. The manual's Users/Monitoring/Metrics.md says what to do.
 #
 # Every manager reports the figures of the whole cluster, so those rules merge the instances of a job.
 groups:

@@ -4,7 +4,7 @@ import Wire
 
 // MARK: - The cluster's keys
 
-// The store names keys by their commitments and never holds one. `Manual.docc/Identity.md` has their life cycle.
+// The store names keys by their commitments and never holds one. `Contributors/Identity.md` has their life cycle.
 extension ReplicatedStore {
     mutating func turnKeys(_ command: TurnKeys, _ at: ApplyContext) throws(Failure) -> Outcome {
         guard var cluster else { throw Self.staleRotation }

@@ -1,7 +1,7 @@
 import Model
 import Wire
 
-// How apply moves a rollout through its states; `Manual.docc/Rollouts.md` has the drawing.
+// How apply moves a rollout through its states; `Manual.docc/Contributors/Rollouts.md` has the drawing.
 
 // MARK: - Reading
 
