@@ -1,7 +1,7 @@
 import DockerJSON
 import Model
 
-// `Manual.docc/Operations.md` explains each of these metrics.
+// `Manual.docc/Users/Monitoring/Metrics.md` explains each of these metrics.
 extension ClusterSample {
     private typealias Sample = Metric.Sample
 
