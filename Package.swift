@@ -100,8 +100,9 @@ let targets: [Target] = [
 
     module("Sources/Agent/Worker", "Bytes", "Model", "Wire"),
     module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "Model", "Platform", "Wire", "Worker"),
+    module("Sources/Agent/Containers", "DockerJSON", "Model", "Text"),
     module(
-        "Sources/Agent/Runners", "Bytes", "DockerJSON", "HTTP", "Model", "Platform", "Text", "Wire",
+        "Sources/Agent/Runners", "Bytes", "Containers", "DockerJSON", "HTTP", "Model", "Platform", "Text", "Wire",
         exclude: ["Helper"], plugins: ["EmbedHelper"]),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "Model"),
@@ -133,9 +134,9 @@ let targets: [Target] = [
         resources: ["html", "css", "js"].map { .embedInCode("Page/page.\($0)") }),
 
     module(
-        "Sources/Simulation/Simulator", "Adversaries", "Bytes", "Client", "Cryptography", "Dispatching", "Identity",
-        "Linearizability", "Logging", "Managing", "Model", "Node", "NodeAgent", "Platform", "Raft", "RaftLog",
-        "Sealing", "SimulatedDisks", "Storage", "Store", "Wire", "Worker"),
+        "Sources/Simulation/Simulator", "Adversaries", "Bytes", "Client", "Containers", "Cryptography", "Dispatching",
+        "DockerJSON", "Identity", "Linearizability", "Logging", "Managing", "Model", "Node", "NodeAgent", "Platform",
+        "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Storage", "Store", "Text", "Wire", "Worker"),
     module("Sources/Simulation/SimulatedDisks", "Bytes", "RaftLog"),
     module("Sources/Simulation/Linearizability"),
     module("Sources/Simulation/Adversaries", "Bytes", "Model", "Wire"),
@@ -143,9 +144,9 @@ let targets: [Target] = [
     module("Tools/Support/DaemonTools", "Linux", "Model", "Platform"),
     module("Tools/Support/NetworkHosts"),
     program(
-        "Tools/Benchmarks/bench", "Bytes", "Client", "Cryptography", "DaemonTools", "Dispatching", "HTTP", "Identity",
-        "KeyManagement", "Link", "Linux", "Logging", "Managing", "Membership", "Model", "NetworkHosts", "Planning",
-        "Platform", "Raft", "RaftLog", "Runners", "Sealing", "Store", "Text", "Transport", "Wire", "Worker"),
+        "Tools/Benchmarks/bench", "Bytes", "Client", "Containers", "Cryptography", "DaemonTools", "Dispatching", "HTTP",
+        "Identity", "KeyManagement", "Link", "Linux", "Logging", "Managing", "Membership", "Model", "NetworkHosts",
+        "Planning", "Platform", "Raft", "RaftLog", "Runners", "Sealing", "Store", "Text", "Transport", "Wire", "Worker"),
     program("Tools/Checks/arrows"),
     module("Tools/Checks/expectations/Library", named: "Expectations"),
     program("Tools/Checks/expectations/Program", "Expectations", named: "expectations"),
@@ -177,6 +178,7 @@ let targets: [Target] = [
     tests("CommandLine", "CommandLine"),
     tests("Compose", "Bytes", "Compose", "Model", "TestSupport", "Wire", "WireTools"),
     tests("Compression", "Bytes", "Compression"),
+    tests("Containers", "Containers", "Model", "Text", "Wire"),
     tests("Cryptography", "Bytes", "Cryptography", "TestSupport"),
     tests("Dispatching", "Bytes", "Dispatching", "Model", "Store", "TestSupport", "Wire"),
     tests("DockerJSON", "Bytes", "DockerJSON", "Model", "Text", "Wire"),
@@ -226,7 +228,7 @@ let targets: [Target] = [
     tests("Raft", "Bytes", "Model", "Raft", "TestSupport", "Wire"),
     tests("Relaying", "Bytes", "Model", "Relaying", "Store", "TestSupport", "Wire"),
     tests(
-        "Runners", "Bytes", "Cryptography", "DockerJSON", "HTTP", "Linux", "Model", "Platform", "Runners",
+        "Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Linux", "Model", "Platform", "Runners",
         "TestSupport", "Text", "Wire"),
     tests("Sealing", "Bytes", "Cryptography", "Model", "Sealing", "Wire"),
     tests("Simulation", "Bytes", "Dispatching", "Model", "Raft", "Simulator", "Store", "TestSupport", "Wire"),

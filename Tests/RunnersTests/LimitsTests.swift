@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import Glibc
 import Linux
 import Model
@@ -141,7 +142,7 @@ struct WatchdogTests {
         let reaper = try node.host.processes.adoptProcess(pid: try #require(record.reaper).pid, startTime: nil)
         var request = SpawnRequest(
             program: try Helper.path(on: node.host),
-            arguments: ["watchdog", "watch", "task=3", "patience=0", "folder=\(folder)"], environment: [])
+            arguments: ["watchdog", "watch", "task=3", "timeout=0", "folder=\(folder)"], environment: [])
         request.descriptors = [(child: 3, ours: reaper.pidfd)]
         let watchdog = try node.host.processes.spawn(request)
         var end: Platform.ExitStatus?

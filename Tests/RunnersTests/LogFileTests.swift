@@ -37,7 +37,7 @@ import Wire
     }
 
     @Test func `a line gets the modification time seen by the next check of the log`() {
-        let log = LogFile(path: path, most: 1000)
+        let log = LogFile(path: path, keptBytes: 1000)
         append("a\n", at: 10)
         log.stampAndTrim()
         append("b\nc\n", at: 20)
@@ -53,7 +53,7 @@ import Wire
     }
 
     @Test func `saved lines keep their error flag, except the oldest lines of a long log`() {
-        let log = LogFile(path: path, most: 64 << 20)
+        let log = LogFile(path: path, keptBytes: 64 << 20)
         func line(_ number: Int) -> LogLine {
             LogLine {
                 $0.time = Timestamp(seconds: UInt64(number))
@@ -61,7 +61,7 @@ import Wire
                 $0.error = number % 3 == 0
             }
         }
-        let count = LogTimes.most + 10
+        let count = LogTimes.maxCount + 10
         for first in stride(from: 1, through: count, by: 1000) {
             log.append((first..<min(first + 1000, count + 1)).map(line))
         }
@@ -77,7 +77,7 @@ import Wire
     }
 
     @Test func `a position from another source is ignored, and reading resumes by time`() {
-        let log = LogFile(path: path, most: 1000)
+        let log = LogFile(path: path, keptBytes: 1000)
         append("a\n", at: 10)
         log.stampAndTrim()
         append("b\n", at: 20)
@@ -90,7 +90,7 @@ import Wire
     }
 
     @Test func `a log that grew too long is trimmed, and a slow reader learns how many bytes it missed`() {
-        let log = LogFile(path: path, most: 8)
+        let log = LogFile(path: path, keptBytes: 8)
         append("1\n2\n3\n4\n", at: 10)
         let early = log.range(LogQuery()).start
         append("5\n6\n7\n8\n", at: 20)
@@ -109,7 +109,7 @@ import Wire
     @Test func `a task that floods its log stays within the disk limit and can be read meanwhile`()
         throws
     {
-        let log = LogFile(path: path, most: 1 << 20)
+        let log = LogFile(path: path, keptBytes: 1 << 20)
         append("begin\n", at: 10)
         let writer = try Flood(path)
         var read = log.range(LogQuery()).start
@@ -135,7 +135,7 @@ import Wire
     }
 
     @Test func `a damaged header in the times file loses times, never output`() throws {
-        let log = LogFile(path: path, most: 1000)
+        let log = LogFile(path: path, keptBytes: 1000)
         append("one\n", at: 10)
         log.stampAndTrim()
         let damaged = Data([UInt8](repeating: 0, count: 8) + [UInt8](repeating: 0xff, count: 8))
@@ -145,7 +145,7 @@ import Wire
     }
 
     @Test func `output is readable whatever the times file contains`() throws {
-        let log = LogFile(path: path, most: 1000)
+        let log = LogFile(path: path, keptBytes: 1000)
         append("one\n", at: 10)
         for place in 0..<4 {
             var numbers = [UInt64](repeating: 0, count: 4)
@@ -158,7 +158,7 @@ import Wire
 
     @Test func `a task that sets the length of its log harms only itself`() throws {
         let folder = TemporaryFolder("length", below: "/dev/shm")
-        let log = LogFile(path: folder["log"], most: 1000)
+        let log = LogFile(path: folder["log"], keptBytes: 1000)
         for round in 1...5 {
             let file = unsafe open(log.path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
             #expect(ftruncate(file, .max) == 0)
@@ -171,7 +171,7 @@ import Wire
     }
 
     @Test func `a line may hold any bytes and is returned unchanged`() {
-        let log = LogFile(path: path, most: 1000)
+        let log = LogFile(path: path, keptBytes: 1000)
         let bytes = [UInt8]((0...255).filter { $0 != 10 })
         let file = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
         #expect(unsafe write(file, bytes + [10] + bytes, 511) == 511)
@@ -181,7 +181,7 @@ import Wire
     }
 
     @Test func `a task that truncates its own log does not confuse its readers`() {
-        let log = LogFile(path: path, most: 1000)
+        let log = LogFile(path: path, keptBytes: 1000)
         append("one\ntwo\n", at: 10)
         log.stampAndTrim()
         #expect(unsafe truncate(path, 0) == 0)
@@ -190,7 +190,7 @@ import Wire
     }
 
     @Test func `long lines come in pieces, and pieces fit a worker's frame`() {
-        let log = LogFile(path: path, most: 1 << 20)
+        let log = LogFile(path: path, keptBytes: 1 << 20)
         append(String(repeating: "x", count: 40_000) + "\n" + String(repeating: "\n", count: 10_000), at: 10)
         var position = log.range(LogQuery()).start
         var sizes: [Int] = []
@@ -207,13 +207,13 @@ import Wire
 
     @Test func `the times of an endless log stay bounded, and the newest stay exact`() {
         guard var times = LogTimes("\(path).times") else { return _ = Issue.record("there is no file for times") }
-        for second in 1...(LogTimes.most + 10) {
+        for second in 1...(LogTimes.maxCount + 10) {
             times.append(.init(end: UInt64(second), time: Timestamp(seconds: UInt64(second))))
         }
-        let wanted = UInt64(LogTimes.most - 100)
+        let wanted = UInt64(LogTimes.maxCount - 100)
         let (count, last) = (times.count, times.last.end)
         let found = times[times.first { $0.end >= wanted }].time
-        #expect(count <= LogTimes.most && last == UInt64(LogTimes.most + 10))
+        #expect(count <= LogTimes.maxCount && last == UInt64(LogTimes.maxCount + 10))
         #expect(found == Timestamp(seconds: wanted))
     }
 }

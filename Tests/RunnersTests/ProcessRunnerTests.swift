@@ -1,4 +1,6 @@
+import TestSupport
 import Bytes
+import Containers
 import Glibc
 import Model
 import Platform
@@ -109,7 +111,7 @@ struct ProcessRunnerTests {
         let task = try node.launch("trap 'exit 42' TERM; echo ready; while :; do sleep 0.05; done")
         try node.start(task)
         node.waitLog(task, "ready")
-        node.runner.stopTask(task.task, grace: .seconds(60))
+        node.runner.stopTask(task.task, grace: scaled(.seconds(60)))
         #expect(node.end(task) == .ended(code: 42, reason: ""))
         #expect(node.finish(task) == [])
     }
@@ -307,7 +309,7 @@ struct ProcessRunnerTests {
         node.wait { node.isRunning(task) }
         #expect(node.events[task.task]! == first)
         #expect(node.exec(task, ExecLaunch("cat /run/secrets/db")).output == "hello")
-        node.runner.stopTask(task.task, grace: .seconds(60))
+        node.runner.stopTask(task.task, grace: scaled(.seconds(60)))
         #expect(node.end(task) == .ended(code: 9, reason: ""))
         #expect(node.finish(task) == [])
     }
@@ -349,7 +351,7 @@ struct ProcessRunnerTests {
     }
 
     /// Starts a task, deletes its record and replaces the agent; returns the task's program.
-    private func loseRecord(of task: TaskLaunch, on node: TestNode) throws -> TaskRecord.Process {
+    private func loseRecord(of task: TaskLaunch, on node: TestNode) throws -> RecordedProcess {
         try node.start(task)
         node.waitLog(task, "ready")
         node.wait { node.isRunning(task) }

@@ -1,3 +1,4 @@
+import TestSupport
 import Bytes
 import Linux
 import Model
@@ -26,7 +27,7 @@ class RunnerNode<R: Runner> {
     private let timeout: Duration
 
     /// - Parameters:
-    ///   - timeout: how long a test waits for an expected event.
+    ///   - timeout: how long a test waits for an expected event on an idle machine.
     ///   - makeRunner: creates a runner from the scratch folder and state directory; called for each agent.
     init(host: TestHost, timeout: Duration, makeRunner: @escaping (_ scratch: Scratch, _ state: String) -> R) throws {
         let scratch = Scratch()
@@ -35,7 +36,10 @@ class RunnerNode<R: Runner> {
         _ = scratch.folder("run", mode: 0o711)
         tasks = "\(scratch.path)/run/tasks"
         try TasksFolder.open(tasks)
-        (self.scratch, self.state, self.host, self.timeout) = (scratch, state, host, timeout)
+        self.scratch = scratch
+        self.state = state
+        self.host = host
+        self.timeout = scaled(timeout)
         self.makeRunner = { makeRunner(scratch, state) }
         runner = self.makeRunner()
     }
@@ -151,6 +155,18 @@ class RunnerNode<R: Runner> {
         // Forces a turn of the loop, so that end-of-turn handlers run.
         host.time.after(.zero) {}
         precondition(host.linux.loop.run(until: condition, limit: timeout), "waited for \(timeout) in vain")
+    }
+
+    /// Whether `condition` comes true before the timeout; for a change that no event of the loop announces.
+    func eventually(_ condition: () throws -> Bool) rethrows -> Bool {
+        let deadline = ContinuousClock.now + timeout
+        while try !condition() {
+            guard ContinuousClock.now < deadline else { return false }
+            var isDue = false
+            host.linux.time.after(.milliseconds(20)) { isDue = true }
+            wait { isDue }
+        }
+        return true
     }
 
     /// Waits for the task's last event.

@@ -1,3 +1,4 @@
+import TestSupport
 import Glibc
 import Model
 import Platform
@@ -9,12 +10,7 @@ extension RunnerNode {
     /// What a signal does to the task once it has settled: `received`, `unhandled`, or why it is lost. Waits for
     /// `expected`, since a shell blocks all signals for a moment when it forks.
     func forecasts(_ expected: String, for signal: Int32, _ task: TaskLaunch) -> Bool {
-        (1...200).contains { _ in
-            let effect = runner.forecastSignal(signal, to: task.task).effect
-            if "\(effect)".contains(expected) { return true }
-            usleep(25_000)
-            return false
-        }
+        eventually { "\(runner.forecastSignal(signal, to: task.task).effect)".contains(expected) }
     }
 }
 
@@ -29,7 +25,7 @@ extension RunnerNode {
         #expect(node.forecasts("received", for: SIGTERM, task))
         #expect(node.forecasts("the program ignores signal 10", for: SIGUSR1, task))
         #expect(node.forecasts("ignored by default", for: SIGWINCH, task))
-        #expect((.zero ..< .seconds(60)).contains(node.runner.forecastSignal(SIGHUP, to: task.task).age))
+        #expect((.zero ..< scaled(.seconds(60))).contains(node.runner.forecastSignal(SIGHUP, to: task.task).age))
         #expect(node.runner.programRuns(task.task))
         node.runner.killTask(task.task)
         _ = node.end(task)
@@ -45,7 +41,8 @@ extension RunnerNode {
         try node.start(task)
         node.waitLog(task, "ready")
         let pid = try #require(node.pid(task))
-        while text("/proc/\(pid)/status").map(SignalReceiver.Status.init)?.isAsleep == false { usleep(10_000) }
+        let isAsleep = node.eventually { text("/proc/\(pid)/status").map(SignalReceiver.Status.init)?.isAsleep != false }
+        try #require(isAsleep)
         #expect(node.forecasts("received", for: SIGWINCH, task))
         #expect(node.finish(task) == [])
     }

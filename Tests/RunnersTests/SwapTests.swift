@@ -44,7 +44,10 @@ struct SwapTests {
         while done < swaps {
             // Each read counts as a second, so generations are removed as early as their retention allows.
             let reads = counts.reads.load(ordering: .acquiring)
-            if reads > seen { (now, seen) = (now + .seconds(1), reads) }
+            if reads > seen {
+now = now + .seconds(1)
+seen = reads
+}
             do throws(RunnerError) {
                 try files.replace(pairs[(done + 1) % pairs.count], in: .secrets, now: now)
                 done += 1

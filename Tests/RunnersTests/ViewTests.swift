@@ -44,11 +44,7 @@ extension RunnerNode {
     func endsLeftovers(_ task: TaskLaunch, _ staged: [FileTree: String]) throws -> Bool {
         let mark = "\(task.task)-left"
         let result = exec(task, ExecLaunch("(sleep 1000; :) & # \(mark)", staged: staged))
-        return try result.end == .ended(code: 0)
-            && (1...200).contains { _ in
-                usleep(25_000)
-                return try shell(markedWith: mark) == nil
-            }
+        return try result.end == .ended(code: 0) && eventually { try shell(markedWith: mark) == nil }
     }
 
     private func shell(markedWith mark: String) throws -> Int32? {

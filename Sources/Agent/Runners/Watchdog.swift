@@ -1,3 +1,4 @@
+import Containers
 import Glibc
 import Model
 import Platform
@@ -6,7 +7,7 @@ import Platform
 /// It holds no value, and exits by itself once the files are unmounted.
 final class Watchdog {
     /// The watchdog's process, as stored in the task's record.
-    var noted: TaskRecord.Process { .init(pid: handle.pid, startTime: handle.startTime) }
+    var noted: RecordedProcess { .init(pid: handle.pid, startTime: handle.startTime) }
     private let handle: any ProcessHandle
     private let folder: String
 
@@ -35,7 +36,7 @@ final class Watchdog {
     }
 
     /// The watchdog that an earlier agent started, if it is still running.
-    static func find(_ noted: TaskRecord.Process?, for launch: TaskLaunch, _ host: any Host) -> Watchdog? {
+    static func find(_ noted: RecordedProcess?, for launch: TaskLaunch, _ host: any Host) -> Watchdog? {
         guard let noted, let folder = launch.memoryFolder,
             let handle = try? host.processes.adoptProcess(pid: noted.pid, startTime: noted.startTime)
         else { return nil }

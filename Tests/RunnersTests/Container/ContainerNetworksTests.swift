@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import Glibc
 import Model
 import Platform
@@ -48,10 +49,10 @@ import Wire
     }
 
     /// Creates the network `front` for a task and returns the result.
-    private func makeFront(_ node: ContainerNode) throws -> Result<Void, EngineError> {
-        var result: Result<Void, EngineError>?
+    private func makeFront(_ node: ContainerNode) throws -> EngineAnswer {
+        var result: EngineAnswer?
         let task = try node.launch("true").task
-        node.runner.networks.ensureNetworks(["front"], for: task, try #require(node.runner.engine)) { result = $0 }
+        node.runner.networks.submitJob(.ensure(["front"], task), try #require(node.runner.engine)) { result = $0 }
         node.wait { result != nil }
         return result!
     }
@@ -63,7 +64,7 @@ import Wire
         var made = 0
         for _ in 0..<3 {
             let task = try node.launch("true").task
-            node.runner.networks.ensureNetworks(["front"], for: task, known) { if case .success = $0 { made += 1 } }
+            node.runner.networks.submitJob(.ensure(["front"], task), known) { if case .success = $0 { made += 1 } }
         }
         node.wait { made == 3 }
         #expect(engine.asked("POST /v1.41/networks/create").count == 1)

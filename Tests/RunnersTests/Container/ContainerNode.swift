@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import HTTP
 import Model
 import Platform
@@ -69,9 +70,9 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
         }
     }
 
-    /// Whether `script` succeeds inside the task within 100 attempts.
+    /// Whether `script` succeeds inside the task before the timeout.
     func asks(for task: TaskLaunch, _ script: String) -> Bool {
-        (1...100).contains { _ in exec(task, ExecLaunch(script)).end == .ended(code: 0) }
+        eventually { exec(task, ExecLaunch(script)).end == .ended(code: 0) }
     }
 
     /// Reads a task's output until `stop` returns true or the output ends. Returns the lines (`!` marks standard
@@ -129,8 +130,8 @@ final class ContainerNode: RunnerNode<ContainerRunner> {
     /// The IDs of the engine's containers for a task.
     func containers(of launch: TaskLaunch) -> [String] {
         var found: [String]?
-        runner.engine?.containers(labels: ["conclave.task=\(launch.task)"]) { result in
-            found = (try? result.get())?.compactMap { $0["Id"]?.string } ?? ["the engine does not answer"]
+        runner.engine?.send(.listContainers(label: "conclave.task=\(launch.task)")) { result in
+            found = (try? result.get())?.array?.compactMap { $0["Id"]?.string } ?? ["the engine does not answer"]
         }
         wait { found != nil }
         return found ?? []

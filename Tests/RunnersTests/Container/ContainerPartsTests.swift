@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import DockerJSON
 import Glibc
 import HTTP
@@ -59,9 +60,9 @@ import Wire
         record.boot = "5f0c"
         #expect(ContainerRecord(parsing: record.text) == record)
         record.id = "2d64"
-        record.program = TaskRecord.Process(pid: 4713, startTime: 998_879)
+        record.program = RecordedProcess(pid: 4713, startTime: 998_879)
         record.stopSignal = 2
-        record.watchdog = TaskRecord.Process(pid: 4714, startTime: 998_880)
+        record.watchdog = RecordedProcess(pid: 4714, startTime: 998_880)
         #expect(ContainerRecord(parsing: record.text) == record)
         #expect(ContainerRecord(parsing: "program x y\nid\n\u{0}") == ContainerRecord())
     }

@@ -66,9 +66,13 @@ extension EngineTests {
         let program = "echo ready; exec sleep 1000"
         var task = try node.launchWithConfig(
             who == "changed" ? "echo app:x:1000: >>/etc/group; ulimit -n 77; exec su app -c '\(program)'" : program)
-        if who == "app" { (task.spec.program!.user, task.spec.program!.groups) = ("app", ["4", "24"]) }
+        if who == "app" {
+task.spec.program?.user = "app"
+task.spec.program?.groups = ["4", "24"]
+}
         if who == "dropped" {
-            (task.spec.program!.capabilitiesDropped, task.spec.program!.capabilitiesAdded) = (["ALL"], ["CAP_KILL"])
+            task.spec.program?.capabilitiesDropped = ["ALL"]
+task.spec.program?.capabilitiesAdded = ["CAP_KILL"]
         }
         task.limits.processes = 20
         try node.run(task)

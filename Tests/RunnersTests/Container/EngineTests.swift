@@ -1,4 +1,6 @@
+import TestSupport
 import Bytes
+import Containers
 import Glibc
 import HTTP
 import Linux
@@ -202,14 +204,15 @@ struct EngineTests {
     @Test(arguments: RealEngines.kinds)
     func `both the engine's log and the saved log of a container are bounded`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
-        let task = try node.launch("yes 0123456789012345678901234567890123456789012345678901234567890 | head -n 600000")
+        // 37 MB, over twice the bound. The lines are long, since an engine's cost is by the line.
+        let task = try node.launch("yes \(String(repeating: "0123456789", count: 100)) | head -n 37000")
         try node.start(task)
         #expect(node.end(task) == .ended(code: 0, reason: ""))
-        let most = 2 * LogFile.usualBytes + (1 << 20)
+        let maxBytes = 2 * LogFile.usualBytes + (1 << 20)
         let kept = try #require(node.engineLogBytes(of: task))
-        #expect(kept > 0 && kept <= most)
+        #expect(kept > 0 && kept <= maxBytes)
         #expect(node.finish(task) == [])
-        let saved = LogFile(path: task.logPath!, most: LogFile.usualBytes).range(LogQuery())
+        let saved = LogFile(path: task.logPath!, keptBytes: LogFile.usualBytes).range(LogQuery())
         #expect(saved.start < saved.end && saved.end - saved.start <= 2 * UInt64(LogFile.usualBytes), "\(saved)")
     }
 
@@ -272,7 +275,7 @@ struct EngineTests {
         polite.spec.program?.stopSignal = "INT"
         try node.run(polite)
         #expect(node.logs(polite, { $0.follow = true }, until: { !$0.isEmpty }).lines == ["ready"])
-        node.runner.stopTask(polite.task, grace: .seconds(60))
+        node.runner.stopTask(polite.task, grace: scaled(.seconds(60)))
         #expect(node.end(polite) == .ended(code: 42, reason: ""))
         #expect(node.finish(polite) == [])
     }
@@ -337,9 +340,9 @@ struct EngineTests {
         node.replaceAgent(keeping: [known.task])
         node.adopt(known)
         node.wait { node.pid(known) != nil }
-        let isRemoved = (1...1000).contains { _ in node.containers(of: orphan).isEmpty }
+        let isRemoved = node.eventually { node.containers(of: orphan).isEmpty }
         #expect(isRemoved)
-        let isAlone = try (1...1000).contains { _ in try node.networks("conclave-orphan") == 0 }
+        let isAlone = try node.eventually { try node.networks("conclave-orphan") == 0 }
         #expect(isAlone)
         #expect(node.containers(of: known).count == 1)
         #expect(node.finish(known) == [])
@@ -408,10 +411,10 @@ struct EngineTests {
         let nodes = try (1...2).map { _ in try ContainerNode(socket: RealEngines.socket(kind), host: host) }
         for number in 1...4 {
             let name = "conclave-shared-\(number)"
-            var made: [Result<Void, EngineError>] = []
+            var made: [EngineAnswer] = []
             let tasks = nodes.map { _ in TaskID(high: 1, low: UInt64(number)) }
             for (node, task) in zip(nodes, tasks) {
-                node.runner.networks.ensureNetworks([name], for: task, try #require(node.runner.engine)) {
+                node.runner.networks.submitJob(.ensure([name], task), try #require(node.runner.engine)) {
                     made.append($0)
                 }
             }
@@ -420,7 +423,7 @@ struct EngineTests {
             #expect(try nodes[0].networks(name) == 1)
             var left = 0
             for (node, task) in zip(nodes, tasks) {
-                node.runner.networks.leaveNetworks(task, try #require(node.runner.engine)) { left += 1 }
+                node.runner.networks.submitJob(.leave(task), try #require(node.runner.engine)) { _ in left += 1 }
             }
             nodes[0].wait { left == 2 }
             #expect(try nodes[0].networks(name) == 0)
@@ -501,7 +504,7 @@ struct EngineTests {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let task = try node.launch("sleep 1000")
         try node.run(task)
-        func noted() -> TaskRecord.Process? {
+        func noted() -> RecordedProcess? {
             ContainerRecord(parsing: text("\(task.stateDirectory)/container") ?? "").watchdog
         }
         let watchdog = try #require(noted())
@@ -520,7 +523,8 @@ struct EngineTests {
     func `a secret with mode 0400 can be read only by its owner`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         var task = try node.launch("sleep 1000")
-        (task.uid, task.gid) = (1000, 1000)
+        task.uid = 1000
+        task.gid = 1000
         try node.give("app's", to: task, mode: 0o400)
         try node.run(task)
         var launch = ExecLaunch("cat /run/secrets/db")
@@ -616,8 +620,8 @@ struct EngineTests {
         let other = try node.launch("sleep 1000")
         try node.run(task)
         let pid = try #require(node.pid(task))
-        #expect(ContainerTask.wrongFolderReason(task, in: pid) == nil)
-        #expect(ContainerTask.wrongFolderReason(other, in: pid)?.contains("different mounts") == true)
+        #expect(ContainerLayout(task).wrongFolderReason(in: pid) == nil)
+        #expect(ContainerLayout(other).wrongFolderReason(in: pid)?.contains("different mounts") == true)
         #expect(node.finish(task) == [])
         #expect(node.finish(other) == [])
     }
@@ -642,7 +646,7 @@ struct EngineTests {
         var isOver = false
         apart.onExit { _ in isOver = true }
         try apart.signal(SIGKILL)
-        _ = host.linux.loop.run(until: { isOver }, limit: .seconds(20))
+        _ = host.linux.loop.run(until: { isOver }, limit: scaled(.seconds(20)))
         #expect(isOver)
         for end in [input.read, input.write, output.read, output.write] { close(end) }
     }

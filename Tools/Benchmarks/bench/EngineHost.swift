@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import DaemonTools
 import HTTP
 import Linux

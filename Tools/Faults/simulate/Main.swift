@@ -2,20 +2,21 @@ import Glibc
 import Model
 import Simulator
 
-/// Runs simulations: of consensus alone, of managers with their disks, or of whole daemons.
+/// Runs simulations: of consensus alone, of managers with their disks, of containers, or of whole daemons.
 ///
 ///     simulate [--seed N] [--seeds N] [--steps N] [--trace]    consensus, for N events each
 ///     simulate explore [--states N]                            every state of three members, up to N states
 ///     simulate --members [--seed N] [--seeds N] [--seconds N]  managers and their disks, for N seconds of faults
+///     simulate --containers [--seed N] [--seeds N] [--seconds N] a node's containers, for N seconds of faults
 ///     simulate --cluster [--seed N] [--seeds N] [--seconds N]  daemons, for N seconds of faults each
 ///     simulate --lost-node [--seed N] [--seeds N]              daemons, of which one is lost and returns
 ///     simulate --absence [--seed N] [--seeds N]                a manager is away while all others are replaced
 ///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
 ///     simulate --refusals [--seed N] [--seeds N] [--managers N] a node dies or arrives while all disks are full
-///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys turn, roles change
+///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys rotate, roles change
 ///     simulate --rollouts [--seed N] [--seeds N] [--seconds N] secrets are rotated in stages, for N seconds of faults
 ///     simulate --greed [--seed N] [--seeds N] [--requests N]   daemons, a greedy user and a hostile worker
-///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of duty, 1 to 6
+///     simulate --fault KIND [--seed N] [--seeds N]             daemons that crash in one kind of work item, 1 to 6
 ///     simulate --key-crash STEP [--seed N] [--seeds N]         a manager crashes at one step of a key rotation
 @main
 struct Main {
@@ -23,6 +24,7 @@ struct Main {
         usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
                simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks) [--seed N] [--seeds N] [--trace]
                simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
+               simulate --containers [--seconds N] [--seed N] [--seeds N] [--trace]
                simulate --years [--episodes N] [--seed N] [--seeds N] [--trace]
                simulate explore [--states N | --search N --path N]
         """
@@ -42,7 +44,7 @@ struct Main {
             }
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
-                "--refusals", "--years", "--rollouts",
+                "--refusals", "--years", "--rollouts", "--containers",
             ]
             .contains(name) {
                 kind = name
@@ -58,6 +60,7 @@ struct Main {
         let seeds = options["--seed"]!..<(options["--seed"]! + options["--seeds"]!)
         switch kind {
         case "--members": runMembers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
+        case "--containers": runContainers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
         case "explore":
             if options["--path"]! > 0 {
                 Explore.showPath(to: Int(options["--path"]!), search: Int(options["--search"]!))
@@ -165,6 +168,21 @@ struct Main {
             totals.turns += simulation.turns
         }
         print(totals)
+        pace.finish()
+    }
+
+    private static func runContainers(_ seeds: Range<UInt64>, seconds: UInt64, isTraced: Bool) {
+        var pace = Pace()
+        var situations: [ContainerSimulation.Situation: Int] = [:]
+        for seed in seeds {
+            LastWords.set("repeat: Tools/simulate --containers --seed \(seed) --seconds \(seconds)")
+            let simulation = ContainerSimulation(seed: seed)
+            simulation.isTraced = isTraced
+            do throws(ClusterSimulation.Failure) { try simulation.run(seconds: seconds) } catch { pace.failed(error) }
+            pace.add(events: simulation.events, milliseconds: simulation.milliseconds)
+            situations.merge(simulation.situations, uniquingKeysWith: +)
+        }
+        for situation in ContainerSimulation.Situation.allCases { print(situations[situation] ?? 0, situation) }
         pace.finish()
     }
 

@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import Glibc
 import HTTP
 import Model
@@ -35,7 +36,7 @@ final class ContainerExec: Execution {
     }
 
     func createExec(in task: ContainerTask?, _ engine: Engine?) {
-        guard let task, task.isRunning, let container = task.id else {
+        guard let task, let container = task.runningContainer else {
             host.time.atEndOfTurn { self.fail("the task is not running") }
             return
         }

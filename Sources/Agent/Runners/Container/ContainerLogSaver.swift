@@ -1,3 +1,4 @@
+import Containers
 import Model
 import Platform
 
@@ -5,7 +6,7 @@ import Platform
 final class ContainerLogSaver {
     private let host: any Host
     private let file: LogFile
-    private var done: ((Bool) -> Void)?
+    private var done: ((EngineAnswer) -> Void)?
     private var source: EngineLogs?
     private var timer: (any Platform.Timer)?
     private var isBegun = false
@@ -13,23 +14,23 @@ final class ContainerLogSaver {
     /// Output that the engine has not sent within this time is lost, so that an ended task is not held up.
     private static let timeout = Duration.seconds(30)
 
-    /// - Parameter done: receives whether all obtainable output was saved.
-    init(_ host: any Host, _ file: LogFile, done: @escaping (Bool) -> Void) {
+    /// - Parameter done: receives the engine's error, if the output ended with one.
+    init(_ host: any Host, _ file: LogFile, done: @escaping (EngineAnswer) -> Void) {
         self.host = host
         self.file = file
         self.done = done
     }
 
     func startSaving(_ engine: Engine, _ container: String, terminal: Bool) {
-        timer = host.time.after(Self.timeout) { self.finishSaving(true) }
+        timer = host.time.after(Self.timeout) { self.finishSaving(.done) }
         source = EngineLogs(engine, container, LogQuery(), terminal: terminal) { self.handleLogEvent($0) }
     }
 
     private func handleLogEvent(_ event: EngineLogs.Event) {
         switch event {
         case .lines(let lines): saveLines(lines)
-        case .ended: finishSaving(true)
-        case .failed(let error): finishSaving(!error.isUnreachable)
+        case .ended: finishSaving(.done)
+        case .failed(let error): finishSaving(.failure(error))
         }
     }
 
@@ -46,11 +47,11 @@ final class ContainerLogSaver {
         }
     }
 
-    private func finishSaving(_ isAll: Bool) {
+    private func finishSaving(_ answer: EngineAnswer) {
         timer?.cancel()
         source?.stopReading()
         source = nil
-        done?(isAll)
+        done?(answer)
         done = nil
     }
 }

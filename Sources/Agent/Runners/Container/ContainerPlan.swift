@@ -1,3 +1,5 @@
+import Bytes
+import Containers
 import DockerJSON
 import Model
 import Platform
@@ -25,6 +27,26 @@ struct ContainerPlan {
 
     /// The first network, which is joined when the container is created; the others are joined before it starts.
     var mode: String { launch.spec.networks.first?.network ?? "bridge" }
+
+    var needs: ContainerNeeds {
+        var needs = ContainerNeeds(name: name, image: image)
+        needs.resolvesTag = container.lookup > 0
+        needs.networks = networks
+        needs.firstNetwork = mode
+        needs.mounts = isForPodman ? program.mounts : nil
+        needs.body = body()
+        return needs
+    }
+
+    /// The reason why the engine can't be asked for the image. Credentials with bytes that could end their header are
+    /// refused, and not quoted.
+    func refusal(credentials: SecretBox?) -> String? {
+        let isPlain = unsafe credentials?.borrow { bytes in unsafe bytes.allSatisfy { (0x21...0x7e).contains($0) } }
+        guard isPlain ?? true else {
+            return "the registry credentials are invalid: X-Registry-Auth must be one line of base64"
+        }
+        return container.image.isEmpty ? "no image is specified" : nil
+    }
 
     // MARK: - The container
 

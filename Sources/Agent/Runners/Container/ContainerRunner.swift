@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import DockerJSON
 import Glibc
 import Model
@@ -142,15 +143,15 @@ package final class ContainerRunner: Runner, TaskKeeper {
     }
 
     /// The source of a task's output; the log file if the task is gone.
-    func output(of task: TaskID) -> ContainerTask.Output { tasks[task]?.output ?? .file }
+    func output(of task: TaskID) -> ContainerLifecycle.Output { tasks[task]?.lifecycle.output ?? .file }
 
     func logFile(_ launch: TaskLaunch) -> LogFile? {
-        launch.logPath.map { LogFile(path: $0, most: LogFile.usualBytes) }
+        launch.logPath.map { LogFile(path: $0, keptBytes: LogFile.usualBytes) }
     }
 
     package func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void) {
         let fail = { (why: String) in done(.failure(SystemError("read the task's resource usage", detail: why))) }
-        guard let engine, let id = tasks[task]?.id else {
+        guard let engine, let id = tasks[task]?.lifecycle.containerID else {
             host.time.atEndOfTurn { [self] in fail(unavailable ?? "it has no container") }
             return
         }
@@ -183,9 +184,9 @@ package final class ContainerRunner: Runner, TaskKeeper {
     private func sweepOrphans() {
         guard let engine, unavailable == nil else { return }
         let label = "\(EngineLabel.node)=\(options.stateDirectory)"
-        engine.containers(labels: [label]) { [weak self] result in
+        engine.send(.listContainers(label: label)) { [weak self] result in
             guard let self, case .success(let found) = result else { return }
-            removeOrphans(found.filter(isOrphan).compactMap { $0["Id"]?.string }[...], engine)
+            removeOrphans((found.array ?? []).filter(isOrphan).compactMap { $0["Id"]?.string }[...], engine)
         }
     }
 
@@ -196,7 +197,7 @@ package final class ContainerRunner: Runner, TaskKeeper {
 
     /// Networks are removed last: a network that still has a container can't be removed.
     private func removeOrphans(_ orphans: ArraySlice<String>, _ engine: Engine) {
-        guard let id = orphans.first else { return networks.sweepNetworks(engine) }
-        engine.removeContainer(id) { [weak self] _ in self?.removeOrphans(orphans.dropFirst(), engine) }
+        guard let id = orphans.first else { return networks.submitJob(.sweep, engine) { _ in } }
+        engine.send(.removeContainer(id)) { [weak self] _ in self?.removeOrphans(orphans.dropFirst(), engine) }
     }
 }

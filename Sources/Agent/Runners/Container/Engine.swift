@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import DockerJSON
 import HTTP
 import Model
@@ -50,11 +51,9 @@ package final class Engine {
     }
 
     /// Sends a request for which only the status matters. A success's body is ignored: Podman's may be a plain `OK`.
-    private func requestAction(_ request: HTTPRequest, done: @escaping Answer<Void>) {
-        Self.performRequest(request, at: socket, prefix: prefix, sockets, time, silence: Self.silence, readsBody: false)
-        {
-            done($0.map { _ in })
-        }
+    private func requestAction(_ request: HTTPRequest, done: @escaping Answer<JSON>) {
+        Self.performRequest(
+            request, at: socket, prefix: prefix, sockets, time, silence: Self.silence, readsBody: false, done: done)
     }
 
     /// Sends a request whose response is a stream.
@@ -129,26 +128,22 @@ package final class Engine {
     }
 }
 
-// MARK: - Images
+// MARK: - The cores' requests
 
 extension Engine {
-    func image(_ name: ImageName, done: @escaping Answer<JSON>) {
-        requestJSON(HTTPRequest(.get, "images", name.reference, "json"), done: done)
-    }
-
-    /// The digest by which an image with several digests was pulled. Podman also lists the digest of the image for this
-    /// platform, which other nodes may be unable to use. `nil`: the engine does not report it, as with Docker.
-    func digest(_ name: ImageName, done: @escaping (String?) -> Void) {
-        requestJSON(HTTPRequest(.get, "libpod", "images", name.reference, "json")) { result in
-            done((try? result.get())?["Digest"]?.string)
+    /// - Parameter credentials: the value of `X-Registry-Auth`; only a pull sends it.
+    func send(_ request: EngineRequest, credentials: SecretBox? = nil, done: @escaping Answer<JSON>) {
+        switch request {
+        case .pullImage: pull(request.http, credentials: credentials, done: done)
+        case .inspectImage, .inspectPodmanImage, .listContainers, .listAttached, .createContainer, .inspectContainer,
+            .inspectNetwork, .listNetworks, .listOwnNetworks, .createNetwork:
+            requestJSON(request.http, done: done)
+        case .createVolume, .connectContainer, .startContainer, .unpauseContainer, .removeContainer, .removeNetwork:
+            requestAction(request.http, done: done)
         }
     }
 
-    /// Pulls an image. `credentials` is the value of `X-Registry-Auth`.
-    func pull(_ name: ImageName, credentials: SecretBox?, done: @escaping Answer<Void>) {
-        let request = HTTPRequest(
-            .post, "images", "create",
-            query: [("fromImage", name.repository), ("tag", name.digest ?? name.tag ?? "latest")])
+    private func pull(_ request: HTTPRequest, credentials: SecretBox?, done: @escaping Answer<JSON>) {
         var progress = PullProgress()
         var call: EngineCall?
         call = EngineCall(
@@ -161,7 +156,7 @@ extension Engine {
             case .drained: break
             case .ended:
                 call = nil
-                done(progress.outcome)
+                done(progress.outcome.map { .null })
             case .failed(let error):
                 call = nil
                 done(.failure(error))
@@ -174,50 +169,6 @@ extension Engine {
 // MARK: - Containers
 
 extension Engine {
-    /// The containers that have all of `labels`, in any state.
-    func containers(labels: [String], done: @escaping Answer<[JSON]>) {
-        listContainers(["label": .array(labels.map { JSON($0) })], done: done)
-    }
-
-    /// The containers that are in a network, started or not.
-    func containers(in network: String, done: @escaping Answer<[JSON]>) {
-        listContainers(["network": [JSON(network)]], done: done)
-    }
-
-    private func listContainers(_ filters: JSON, done: @escaping Answer<[JSON]>) {
-        requestJSON(HTTPRequest(.get, "containers", "json", query: [("all", "1"), ("filters", filters.text)])) {
-            done($0.map { $0.array ?? [] })
-        }
-    }
-
-    /// - Returns: the container's ID.
-    func createContainer(_ name: String, _ body: JSON, done: @escaping Answer<String>) {
-        let request = HTTPRequest(
-            .post, "containers", "create", query: [("name", name)], body: Bytes(utf8: body.text))
-        requestJSON(request) { done(Self.identifier($0)) }
-    }
-
-    /// Creates a volume; also succeeds if a volume with that name exists.
-    func createVolume(_ volume: JSON, done: @escaping Answer<Void>) {
-        let request = HTTPRequest(.post, "volumes", "create", body: Bytes(utf8: volume.text))
-        requestAction(request) { [self] result in
-            // Podman looks for the name before it creates, and refuses the second of two tasks that start together.
-            if case .failure(.refused) = result { requestAction(request, done: done) } else { done(result) }
-        }
-    }
-
-    func startContainer(_ id: String, done: @escaping Answer<Void>) {
-        requestAction(HTTPRequest(.post, "containers", id, "start"), done: done)
-    }
-
-    func unpause(_ id: String, done: @escaping Answer<Void>) {
-        requestAction(HTTPRequest(.post, "containers", id, "unpause"), done: done)
-    }
-
-    func inspectContainer(_ id: String, done: @escaping Answer<ContainerState>) {
-        requestJSON(HTTPRequest(.get, "containers", id, "json")) { done($0.map { ContainerState(dockerJSON: $0) }) }
-    }
-
     /// A container's current resource usage.
     func usage(of id: String, done: @escaping Answer<TaskUsage>) {
         let query = [(name: "stream", value: "false"), (name: "one-shot", value: "true")]
@@ -239,20 +190,6 @@ extension Engine {
         // A program may stay silent forever, and Podman sends nothing until it writes.
         return requestStream(request, silence: follow ? nil : Self.silence, events: events)
     }
-
-    /// Removes a container in any state, with its anonymous volumes. Succeeds if the container is already gone.
-    func removeContainer(_ id: String, done: @escaping Answer<Void>) {
-        requestAction(HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", "1")])) { result in
-            if case .failure(let error) = result, !error.isMissing { return done(.failure(error)) }
-            done(.success(()))
-        }
-    }
-
-    private static func identifier(_ result: Result<JSON, EngineError>) -> Result<String, EngineError> {
-        result.flatMap { answer in
-            answer["Id"]?.string.map { .success($0) } ?? .failure(.garbled("it has no ID for the created object"))
-        }
-    }
 }
 
 // MARK: - Programs in containers
@@ -260,7 +197,7 @@ extension Engine {
 extension Engine {
     func createExec(in id: String, _ body: JSON, done: @escaping Answer<String>) {
         requestJSON(HTTPRequest(.post, "containers", id, "exec", body: Bytes(utf8: body.text))) {
-            done(Self.identifier($0))
+            done($0.createdID)
         }
     }
 
@@ -276,42 +213,8 @@ extension Engine {
         requestJSON(HTTPRequest(.get, "exec", id, "json"), done: done)
     }
 
-    func resizeExec(_ id: String, _ size: WindowSize, done: @escaping Answer<Void>) {
+    func resizeExec(_ id: String, _ size: WindowSize, done: @escaping Answer<JSON>) {
         let query = [(name: "h", value: "\(size.rows)"), (name: "w", value: "\(size.columns)")]
         requestAction(HTTPRequest(.post, "exec", id, "resize", query: query), done: done)
-    }
-}
-
-// MARK: - Networks
-
-extension Engine {
-    /// Looks up a network by name or ID; refused if several networks have the name.
-    func network(_ name: String, done: @escaping Answer<EngineNetwork>) {
-        requestJSON(HTTPRequest(.get, "networks", name)) { done($0.map { EngineNetwork(dockerJSON: $0) }) }
-    }
-
-    /// All networks with a name (engines allow duplicates) or with a label, oldest first.
-    func networks(_ filter: (name: String, value: String), done: @escaping Answer<[EngineNetwork]>) {
-        let filters: JSON = .object([filter.name: [JSON(filter.value)]])
-        requestJSON(HTTPRequest(.get, "networks", query: [("filters", filters.text)])) {
-            done($0.map { ($0.array ?? []).map { EngineNetwork(dockerJSON: $0) }.sorted() })
-        }
-    }
-
-    /// - Returns: the network's ID.
-    func createNetwork(_ name: String, labels: JSON, done: @escaping Answer<String>) {
-        let body: JSON = ["Name": JSON(name), "Driver": "bridge", "CheckDuplicate": true, "Labels": labels]
-        requestJSON(HTTPRequest(.post, "networks", "create", body: Bytes(utf8: body.text))) {
-            done(Self.identifier($0))
-        }
-    }
-
-    func connectContainer(_ id: String, to network: String, _ endpoint: JSON, done: @escaping Answer<Void>) {
-        let body: JSON = ["Container": JSON(id), "EndpointConfig": endpoint]
-        requestAction(HTTPRequest(.post, "networks", network, "connect", body: Bytes(utf8: body.text)), done: done)
-    }
-
-    func removeNetwork(_ id: String, done: @escaping Answer<Void>) {
-        requestAction(HTTPRequest(.delete, "networks", id), done: done)
     }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import HTTP
 import Model
 import Platform

@@ -1,3 +1,4 @@
+import Containers
 import DockerJSON
 import Model
 import Platform
@@ -8,13 +9,13 @@ import Platform
 
 extension ExecSession {
     func startVerification(_ launch: ExecLaunch, in task: ContainerTask?, _ engine: Engine?) {
-        guard let task, task.isRunning, let container = task.id else { return refuse("the task is not running") }
+        guard let task, let container = task.runningContainer else { return refuse("the task is not running") }
         guard let engine else {
             return deliverFinalEvent(.unreachable(reason: "the container engine has not been found yet"))
         }
         // Only the engine knows the environment: a program may overwrite its own, as nginx does.
-        engine.inspectContainer(container) { [self] result in
-            switch result {
+        engine.send(.inspectContainer(container)) { [self] result in
+            switch result.map(ContainerState.init(dockerJSON:)) {
             case .failure(let error): deliverFinalEvent(.unreachable(reason: "\(error)"))
             case .success(let found) where found.status == "paused":
                 deliverFinalEvent(.unreachable(reason: "the container is paused"))

@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import DockerJSON
 import HTTP
 import Text

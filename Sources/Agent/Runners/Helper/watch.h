@@ -55,11 +55,11 @@ static long device_of(const char *folder) {
 
 __attribute__((noreturn)) static void watch_main(char **words) {
     int task = -1, ok = 1;
-    word patience = 30;
+    word timeout = 30;
     const char *folder = 0, *value;
     for (; *words != 0; words++) {
         if ((value = after(*words, "task="))) task = (int)number(&value, &ok);
-        else if ((value = after(*words, "patience="))) patience = number(&value, &ok);
+        else if ((value = after(*words, "timeout="))) timeout = number(&value, &ok);
         else if ((value = after(*words, "folder="))) folder = value;
         else ok = 0;
     }
@@ -71,7 +71,7 @@ __attribute__((noreturn)) static void watch_main(char **words) {
     long device = device_of(folder);
     struct pollfd wish = {task, POLLIN, 0};
     while (CALL5(ppoll, &wish, 1, 0, 0, 0) < 1) continue;
-    for (word second = 0; second < patience; second++) {
+    for (word second = 0; second < timeout; second++) {
         if (device_of(folder) != device) leave(0);
         struct timespec { long seconds, nanoseconds; } pause = {1, 0};
         CALL5(ppoll, 0, 0, &pause, 0, 0);

@@ -21,11 +21,11 @@ import Platform
 struct LogFile: Hashable, Sendable {
     var path: String
     /// The bytes kept when a log is trimmed. A log may reach twice this size, plus the writes between two `stampAndTrim` calls.
-    var most: Int
+    var keptBytes: Int
 
-    /// The default for `most`; a task's log may reach twice this size.
+    /// The default for `keptBytes`; a task's log may reach twice this size.
     static let usualBytes = 8 << 20
-    /// How far a log may grow beyond twice `most` before its writer frees the oldest bytes.
+    /// How far a log may grow beyond twice `keptBytes` before its writer frees the oldest bytes.
     static let slackBytes = 8 << 20
     /// A longer line is split into pieces of this size, as in Docker.
     static let lineBytes = 16 * 1024
@@ -134,7 +134,7 @@ private struct Opened: ~Copyable {
             let written = UInt64(status.st_mtim.tv_sec) * 1_000_000_000 + UInt64(status.st_mtim.tv_nsec)
             times.append(.init(end: end, time: max(times.last.time, Timestamp(rawValue: written))))
         }
-        guard end - oldest > 2 * UInt64(log.most) else { return false }
+        guard end - oldest > 2 * UInt64(log.keptBytes) else { return false }
         trimOldest()
         return true
     }
@@ -155,7 +155,7 @@ private struct Opened: ~Copyable {
 
     private mutating func trimOldest() {
         // Recorded first: if the daemon dies in between, the file keeps more than the record says.
-        times.forget(before: end - UInt64(log.most))
+        times.forget(before: end - UInt64(log.keptBytes))
         guard size >= Self.longest || !makeHole(before: oldest - times.base) else { return }
         // On a file system without holes, the old output is dropped so that the size limit holds.
         times.restartLog(at: end)

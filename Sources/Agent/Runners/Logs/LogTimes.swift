@@ -25,7 +25,7 @@ struct LogTimes: ~Copyable {
     private static let markBytes = 16
     private static let errorBit: UInt64 = 1 << 63
     /// The maximum number of marks: one mebibyte, or nine hours of a task that writes constantly.
-    static let most = 65_536
+    static let maxCount = 65_536
     /// No task writes this much, but a damaged file may hold any number.
     private static let furthest: UInt64 = 1 << 60
 
@@ -68,7 +68,7 @@ struct LogTimes: ~Copyable {
     }
 
     mutating func append(_ mark: Mark) {
-        if count == Self.most {
+        if count == Self.maxCount {
             let older = stride(from: 1, to: count / 2, by: 2).map { Mark(end: self[$0].end, time: self[$0].time) }
             rewrite(older + marks(from: count / 2))
         }

@@ -249,6 +249,6 @@ package final class ProcessRunner: Runner, TaskKeeper {
     }
 
     private func logFile(_ launch: TaskLaunch) -> LogFile? {
-        launch.logPath.map { LogFile(path: $0, most: options.logBytes) }
+        launch.logPath.map { LogFile(path: $0, keptBytes: options.logBytes) }
     }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import Containers
 import Glibc
 import Model
 import Platform
@@ -286,7 +287,7 @@ final class SandboxedTask: KeptTask {
         }
     }
 
-    private static func adoptProcess(_ process: TaskRecord.Process?, _ host: any Host) -> (any ProcessHandle)? {
+    private static func adoptProcess(_ process: RecordedProcess?, _ host: any Host) -> (any ProcessHandle)? {
         guard let process else { return nil }
         return try? host.processes.adoptProcess(pid: process.pid, startTime: process.startTime)
     }

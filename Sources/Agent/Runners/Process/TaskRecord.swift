@@ -1,3 +1,5 @@
+import Containers
+
 /// The facts that a restarted agent needs to find a task again: its processes by PID and start time, and its user.
 /// Holds no secret value.
 ///
@@ -11,20 +13,14 @@
 ///     program 4713 998879
 ///     watchdog 4714 998880
 struct TaskRecord: Equatable {
-    struct Process: Equatable {
-        var pid: Int32
-        /// Clock ticks after boot.
-        var startTime: UInt64
-    }
-
     var boot = ""
     var uid: UInt32 = 0
     var gid: UInt32 = 0
     var groups: [UInt32] = []
-    var monitor: Process?
-    var reaper: Process?
-    var program: Process?
-    var watchdog: Process?
+    var monitor: RecordedProcess?
+    var reaper: RecordedProcess?
+    var program: RecordedProcess?
+    var watchdog: RecordedProcess?
 
     var text: String {
         var lines = ["boot \(boot)", "user \(uid) \(gid)"]
@@ -50,7 +46,7 @@ struct TaskRecord: Equatable {
                 gid = group
             }
             guard let pid = Int32(words[1]) else { continue }
-            let process = Process(pid: pid, startTime: second)
+            let process = RecordedProcess(pid: pid, startTime: second)
             switch words[0] {
             case "monitor": monitor = process
             case "reaper": reaper = process

@@ -8,10 +8,10 @@ package enum EngineError: Error, Equatable {
     case garbled(String)
 
     /// The HTTP status of a refusal; `nil` for other errors.
-    var status: Int? { if case .refused(let status, _) = self { status } else { nil } }
-    var isMissing: Bool { status == 404 }
+    package var status: Int? { if case .refused(let status, _) = self { status } else { nil } }
+    package var isMissing: Bool { status == 404 }
 
-    var isUnreachable: Bool { if case .unreachable = self { true } else { false } }
+    package var isUnreachable: Bool { if case .unreachable = self { true } else { false } }
 
     /// The same error, with the failed action prefixed to a refusal's reason.
     func prefixed(_ what: String) -> EngineError {

@@ -8,14 +8,14 @@
 ///     program 4713 998879   process 1 inside, and its start time in clock ticks
 ///     signal 15             the stop signal
 ///     watchdog 4714 998880
-struct ContainerRecord: Equatable {
-    var boot = ""
-    var id: String?
-    var program: TaskRecord.Process?
-    var stopSignal: Int32?
-    var watchdog: TaskRecord.Process?
+package struct ContainerRecord: Equatable, Sendable {
+    package var boot = ""
+    package var id: String?
+    package var program: RecordedProcess?
+    package var stopSignal: Int32?
+    package var watchdog: RecordedProcess?
 
-    var text: String {
+    package var text: String {
         var lines = ["boot \(boot)"]
         if let id { lines.append("id \(id)") }
         for (name, process) in [("program", program), ("watchdog", watchdog)] {
@@ -25,10 +25,10 @@ struct ContainerRecord: Equatable {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    init() {}
+    package init() {}
 
     /// Parses the output of `text`; malformed lines are skipped.
-    init(parsing text: String) {
+    package init(parsing text: String) {
         for line in text.split(separator: "\n") {
             let words = line.split(separator: " ").map { String($0) }
             switch (words.first, words.count) {
@@ -42,8 +42,8 @@ struct ContainerRecord: Equatable {
         }
     }
 
-    private static func process(_ words: [String]) -> TaskRecord.Process? {
+    private static func process(_ words: [String]) -> RecordedProcess? {
         guard let pid = Int32(words[1]), let startTime = UInt64(words[2]) else { return nil }
-        return TaskRecord.Process(pid: pid, startTime: startTime)
+        return RecordedProcess(pid: pid, startTime: startTime)
     }
 }

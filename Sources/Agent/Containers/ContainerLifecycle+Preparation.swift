@@ -1,0 +1,130 @@
+import DockerJSON
+import Model
+import Text
+
+// MARK: - Preparation
+//
+//     image ──▶ networks ──▶ mounts, volumes ──▶ record ──▶ container ──▶ further networks ──▶ ready
+//                                                  ▲            │ the name is taken, once
+//                                                  └─ leftover ◀┘
+//
+// Each thing that a container needs from its node is a field of `ContainerNeeds` and a step here, and is given back by
+// a `RemovalStep`. A failure undoes nothing: the agent cleans up every task.
+
+extension ContainerLifecycle {
+    enum PreparationStep {
+        case fetchingImage(ImageFetch)
+        case ensuringNetworks
+        case checkingMounts
+        case creatingVolume(Mount, rest: ArraySlice<Mount>, isRetry: Bool)
+        case creatingRecord
+        case creatingContainer
+        case removingLeftover
+        case joiningNetwork(rest: ArraySlice<NetworkAttachment>)
+    }
+
+    /// The facts that all steps of a preparation share.
+    struct Preparation {
+        let needs: ContainerNeeds
+        var result = PreparedTask()
+        var hasRemovedLeftover = false
+    }
+
+    mutating func beginPreparation(_ needs: ContainerNeeds) -> [Effect] {
+        let fetch = ImageFetch(needs.image, resolvesTag: needs.resolvesTag)
+        return enter(.preparing(.fetchingImage(fetch), Preparation(needs: needs)), awaiting: .engine(fetch.request))
+    }
+
+    mutating func continuePreparation(_ step: PreparationStep, _ work: Preparation, _ answer: EngineAnswer) -> [Effect]
+    {
+        switch (step, answer) {
+        case (.fetchingImage(let fetch), _): continueFetch(fetch, work, answer)
+        case (.ensuringNetworks, .success): checkMounts(work)
+        case (.checkingMounts, .success):
+            createVolumes((work.needs.mounts ?? []).filter { $0.type == .volume && !$0.source.isEmpty }[...], work)
+        case (.creatingVolume(_, let rest, _), .success): createVolumes(rest, work)
+        // Podman looks for the name before it creates, and refuses the second of two tasks that start together.
+        case (.creatingVolume(let mount, let rest, isRetry: false), .failure(.refused)):
+            createVolumes([mount] + rest, work, isRetry: true)
+        case (.creatingVolume(let mount, _, _), .failure(let error)):
+            failPreparation(.engine(error.prefixed("the volume \(mount.source) can't be created")))
+        case (.creatingContainer, _): takeContainer(answer.createdID, work)
+        case (.removingLeftover, _): createRecord(work)
+        case (.joiningNetwork(let rest), .success): joinNetworks(rest, work)
+        case (.ensuringNetworks, .failure(let error)), (.checkingMounts, .failure(let error)),
+            (.joiningNetwork, .failure(let error)):
+            failPreparation(.engine(error))
+        case (.creatingRecord, _): preconditionFailure("the driver of task \(task) owes `recordCreated`")
+        }
+    }
+
+    private mutating func continueFetch(_ fetch: ImageFetch, _ work: Preparation, _ answer: EngineAnswer) -> [Effect] {
+        var fetch = fetch
+        var work = work
+        switch fetch.takeAnswer(answer) {
+        case nil: return enter(.preparing(.fetchingImage(fetch), work), awaiting: .engine(fetch.request))
+        case .failure(let error): return [.dropCredentials] + failPreparation(.engine(error))
+        case .success(let image):
+            work.result = image
+            let names = work.needs.networks.map(\.network)
+            return [.dropCredentials] + enter(.preparing(.ensuringNetworks, work), awaiting: .ensureNetworks(names))
+        }
+    }
+
+    private mutating func checkMounts(_ work: Preparation) -> [Effect] {
+        guard let mounts = work.needs.mounts else { return createRecord(work) }
+        return enter(.preparing(.checkingMounts, work), awaiting: .checkMounts(mounts))
+    }
+
+    private mutating func createVolumes(
+        _ volumes: ArraySlice<Mount>, _ work: Preparation, isRetry: Bool = false
+    ) -> [Effect] {
+        guard let mount = volumes.first else { return createRecord(work) }
+        let step = PreparationStep.creatingVolume(mount, rest: volumes.dropFirst(), isRetry: isRetry)
+        return enter(.preparing(step, work), awaiting: .engine(.createVolume(mount)))
+    }
+
+    /// The record is written before the container is asked for, or the next daemon would not look for it (E1).
+    private mutating func createRecord(_ work: Preparation) -> [Effect] {
+        var first = ContainerRecord()
+        first.boot = boot
+        record = first
+        state = .preparing(.creatingRecord, work)
+        return [.createRecord(first)]
+    }
+
+    mutating func createContainer(_ work: Preparation, if isRecorded: Bool) -> [Effect] {
+        guard isRecorded else { return failPreparation(.recordNotWritten) }
+        let request = EngineRequest.createContainer(name: work.needs.name, body: work.needs.body)
+        return enter(.preparing(.creatingContainer, work), awaiting: .engine(request))
+    }
+
+    private mutating func takeContainer(_ created: Result<String, EngineError>, _ work: Preparation) -> [Effect] {
+        var work = work
+        switch created {
+        case .success(let id):
+            work.result.containerID = id
+            let further = work.needs.networks.filter { $0.network != work.needs.firstNetwork }
+            return updateRecord { $0.id = id } + joinNetworks(further[...], work)
+        case .failure(let error) where error.status == 409 && !work.hasRemovedLeftover:
+            // A container from an earlier attempt has the name. It is this task's, since the name contains its ID.
+            work.hasRemovedLeftover = true
+            return enter(.preparing(.removingLeftover, work), awaiting: .engine(.removeContainer(work.needs.name)))
+        case .failure(let error): return failPreparation(.engine(error))
+        }
+    }
+
+    private mutating func joinNetworks(_ networks: ArraySlice<NetworkAttachment>, _ work: Preparation) -> [Effect] {
+        guard let next = networks.first else {
+            state = .ready
+            return [.reportPrepared(.success(work.result))]
+        }
+        let request = EngineRequest.connectContainer(work.result.containerID, next)
+        return enter(.preparing(.joiningNetwork(rest: networks.dropFirst()), work), awaiting: .engine(request))
+    }
+
+    private mutating func failPreparation(_ failure: PreparationFailure) -> [Effect] {
+        state = .idle
+        return [.reportPrepared(.failure(failure))]
+    }
+}

@@ -1,0 +1,23 @@
+import Model
+import Text
+
+/// Everything that must exist before a task's container can start.
+package struct ContainerNeeds: Equatable, Sendable {
+    package var name: String
+    package var image: ImageName
+    /// Whether the image's tag is looked up at the registry even if the node has the image.
+    package var resolvesTag = false
+    /// The named networks, in the order in which they are joined.
+    package var networks: [NetworkAttachment] = []
+    /// The network that the container joins by being created.
+    package var firstNetwork = ""
+    /// The mounts to check, and to create volumes for; `nil`: the engine does both itself, as Docker does.
+    package var mounts: [Mount]?
+    /// The body of `containers/create`.
+    package var body = JSON.null
+
+    package init(name: String, image: ImageName) {
+        self.name = name
+        self.image = image
+    }
+}

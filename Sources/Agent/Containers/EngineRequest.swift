@@ -1,0 +1,48 @@
+import Model
+import Text
+
+/// A request to the container engine that has one answer. Docker and Podman take the same requests.
+package enum EngineRequest: Equatable, Sendable {
+    case inspectImage(ImageName)
+    /// Podman's own description of an image, with the digest by which it was pulled. Docker refuses the request.
+    case inspectPodmanImage(ImageName)
+    /// The only request that carries the registry's credentials.
+    case pullImage(ImageName)
+
+    /// An existing volume of that name is left unchanged.
+    case createVolume(Mount)
+
+    /// The containers that have `label`, given as `name=value`, in any state.
+    case listContainers(label: String)
+    /// The containers in a network, started or not.
+    case listAttached(network: String)
+    case createContainer(name: String, body: JSON)
+    case connectContainer(String, NetworkAttachment)
+    case startContainer(String)
+    case inspectContainer(String)
+    case unpauseContainer(String)
+    /// Removes a container in any state, by ID or name, with its anonymous volumes.
+    case removeContainer(String)
+
+    /// Refused if several networks have the name.
+    case inspectNetwork(String)
+    /// The networks whose names contain `name`; engines allow duplicates.
+    case listNetworks(name: String)
+    /// The networks that the daemon `node` created.
+    case listOwnNetworks(node: String)
+    case createNetwork(String, node: String)
+    case removeNetwork(String)
+}
+
+/// The body of the engine's response, or the reason for a failure. The body is `null` if only the status matters.
+package typealias EngineAnswer = Result<JSON, EngineError>
+
+extension EngineAnswer {
+    /// A success without a body.
+    package static var done: Self { .success(.null) }
+
+    /// The ID of the object that a request created.
+    package var createdID: Result<String, EngineError> {
+        flatMap { $0["Id"]?.string.map { .success($0) } ?? .failure(.garbled("it has no ID for the created object")) }
+    }
+}
