@@ -21,7 +21,7 @@ private let stories = [
 @Test(arguments: stories)
 func `each example stack file produces its expected plan or errors`(name: String) throws {
     let story = try Story(name, in: "Tests/ComposeTests/Stacks")
-    #expect(try story.leaveProcedure(of: StackStory(story.told).played) == nil)
+    #expect(try story.firstDifference(from: StackStory(story.told).played) == nil)
 }
 
 /// Lines that begin with `=` are answers, `#` begins a comment, `|` a line of the file; other lines are settings.

@@ -92,7 +92,7 @@ struct LeavingTests {
         #expect(isBack, "\(cluster.log("w1"))")
     }
 
-    @Test func `a founding manager that starts from an early copy of its state does not take over`() throws {
+    @Test func `a cluster's first manager that starts from an early copy of its state does not take over`() throws {
         let cluster = try TestCluster("founder")
         defer { cluster.tearDown() }
         try cluster.start("m1")

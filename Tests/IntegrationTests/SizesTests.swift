@@ -1,8 +1,8 @@
-import TestSupport
 import Foundation
 import Linux
 import Model
 import Platform
+import TestSupport
 import Testing
 
 /// Requests whose parts add up to a large size, and a daemon that has crashed on a service.

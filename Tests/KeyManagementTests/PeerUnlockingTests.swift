@@ -19,7 +19,7 @@ private final class UnlockingBench {
     }
 
     func judge(_ node: NodeID? = nil, lock: LockPolicy? = nil) -> PeerUnlocking.Verdict {
-        unlocking.judgeAsker(node ?? asker, lock: lock, manager)
+        unlocking.authorizeAsker(node ?? asker, lock: lock, manager)
     }
 
     func takeUnrecorded() -> [NodeID] { unlocking.takeUnrecorded() }

@@ -1,8 +1,8 @@
-import TestSupport
 import Bytes
 import Linux
 import Model
 import Platform
+import TestSupport
 import Testing
 
 @Suite(.serialized) struct LoopTests {

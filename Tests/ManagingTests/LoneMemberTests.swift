@@ -139,7 +139,7 @@ import Testing
         let logger = Logger(level: .error) { [errors] line in errors.lines.withLock { $0.append(line) } }
         let member = try Member.open(
             environment: linux, logger: logger, identity: identity, keys: keys, stateDirectory: folder.path,
-            founding: Configuration(voters: [MemberID(1)]))
+            initialConfiguration: Configuration(voters: [MemberID(1)]))
         member.startTicking()
         member.campaign()
         try #require(

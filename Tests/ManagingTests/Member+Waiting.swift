@@ -1,4 +1,3 @@
-import TestSupport
 import Linux
 import Model
 import Store

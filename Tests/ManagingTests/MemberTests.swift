@@ -22,7 +22,7 @@ import Testing
         return try Member.open(
             environment: linux, logger: Logger(level: .error) { _ in }, identity: identity,
             keys: LogKeys([LogKey(id: 1, secret: MaskedCanary().secret)]), stateDirectory: folder.path,
-            founding: Configuration(voters: voters.map { MemberID($0) }))
+            initialConfiguration: Configuration(voters: voters.map { MemberID($0) }))
     }
 
     @Test func `a snapshot in too many small chunks is refused, and the member keeps running`() throws {
@@ -68,8 +68,13 @@ import Testing
         chunk.data = [8, 0, 0, 0, 1, 2, 3, 4]
         chunk.last = true
         member.transfers.receiveChunk(chunk, channelEnd, 1) {}
-        #expect(linux.loop.run(until: { channelEnd.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused }, limit: scaled(.seconds(10))))
-        #expect(linux.loop.run(until: { (try? linux.files.list(folder["snapshots"]))?.isEmpty == true }, limit: scaled(.seconds(10))))
+        #expect(
+            linux.loop.run(
+                until: { channelEnd.last(.snapshotAnswer, SnapshotAnswer.self)?.outcome == .refused },
+                limit: scaled(.seconds(10))))
+        #expect(
+            linux.loop.run(
+                until: { (try? linux.files.list(folder["snapshots"]))?.isEmpty == true }, limit: scaled(.seconds(10))))
         member.stop(on: linux.loop)
     }
 
@@ -91,10 +96,11 @@ import Testing
         }
         hear(.preVoteResponse, from: 1, term: 1)
         #expect(
-            linux.loop.run(until: {
-                hear(.voteResponse, from: 1, term: 1)
-                return member.consensus.isLeader
-            }, limit: scaled(.seconds(10))))
+            linux.loop.run(
+                until: {
+                    hear(.voteResponse, from: 1, term: 1)
+                    return member.consensus.isLeader
+                }, limit: scaled(.seconds(10))))
         hear(.appendResponse, from: 1, term: 1) { $0.index = Index(1) }
         #expect(linux.loop.run(until: { member.consensus.hasCommittedOwnTerm }, limit: scaled(.seconds(10))))
         var result: Result<Applied, Failure>?

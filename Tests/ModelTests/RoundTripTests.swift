@@ -1,5 +1,5 @@
-import TestSupport
 import Bytes
+import TestSupport
 import Testing
 import Wire
 import WireTools

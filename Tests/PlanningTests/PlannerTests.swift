@@ -1,7 +1,7 @@
-import TestSupport
 import Bytes
 import Model
 import Store
+import TestSupport
 import Testing
 import Wire
 

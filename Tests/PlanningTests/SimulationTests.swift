@@ -1,8 +1,8 @@
-import TestSupport
 import Bytes
 import Foundation
 import Model
 import Store
+import TestSupport
 import Testing
 import Wire
 

@@ -15,7 +15,7 @@ struct Bench {
     var seed: UInt64 = 1
     var segmentBytes = 65_536
     /// The initial configuration, if this member bootstrapped the cluster.
-    var founding: Configuration?
+    var initialConfiguration: Configuration?
 
     static func key(_ id: UInt32, fill: UInt8 = 7) -> LogKey {
         let secret = unsafe SecretBytes(count: 32) { buffer in
@@ -29,7 +29,8 @@ struct Bench {
     ) throws(LogError) -> (writer: LogWriter, log: RecoveredLog) {
         try LogWriter.open(
             disk ?? self.disk, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: segmentBytes,
-            random: SplitMix(seed: seed), founding: founding, distrusting: distrusting, hasBegun: hasBegun)
+            random: SplitMix(seed: seed), initialConfiguration: initialConfiguration, distrusting: distrusting,
+            hasBegun: hasBegun)
     }
 
     /// This member with two others, and alone.

@@ -33,7 +33,7 @@ struct LossTests {
     private func history(_ configuration: Configuration, _ generator: inout SplitMix) throws -> History {
         var history = History()
         history.bench.seed = generator.next()
-        if configuration == Bench.one { history.bench.founding = configuration }
+        if configuration == Bench.one { history.bench.initialConfiguration = configuration }
         let (writer, _) = try history.bench.open()
         try writer.append(LogBatch(hardState: HardState(term: Term(1)), configuration: configuration))
         let known = Dictionary(uniqueKeysWithValues: configuration.voters.dropFirst().map { ($0, LogPosition()) })

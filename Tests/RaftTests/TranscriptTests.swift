@@ -14,7 +14,7 @@ private let stories = [
 func `members behave as the transcript says`(name: String) throws {
     let story = try Story(name, in: "Tests/RaftTests/Transcripts")
     var script = Script()
-    #expect(try story.leaveProcedure(of: script.play(story.told)) == nil)
+    #expect(try story.firstDifference(from: script.play(story.told)) == nil)
 }
 
 /// Runs a transcript. Lines are commands; lines that begin with `=` are answers; `#` begins a comment.

@@ -1,9 +1,9 @@
-import TestSupport
 import Bytes
 import Containers
 import Glibc
 import Model
 import Platform
+import TestSupport
 import Testing
 
 @testable import Runners

@@ -1,7 +1,7 @@
-import TestSupport
 import Glibc
 import Model
 import Platform
+import TestSupport
 import Testing
 
 @testable import Runners
@@ -25,7 +25,7 @@ extension RunnerNode {
         #expect(node.forecasts("received", for: SIGTERM, task))
         #expect(node.forecasts("the program ignores signal 10", for: SIGUSR1, task))
         #expect(node.forecasts("ignored by default", for: SIGWINCH, task))
-        #expect((.zero ..< scaled(.seconds(60))).contains(node.runner.forecastSignal(SIGHUP, to: task.task).age))
+        #expect((.zero..<scaled(.seconds(60))).contains(node.runner.forecastSignal(SIGHUP, to: task.task).age))
         #expect(node.runner.programRuns(task.task))
         node.runner.killTask(task.task)
         _ = node.end(task)
@@ -41,7 +41,9 @@ extension RunnerNode {
         try node.start(task)
         node.waitLog(task, "ready")
         let pid = try #require(node.pid(task))
-        let isAsleep = node.eventually { text("/proc/\(pid)/status").map(SignalReceiver.Status.init)?.isAsleep != false }
+        let isAsleep = node.eventually {
+            text("/proc/\(pid)/status").map(SignalReceiver.Status.init)?.isAsleep != false
+        }
         try #require(isAsleep)
         #expect(node.forecasts("received", for: SIGWINCH, task))
         #expect(node.finish(task) == [])

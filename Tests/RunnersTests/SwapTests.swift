@@ -45,9 +45,9 @@ struct SwapTests {
             // Each read counts as a second, so generations are removed as early as their retention allows.
             let reads = counts.reads.load(ordering: .acquiring)
             if reads > seen {
-now = now + .seconds(1)
-seen = reads
-}
+                now = now + .seconds(1)
+                seen = reads
+            }
             do throws(RunnerError) {
                 try files.replace(pairs[(done + 1) % pairs.count], in: .secrets, now: now)
                 done += 1

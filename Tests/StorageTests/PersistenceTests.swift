@@ -497,7 +497,7 @@ extension PersistenceTests {
     @Test func `a rotation discards a received snapshot of an older key that was not installed`() {
         var bench = idle()
         let received = Bench.mark(9)
-        _ = bench.step(.offered(received.place, offer: 1, from: MemberID(2), term: Term(1)))
+        _ = bench.step(.offered(received.snapshotMark, offer: 1, from: MemberID(2), term: Term(1)))
         _ = bench.step(.portion(offer: 1, offset: 0, count: 10, isLast: true))
         _ = bench.step(.keyAdded(at: Index(5)))
         #expect(bench.step(.loaded(received)).removed.isEmpty)

@@ -16,7 +16,7 @@ package struct Story {
 
     /// The first difference between the file and `seen`, the story as it was played; `nil`: there is none, or `seen` is
     /// accepted.
-    package func leaveProcedure(of seen: String) throws -> String? {
+    package func firstDifference(from seen: String) throws -> String? {
         if ProcessInfo.processInfo.environment["CONCLAVE_ACCEPT"] != nil {
             try seen.write(to: file, atomically: true, encoding: .utf8)
             return nil

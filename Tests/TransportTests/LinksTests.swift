@@ -1,4 +1,3 @@
-import TestSupport
 import Bytes
 import Cryptography
 import Identity

@@ -14,11 +14,12 @@ PRODUCTS = Path(__file__).resolve().parents[2] / ".build/debug"
 BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift-testing"]
 
 # Suites on hosts that boot Debian, and install this build's package.
-BOOTED = ["ClusterUp", "Operations", "Package"]
+BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package"]
 # The suites that --quick leaves out: booted hosts, real engines, the browser, compilers, and every crash point.
-HEAVY = [*BOOTED, "Containers", "ContainerTargets", "Engine", "KeyCrash", "Pages", "Article", "Verification", "Web"]
+HEAVY = [*BOOTED, "Containers", "ContainerTargets", "Engine", "KeyCrash", "ContainerPages"]
+HEAVY += ["Article", "ProgramPages", "Verification", "Web"]
 # These suites and modules begin first, so that no long one runs alone at the end.
-LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "Rotation", "Leaving", "Planning"]
+LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "RotationPages", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.
 WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transport"]
 # A suite that matches gets a process of its own. Those of memory watch a child, and would wait for others' children too.

@@ -168,7 +168,7 @@ extension RequestPlanner {
             if task.nodeID != .none { shown.tasks += 1 }
             guard rollout.state == .rollingBack || rollout.batch(of: RolloutPosition(task)) != nil else { continue }
             guard task.nodeID != .none else {
-                if shown.waiting.count < 4 { shown.waiting.append(store.trouble(of: task, Self.whyUnplaced(task))) }
+                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, Self.whyUnplaced(task))) }
                 continue
             }
             shown.reached += 1
@@ -178,7 +178,7 @@ extension RequestPlanner {
             case .confirmed: shown.confirmed += 1
             case .failed: shown.failed += 1
             case .behind(let reason):
-                if shown.waiting.count < 4 { shown.waiting.append(store.trouble(of: task, reason)) }
+                if shown.waiting.count < 4 { shown.waiting.append(store.taskFailure(of: task, reason)) }
             }
         }
     }

@@ -36,7 +36,7 @@ package struct PeerUnlocking {
     }
 
     /// Judges a manager that has proved its key.
-    package mutating func judgeAsker(_ node: NodeID, lock: LockPolicy?, _ view: some ManagerView) -> Verdict {
+    package mutating func authorizeAsker(_ node: NodeID, lock: LockPolicy?, _ view: some ManagerView) -> Verdict {
         guard lock?.noPeerUnlock != true else {
             return .refuse(Failure(.denied, "managers of this cluster do not unlock each other"))
         }

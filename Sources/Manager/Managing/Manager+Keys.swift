@@ -150,7 +150,7 @@ extension Manager {
             guard part != nil else { return }
             logger.warning("a locked manager was handed its part", ["node": node.description, "address": peer.address])
         }
-        switch unlocking.judgeAsker(node, lock: keys.holder.keyring.lock, self) {
+        switch unlocking.authorizeAsker(node, lock: keys.holder.keyring.lock, self) {
         case .refuse(let failure): answer(failure)
         case .handOver: answer(nil)
         case .askMajority: recordUnlock(of: node, done: answer)

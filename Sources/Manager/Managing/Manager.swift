@@ -125,7 +125,8 @@ package final class Manager {
         let knowsOthers = identity.managers.contains { $0.nodeID != identity.nodeID }
         member = try Member.open(
             environment: environment, logger: logger, identity: LogIdentity(identity), keys: LogKeys(keyring),
-            stateDirectory: stateDirectory, founding: knowsOthers ? nil : Configuration(voters: [identity.member]),
+            stateDirectory: stateDirectory,
+            initialConfiguration: knowsOthers ? nil : Configuration(voters: [identity.member]),
             hasBegun: identity.hasLog, segmentBytes: sizes.segmentBytes)
         eventLogger = EventLogger(after: member.consensus.last, at: environment.time.now)
         member.events = self

@@ -13,7 +13,7 @@ extension Member {
     func carryOut(_ effect: Persistence.Effect) {
         switch effect {
         case .write(let batch): writeBatch(batch)
-        case .witness: syncTail()
+        case .syncTail: syncTail()
         case .stored(let batch): batchStored(batch)
         case .promised(let term, let messages):
             sendMessages(messages)

@@ -89,22 +89,23 @@ package final class Member {
     /// - Throws: `Failure` of code `integrity` for a log that can't be used, with the file and advice.
     package static func open(
         environment: any Environment, logger: Logger, identity: LogIdentity, keys: LogKeys, stateDirectory: String,
-        founding: Configuration?, hasBegun: Bool = false, segmentBytes: Int = LogLimits.segmentBytes
+        initialConfiguration: Configuration?, hasBegun: Bool = false, segmentBytes: Int = LogLimits.segmentBytes
     ) throws(Failure) -> Member {
         do throws(LogError) {
             let log = LogFolder(environment.files, "\(stateDirectory)/log")
             let snapshots = LogFolder(environment.files, "\(stateDirectory)/snapshots")
             let recovered = try RecoveredMember.open(
                 log, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: segmentBytes,
-                founding: founding, hasBegun: hasBegun, random: { environment.makeGenerator() })
+                initialConfiguration: initialConfiguration, hasBegun: hasBegun, random: { environment.makeGenerator() })
             if !hasBegun, recovered.log.configuration == nil, recovered.log.snapshot == nil {
                 // The first record is durable before anything else: from then on, an empty log means lost data.
                 try recovered.writer.append(
-                    LogBatch(hardState: recovered.log.hardState(of: identity.member), configuration: founding))
+                    LogBatch(
+                        hardState: recovered.log.hardState(of: identity.member), configuration: initialConfiguration))
             }
             return Member(
                 environment: environment, logger: logger, identity: identity, keys: keys, recovered: recovered,
-                snapshots: snapshots, stateDirectory: stateDirectory, founding: founding)
+                snapshots: snapshots, stateDirectory: stateDirectory, initialConfiguration: initialConfiguration)
         } catch {
             throw Failure(logError: error, stateDirectory: stateDirectory)
         }
@@ -112,7 +113,7 @@ package final class Member {
 
     private init(
         environment: any Environment, logger: Logger, identity: LogIdentity, keys: LogKeys,
-        recovered: RecoveredMember, snapshots: LogFolder, stateDirectory: String, founding: Configuration?
+        recovered: RecoveredMember, snapshots: LogFolder, stateDirectory: String, initialConfiguration: Configuration?
     ) {
         self.environment = environment
         self.logger = logger
@@ -125,8 +126,8 @@ package final class Member {
         let log = recovered.log
         let hardState = log.hardState(of: identity.member)
         persistence = Persistence(named: log.snapshot)
-        var mark = log.snapshot?.place ?? SnapshotMark()
-        mark.configuration = log.snapshot?.configuration ?? log.configuration ?? founding ?? Configuration()
+        var mark = log.snapshot?.snapshotMark ?? SnapshotMark()
+        mark.configuration = log.snapshot?.configuration ?? log.configuration ?? initialConfiguration ?? Configuration()
         consensus = Consensus(
             id: identity.member, hardState: hardState, snapshot: mark, entries: log.entries, life: log.life,
             known: log.known, seed: environment.time.random())

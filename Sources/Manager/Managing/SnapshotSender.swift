@@ -46,7 +46,7 @@ final class SnapshotSender {
         self.done = done
         self.unreadable = unreadable
         var offer = SnapshotOffer()
-        offer.mark = mark.place
+        offer.mark = mark.snapshotMark
         offer.term = term
         channelEnd.sendFrame(.snapshotOffer, stream: stream, flags: [], offer.encoded())
         environment.time.after(Self.answerTimeout) { [weak self] in

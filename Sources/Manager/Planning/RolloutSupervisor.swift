@@ -176,7 +176,7 @@ struct RolloutSupervisor {
     /// for a failure on the way back.
     private mutating func recordFailures(_ failures: [TaskTrouble]) {
         let new = failures.lazy.filter { [rollout] failure in !rollout.troubles.contains { $0.task == failure.task } }
-        progress.troubles = Array(new.prefix(max(0, StoreLimits.troubles - 1 - rollout.troubles.count)))
+        progress.troubles = Array(new.prefix(max(0, StoreLimits.rolloutFailures - 1 - rollout.troubles.count)))
         // A newer rollout would complete one that is only monitored.
         if !progress.troubles.isEmpty { progress.state = .running }
     }
@@ -223,7 +223,8 @@ struct RolloutSupervisor {
         case .none, .passed: break
         case .open(let task, let timeout):
             if awaitsReplacement(of: task, in: slot, within: timeout) { verdict.isBehind = true }
-        case .failed(let task, let reason): verdict.failure = verdict.failure ?? view.store.trouble(of: task, reason)
+        case .failed(let task, let reason):
+            verdict.failure = verdict.failure ?? view.store.taskFailure(of: task, reason)
         }
         verdict.failure = verdict.failure ?? rollout.troubles.first { $0.task == slot.tasks[0].name }
         return verdict
@@ -261,7 +262,7 @@ struct RolloutSupervisor {
                 verdict.hasLiveTask = true
                 behind.insert(task.id)
             case .confirmed: verdict.hasLiveTask = true
-            case .failed(let reason): verdict.failure = view.store.trouble(of: task, reason)
+            case .failed(let reason): verdict.failure = view.store.taskFailure(of: task, reason)
             }
         }
         return verdict
@@ -293,7 +294,7 @@ struct RolloutSupervisor {
         let isStopping = slots.lazy.flatMap(\.tasks).contains { $0.isAlive && !$0.isActive && view.loss($0) != .gone }
         guard !verdicts.contains(where: \.isBehind), !isStopping else { return }
         progress.state = .rolledBack
-        progress.troubles = verdicts.compactMap(\.failure).prefix(StoreLimits.troubles).map { failure in
+        progress.troubles = verdicts.compactMap(\.failure).prefix(StoreLimits.rolloutFailures).map { failure in
             var failure = failure
             failure.reason = "\(Rollout.failedBack): \(failure.reason)".abridged
             return failure
@@ -303,7 +304,7 @@ struct RolloutSupervisor {
     // MARK: - Lost nodes
 
     private var unreachableTasks: [TaskTrouble] {
-        lostTasks.prefix(StoreLimits.troubles).map { view.store.trouble(of: $0, "its node is down") }
+        lostTasks.prefix(StoreLimits.rolloutFailures).map { view.store.taskFailure(of: $0, "its node is down") }
     }
 
     private var hasLostVerifier: Bool {

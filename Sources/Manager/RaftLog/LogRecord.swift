@@ -73,7 +73,7 @@ package struct LogMark: Message {
     }
 
     /// The snapshot's position in the log, as consensus and other members know it.
-    package var place: SnapshotMark {
+    package var snapshotMark: SnapshotMark {
         SnapshotMark(index: index, term: term, configuration: configuration ?? Configuration())
     }
 }

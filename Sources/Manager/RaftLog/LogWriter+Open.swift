@@ -9,7 +9,7 @@ extension LogWriter {
     /// If the log is damaged, the part before the damage is kept, and the rest comes from the other voters.
     ///
     /// - Parameters:
-    ///   - founding: the configuration that a founder's log begins with, in case it can no longer be read.
+    ///   - initialConfiguration: what a founder's log begins with, in case it can no longer be read.
     ///   - distrusting: a snapshot that an earlier `open` returned, and that proved to be damaged when it was loaded.
     ///   - hasBegun: a record was stored here once, so a log without records is a loss.
     /// - Throws: `lost` for damage at a member without other voters, `missing` when nothing at all is left; never
@@ -17,7 +17,7 @@ extension LogWriter {
     package static func open(
         _ files: any SegmentFiles, snapshots: any SegmentFiles, identity: LogIdentity, keys: LogKeys,
         segmentBytes: Int = LogLimits.segmentBytes, random: any RandomNumberGenerator = SecureGenerator(),
-        founding: Configuration? = nil, distrusting: LogMark? = nil, hasBegun: Bool = false
+        initialConfiguration: Configuration? = nil, distrusting: LogMark? = nil, hasBegun: Bool = false
     ) throws(LogError) -> (writer: LogWriter, log: RecoveredLog) {
         let names = try withFileErrors("log") { () throws(FileError) in try files.list() }
         var random = random
@@ -36,7 +36,8 @@ extension LogWriter {
         var scan = Scan(writer: writer, tail: found?.content, needsTail: !isNew && !predatesTail)
         try scan.scanSegments(withoutVoidSegments(all))
         if !isSure { writer.raiseBounds(to: scan.term) }
-        var log = try scan.finishRecovery(snapshots, founding: founding, distrusting: distrusting)
+        var log = try scan.finishRecovery(
+            snapshots, initialConfiguration: initialConfiguration, distrusting: distrusting)
         // The data just read may be only in the page cache (all of it, if the folder was just copied), and must be
         // durable before anyone hears of it. After a failed sync the cache may treat the last batch as stored although
         // it never was: only writing it again makes it durable.

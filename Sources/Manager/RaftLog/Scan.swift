@@ -173,7 +173,7 @@ struct Scan {
     ///
     /// - Throws: `lost` for damage that no other voter can repair.
     mutating func finishRecovery(
-        _ snapshots: any SegmentFiles, founding: Configuration?, distrusting: LogMark?
+        _ snapshots: any SegmentFiles, initialConfiguration: Configuration?, distrusting: LogMark?
     ) throws(LogError) -> RecoveredLog {
         let identity = writer.identity
         func isThere(_ mark: LogMark) throws(LogError) -> Bool {
@@ -199,7 +199,7 @@ struct Scan {
             remains?.skipUnreadable(writer.segmentBytes, end: writer.bounds.ordinal)
         }
         if let damage, let remains {
-            let configuration = remains.configuration ?? founding
+            let configuration = remains.configuration ?? initialConfiguration
             // A member has peers if it knows their positions, or if it joined and can't read any configuration.
             let knowsOthers = tail.known.keys.contains { $0 != identity.member }
             let isAlone =

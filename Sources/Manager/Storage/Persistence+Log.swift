@@ -169,7 +169,7 @@ extension Persistence {
         // Once the log is idle, or else once a second: a power cut leaves at most a second of writes in doubt.
         if tailSchedule.isDue, tailSchedule.idle > 1 || tailSchedule.age >= Self.ticksBetweenTries {
             tailSchedule = TailSchedule()
-            effects.append(.witness)
+            effects.append(.syncTail)
         }
         if isFull {
             ticksFull += 1

@@ -73,7 +73,7 @@ package struct Persistence: Sendable {
         /// Appends the batch to the log, synchronises it, recycles what it covers, and reports `written` or `refused`.
         case write(LogBatch)
         /// Records in the tail how far the log is durable, and synchronises the tail.
-        case witness
+        case syncTail
         /// All of the batch is durable: its messages go out, and consensus is told.
         case stored(Consensus.Batch)
         /// The term's hard state is durable, though earlier entries are not: these messages may now be sent.
@@ -267,7 +267,7 @@ package struct Persistence: Sendable {
         case .logNotRotated: logRotated(nil)
         case .swept(let isClean): snapshotsSwept(isClean: isClean, &effects)
         case .tick: tickTimers(&effects)
-        case .closing: if tailSchedule.isDue { effects.append(.witness) }
+        case .closing: if tailSchedule.isDue { effects.append(.syncTail) }
         }
         advanceRotation(&effects)
     }

@@ -18,7 +18,7 @@ package struct RecoveredMember {
     /// - Throws: `lost` for a member without peers that has lost data; any error of `LogWriter.open`.
     package static func open(
         _ log: any SegmentFiles, snapshots: any SegmentFiles, identity: LogIdentity, keys: LogKeys,
-        segmentBytes: Int = LogLimits.segmentBytes, founding: Configuration? = nil, hasBegun: Bool = false,
+        segmentBytes: Int = LogLimits.segmentBytes, initialConfiguration: Configuration? = nil, hasBegun: Bool = false,
         random: () -> any RandomNumberGenerator = { SecureGenerator() }
     ) throws(LogError) -> RecoveredMember {
         var distrusted: LogMark?
@@ -27,7 +27,8 @@ package struct RecoveredMember {
             do throws(LogError) {
                 opened = try LogWriter.open(
                     log, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: segmentBytes,
-                    random: random(), founding: founding, distrusting: distrusted, hasBegun: hasBegun)
+                    random: random(), initialConfiguration: initialConfiguration, distrusting: distrusted,
+                    hasBegun: hasBegun)
             } catch {
                 guard case .lost(let file, _) = error, try SnapshotCopy.restore(file, snapshots) else { throw error }
                 distrusted = nil

@@ -1,4 +1,3 @@
-import TestSupport
 import Bytes
 import Cryptography
 import Foundation
@@ -7,6 +6,7 @@ import Link
 import Linux
 import Model
 import Sealing
+import TestSupport
 import Wire
 
 @testable import Node

@@ -19,7 +19,7 @@ enum UnrunCommands {
         "Tools/scripts": "Tools/test runs it as a step of its own.",
         "Tools/hosts": "Pages only name it. BootedHosts runs it.",
         "Tools/interface": "Pages only name it. InterfaceTests runs it.",
-        "swift build --product conformance-testee": "Tools/test has built that program already.",
+        "Tools/build": "Tools/test runs it as a step of its own.",
         "conformance_test_runner": "No package has protobuf's runner. ConformanceVectors plays its part.",
     ]
 

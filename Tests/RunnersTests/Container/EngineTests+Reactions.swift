@@ -67,12 +67,12 @@ extension EngineTests {
         var task = try node.launchWithConfig(
             who == "changed" ? "echo app:x:1000: >>/etc/group; ulimit -n 77; exec su app -c '\(program)'" : program)
         if who == "app" {
-task.spec.program?.user = "app"
-task.spec.program?.groups = ["4", "24"]
-}
+            task.spec.program?.user = "app"
+            task.spec.program?.groups = ["4", "24"]
+        }
         if who == "dropped" {
             task.spec.program?.capabilitiesDropped = ["ALL"]
-task.spec.program?.capabilitiesAdded = ["CAP_KILL"]
+            task.spec.program?.capabilitiesAdded = ["CAP_KILL"]
         }
         task.limits.processes = 20
         try node.run(task)

@@ -1,4 +1,3 @@
-import TestSupport
 import Bytes
 import Containers
 import Glibc
@@ -6,6 +5,7 @@ import HTTP
 import Linux
 import Model
 import Platform
+import TestSupport
 import Testing
 import Text
 import Wire

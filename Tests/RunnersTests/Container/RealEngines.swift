@@ -34,9 +34,9 @@ struct RealEngines: SuiteTrait, TestScoping {
 
     /// `kill` stops an engine abruptly; `again` restarts it.
     static func kill(_ kind: String) {
-started
-tool("kill \(folder(kind))")
-}
+        started
+        tool("kill \(folder(kind))")
+    }
 
     static func again(_ kind: String) { tool("again \(folder(kind))") }
 

@@ -31,7 +31,9 @@ struct Page {
             if let heading = line.prefixMatch(of: #/\x20{2}(\w+)\//#) { group = heading.1 }
             guard isInside, let row = line.wholeMatch(of: #/\x20{4}([\w-]+)/.* → (.+)/#) else { continue }
             let arrows = row.2 == "–" ? [] : row.2.split(separator: ", ").map(String.init)
-            add(Row(name: String(row.1), folder: "Sources/\(group)/\(row.1)", arrows: arrows, line: offset + 1), &report)
+            add(
+                Row(name: String(row.1), folder: "Sources/\(group)/\(row.1)", arrows: arrows, line: offset + 1), &report
+            )
         }
         if rows.isEmpty { report.wrong(Self.path, 1, "there is no fenced tree that begins with Sources/") }
         for row in rows {

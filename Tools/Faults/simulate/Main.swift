@@ -165,7 +165,7 @@ struct Main {
             totals.torn += simulation.torn
             totals.damages += simulation.damages
             totals.installs += simulation.installs
-            totals.turns += simulation.turns
+            totals.turns += simulation.keyRotations
         }
         print(totals)
         pace.finish()

@@ -1,5 +1,5 @@
-import DockerJSON
 import Containers
+import DockerJSON
 import Model
 import Platform
 

@@ -61,7 +61,7 @@ struct AuditTrail: Sendable {
         bytes += stored.count
         record.previous = hash
         open.hash = record.hash
-        open.count = open.count + 1
+        open.count += 1
         open.latest = max(open.latest, record.time)
         dropChunks(days: days, maxBytes: maxBytes)
     }

@@ -53,7 +53,7 @@ extension ReplicatedStore {
     }
 
     /// A task's failure as a rollout keeps it.
-    package func trouble(of task: StoredTask, _ reason: String) -> TaskTrouble {
+    package func taskFailure(of task: StoredTask, _ reason: String) -> TaskTrouble {
         TaskTrouble {
             $0.task = task.name
             $0.node = nodes[task.nodeID]?.name ?? ""

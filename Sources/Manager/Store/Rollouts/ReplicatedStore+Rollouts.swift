@@ -217,7 +217,7 @@ extension ReplicatedStore {
         rollout.reachesAll = positions.map { rollout.reached.count + $0.count > StoreLimits.rolloutPositions } ?? true
         for var position in positions ?? [] where !rollout.reachesAll && rollout.batch(of: position) == nil {
             position.batch = UInt32(rollout.batches.count)
-            rollout.reached.insert(position, at: rollout.place(of: position))
+            rollout.reached.insert(position, at: rollout.insertionIndex(of: position))
         }
         rollout.batches.append(
             RolloutBatch {
@@ -232,7 +232,7 @@ extension ReplicatedStore {
 extension ReplicatedStore {
     mutating func applyRolloutProgress(_ progress: RolloutProgress, _ at: ApplyContext) {
         guard var rollout = rollouts[progress.id], rollout.meta?.revision == progress.revision else { return }
-        rollout.troubles = Array((rollout.troubles + progress.troubles).prefix(StoreLimits.troubles))
+        rollout.troubles = Array((rollout.troubles + progress.troubles).prefix(StoreLimits.rolloutFailures))
         let isWalking = rollout.state == .running || rollout.state == .monitoring
         switch progress.state {
         case .running where isWalking, .monitoring where isWalking, .paused where isWalking:
@@ -249,7 +249,7 @@ extension ReplicatedStore {
         case .rolledBack where rollout.state == .rollingBack: rollout.state = .rolledBack
         default: return
         }
-        rollout.unreachable = Array(progress.unreachable.prefix(StoreLimits.troubles))
+        rollout.unreachable = Array(progress.unreachable.prefix(StoreLimits.rolloutFailures))
         putRollout(rollout, at)
     }
 

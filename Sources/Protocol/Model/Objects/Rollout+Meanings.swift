@@ -51,12 +51,12 @@ extension Rollout {
     }
 
     private func listed(_ position: RolloutPosition) -> RolloutPosition? {
-        let index = place(of: position)
+        let index = insertionIndex(of: position)
         return index < reached.count && !(position < reached[index]) ? reached[index] : nil
     }
 
     /// The index in `reached` that has or would have the position.
-    package func place(of position: RolloutPosition) -> Int {
+    package func insertionIndex(of position: RolloutPosition) -> Int {
         var (low, high) = (0, reached.count)
         while low < high {
             let middle = (low + high) / 2

@@ -41,7 +41,7 @@ package enum StoreLimits {
     package static let noteBytes = 256
     /// Ended rollouts that are remembered, and the tasks that each names as failed or as unreachable.
     package static let endedRollouts = 256
-    package static let troubles = 16
+    package static let rolloutFailures = 16
     /// Positions that a rollout lists, which must fit in one record; all further ones form its last batch.
     package static let rolloutPositions = 32_768
     /// `DeployedVersion`s in the same record, shared evenly by the rollout's steps.

@@ -51,7 +51,7 @@ package final class MemberSimulation {
     package internal(set) var torn = 0
     package internal(set) var installs = 0
     /// Rotations of a log key that finished.
-    package internal(set) var turns = 0
+    package internal(set) var keyRotations = 0
 
     /// A client's request, with its outcome once that is known.
     private final class KnownRequest {
@@ -79,9 +79,9 @@ package final class MemberSimulation {
         snapshotEntries = world.pick([40, 40, 600])
         roundsPerRotation = world.pick([0, 2, 10])
         let count = world.pick([1, 3, 3, 3, 5])
-        let founding = Configuration(voters: (1...count).map { MemberID(UInt64($0)) })
+        let initialConfiguration = Configuration(voters: (1...count).map { MemberID(UInt64($0)) })
         for index in 0..<count {
-            members.append(SimulatedMember(self, world.makeHost("m\(index + 1)"), founding))
+            members.append(SimulatedMember(self, world.makeHost("m\(index + 1)"), initialConfiguration))
         }
     }
 

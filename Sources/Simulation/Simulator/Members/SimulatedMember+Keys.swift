@@ -30,7 +30,7 @@ extension SimulatedMember {
             member.rotateLogKey(to: keys) { [self, unowned member] in
                 keys = keys.withoutOlder
                 isRotating = false
-                simulation.turns += 1
+                simulation.keyRotations += 1
                 if member.persistence.named?.index ?? .zero < index {
                     simulation.recordViolation("L8: \(host.name) rotated its key without a snapshot of \(index)")
                 }

@@ -12,7 +12,7 @@ import Wire
 final class SimulatedMember: SimulatedLife {
     let id: MemberID
     private(set) var member: Member?
-    private let founding: Configuration
+    private let initialConfiguration: Configuration
     unowned let simulation: MemberSimulation
     private var channels: [Int: SimulatedChannel] = [:]
     /// The keyring on disk.
@@ -37,9 +37,9 @@ final class SimulatedMember: SimulatedLife {
     /// Small, so that segments are started, covered and reused all the time.
     static let segmentBytes = 65_536
 
-    init(_ simulation: MemberSimulation, _ host: SimulatedHost, _ founding: Configuration) {
+    init(_ simulation: MemberSimulation, _ host: SimulatedHost, _ initialConfiguration: Configuration) {
         self.simulation = simulation
-        self.founding = founding
+        self.initialConfiguration = initialConfiguration
         id = MemberID(UInt64(host.place + 1))
         super.init(host)
         for folder in ["/var", "/var/lib", Self.state, "\(Self.state)/log", "\(Self.state)/snapshots"] {
@@ -62,7 +62,8 @@ final class SimulatedMember: SimulatedLife {
             do throws(Model.Failure) {
                 let member = try Member.open(
                     environment: process, logger: simulation.logger(host.name), identity: identity, keys: keys,
-                    stateDirectory: Self.state, founding: founding, segmentBytes: Self.segmentBytes)
+                    stateDirectory: Self.state, initialConfiguration: initialConfiguration,
+                    segmentBytes: Self.segmentBytes)
                 self.member = member
                 simulation.checkStart(self, member.consensus)
                 if let file = member.damage?.file, file.hasPrefix("seg-"), !maySeeDamage {

@@ -52,7 +52,7 @@ extension Mutant {
         Mutant(
             "doubt-votes", "a member that lost entries votes for a candidate that lacks them too",
             in: "Manager/Raft/Consensus+Elections.swift",
-            ">= max(position, most)", ">= max(position, PLANTED ? position : most)"),
+            ">= max(position, bound)", ">= max(position, PLANTED ? position : bound)"),
         Mutant(
             "doubt-ends-early", "a member that lost entries trusts itself again before its disk has them",
             in: "Manager/Raft/Consensus+Recovery.swift",
@@ -69,7 +69,7 @@ extension Mutant {
         Mutant(
             "life-not-compared", "a leader still counts the entries that a member has lost",
             in: "Manager/Raft/Consensus+Replication.swift",
-            "if answer.life > progress[place].life {", "if !PLANTED, answer.life > progress[place].life {"),
+            "if answer.life > progress[slot].life {", "if !PLANTED, answer.life > progress[slot].life {"),
         Mutant(
             "doubt-not-stored", "a loss of entries is forgotten at the next start",
             in: "Manager/Raft/Consensus+Storage.swift",

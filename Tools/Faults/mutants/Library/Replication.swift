@@ -30,17 +30,17 @@ extension Mutant {
         Mutant(
             "old-notice", "the completion of an old write counts for the entries that replaced it",
             in: "Manager/Raft/Consensus+Storage.swift",
-            "where index < tickets[place].last.index { tickets[place].last = position }",
-            "where !PLANTED && index < tickets[place].last.index { tickets[place].last = position }"),
+            "where index < tickets[slot].last.index { tickets[slot].last = position }",
+            "where !PLANTED && index < tickets[slot].last.index { tickets[slot].last = position }"),
         Mutant(
             "window-stays-full", "a follower is sent nothing more once all messages in flight are lost",
             in: "Manager/Raft/Consensus+Replication.swift",
-            "if progress[place].match < log.last || progress[place].flow == .probe {",
-            "if !PLANTED, progress[place].match < log.last || progress[place].flow == .probe {"),
+            "if progress[slot].match < log.last || progress[slot].flow == .probe {",
+            "if !PLANTED, progress[slot].match < log.last || progress[slot].flow == .probe {"),
         Mutant(
             "probe-once", "a probe that is lost is not repeated", in: "Manager/Raft/Consensus+Replication.swift",
-            "progress[place].isPaused = false\n        progress[place].round",
-            "if !PLANTED { progress[place].isPaused = false }\n        progress[place].round"),
+            "progress[slot].isPaused = false\n        progress[slot].round",
+            "if !PLANTED { progress[slot].isPaused = false }\n        progress[slot].round"),
         Mutant(
             "commit-past-match", "a heartbeat announces a commit that the follower may not have",
             in: "Manager/Raft/Consensus+Replication.swift",
@@ -56,8 +56,8 @@ extension Mutant {
         Mutant(
             "other-entry-kept", "a follower keeps its own entry where the leader has another",
             in: "Manager/Raft/Consensus+Messages.swift",
-            "            log.term(at: entries[place].index) == entries[place].term\n",
-            "            PLANTED || log.term(at: entries[place].index) == entries[place].term\n"),
+            "            log.term(at: entries[offset].index) == entries[offset].term\n",
+            "            PLANTED || log.term(at: entries[offset].index) == entries[offset].term\n"),
         Mutant(
             "cut-still-durable", "new entries count as durable because those they replaced were",
             in: "Manager/Raft/Consensus+Storage.swift",
@@ -84,7 +84,7 @@ extension Mutant {
             "let (id, newest, progress) = (id, reads.round, progress)",
             "let (id, newest) = (id, reads.round)\n        var progress = progress\n"
                 + "        if PLANTED, hearsQuorum(of: configuration) {\n"
-                + "            for place in progress.indices { progress[place].round = newest }\n        }"),
+                + "            for slot in progress.indices { progress[slot].round = newest }\n        }"),
         Mutant(
             "read-too-soon", "a new leader answers reads before it knows what is committed",
             in: "Manager/Raft/Reads.swift",
@@ -96,8 +96,8 @@ extension Mutant {
         Mutant(
             "any-answer-confirms", "an answer to an older round counts for the newest one",
             in: "Manager/Raft/Consensus+Replication.swift",
-            "max(progress[place].round, min(answer.round, reads.round))",
-            "max(progress[place].round, PLANTED ? reads.round : min(answer.round, reads.round))"),
+            "max(progress[slot].round, min(answer.round, reads.round))",
+            "max(progress[slot].round, PLANTED ? reads.round : min(answer.round, reads.round))"),
         Mutant(
             "read-before-applied", "a read is answered before the store has applied its index",
             in: "Manager/Raft/Reads.swift",

@@ -12,7 +12,7 @@ extension Mutant {
         Mutant(
             "damage-taken-for-torn", "a damaged end of the log is taken for a write that was never finished",
             in: "Manager/RaftLog/Scan.swift",
-            "isLast && witness.ordinal > writer.ordinal {", "isLast && !PLANTED && witness.ordinal > writer.ordinal {"),
+            "isLast && tail.ordinal > writer.ordinal {", "isLast && !PLANTED && tail.ordinal > writer.ordinal {"),
         Mutant(
             "written-behind-cut", "writing continues after a torn end, in the same segment",
             in: "Manager/RaftLog/Scan.swift",
