@@ -85,7 +85,8 @@ struct ClusterUpTests {
                     of: written))
     }
 
-    @Test func `trouble is told before anything is changed, and an interrupted or failed run can be run again`() throws
+    @Test func `a problem is reported before anything is changed, and an interrupted or failed run can be run again`()
+        throws
     {
         let hosts = try BootedHosts(3)
         defer { hosts.tearDown() }

@@ -10,9 +10,9 @@ struct KeyRotationTests {
         [["swarm", "ca", "--rotate", "-q"]]
         + ["--payload", "--link", "--log", "--unlock"].map { ["swarm", "rotate-keys", "-q", $0] }
 
-    @Test func `every key turns under load, alone and overlapping, while managers are killed and a node is off`() throws
+    @Test func `every key rotates under load, alone and overlapping, while managers are killed and a node is off`() throws
     {
-        let cluster = try TestCluster("turning")
+        let cluster = try TestCluster("rotating")
         defer { cluster.tearDown() }
         try cluster.form(managers: managers, workers: ["w1", "w2"], options: ["--autolock"])
         let service = try PinnedService("web", on: "w1", in: cluster, through: "m1")

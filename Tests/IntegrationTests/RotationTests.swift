@@ -282,7 +282,7 @@ struct RotationTests {
                 == cluster.ask("secret inspect db@1 -f {{.SelectedVersion.PublicKey}}").lines.first, "\(derived.all)")
     }
 
-    @Test func `the same value makes no version, even after the payload key has turned`() throws {
+    @Test func `the same value makes no version, even after the payload key has rotated`() throws {
         let cluster = try TestCluster("rotation")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])

@@ -74,7 +74,7 @@ struct SizesTests {
     @Test func `a manager that crashed three times on a service says so, backs up the rest, and lets it be removed`()
         async throws
     {
-        let cluster = try TestCluster("careful")
+        let cluster = try TestCluster("safe")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1"])
         try cluster.must("m1", "secret", "create", "db", "-", input: "v")

@@ -24,7 +24,7 @@ import Wire
         _ = try hand.task(of: "db")
         let secret = try hand.store.findSecret("db").id
         let configs = hand.store.allConfigs.map(\.id)
-        hand.run(.updateSecret(UpdateSecret { $0.id = secret }), sealed: [4, 5])
+        hand.run(.updateSecret(UpdateSecret { ($0.id, $0.change) = (secret, VersionChange()) }), sealed: [4, 5])
         hand.run(.updateConfig(UpdateConfigData { ($0.id, $0.data) = (configs[0], [66]) }))
         let rollout = try hand.store.findRollout("db").id
         for _ in 0..<2 { hand.run(.steerRollout(SteerRollout { ($0.id, $0.action) = (rollout, .pause) })) }
@@ -61,16 +61,17 @@ import Wire
         return hash.value
     }
 
+    /// The numbers are those of release 0.4.0.
     @Test func `the snapshot, the state hash and the events of a store with every kind are frozen`() throws {
         let store = try Self.storeOfEveryKind().store
         let events = try #require(store.changes(after: .zero)).map { change in
             let words = [change.object.kind.word, change.action.word, change.name, change.state]
             return Bytes(utf8: "\(words.joined(separator: " ")) \(change.isNewState) \(change.node) \(change.service)")
         }
-        #expect(Self.hash(pieces(store).map(\.bytes)) == 1001)
-        #expect(store.stateHash == 1002)
-        #expect(Self.hash(events) == 1003)
-        #expect(store.weight == 1004)
+        #expect(Self.hash(pieces(store).map(\.bytes)) == 1_552_812_401_827_330_578)
+        #expect(store.stateHash == 2_945_308_209_432_299_259)
+        #expect(Self.hash(events) == 11_329_298_708_480_020_963)
+        #expect(store.weight == 11023)
     }
 
     /// The records of a store's stream, without their frames.

@@ -57,7 +57,7 @@ extension TestCluster {
 
     /// Waits until no key is rotating, no old key is left, and every manager has purged its disk.
     func waitKeysSettled(_ asked: String, sourceLocation: SourceLocation = #_sourceLocation) throws {
-        try waitUntil("all keys have turned", sourceLocation: sourceLocation) { try areKeysSettled(asked) }
+        try waitUntil("all keys have rotated", sourceLocation: sourceLocation) { try areKeysSettled(asked) }
     }
 
     func areKeysSettled(_ asked: String) throws -> Bool {

@@ -33,7 +33,7 @@ extension ReplicatedStore {
         if command.token != .none {
             try checkToken(command.token, at: at.time)
             guard node.ticketEpoch == cluster?.linkEpoch else {
-                throw Failure(.notLeader, "the cluster's link key has just been turned", try: "again")
+                throw Failure(.notLeader, "the cluster's link key has just been rotated", try: "again")
             }
         }
         // A lost manager can always be replaced.
