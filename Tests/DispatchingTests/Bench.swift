@@ -116,7 +116,7 @@ struct Bench {
         }
     }
 
-    mutating func remove(_ task: TaskID) { store.removeObject(.task(task), context) }
+    mutating func remove(_ task: TaskID) { store.removeObject(StoredTask { $0.id = task }, context) }
 
     mutating func describe(_ node: NodeID, memoryBytes: UInt64, runners: [String] = []) {
         guard var row = store.node(node) else { preconditionFailure("no such node") }

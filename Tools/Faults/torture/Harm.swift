@@ -129,8 +129,7 @@ extension Torture {
         let filler = "\(manager.state)/filler"
         let file = unsafe open(filler, O_CREAT | O_WRONLY | O_CLOEXEC, 0o600)
         // In ever smaller pieces, until not one block is left.
-        var (size, end): off_t = 256 << 20
-        off_t = 0
+        var (size, end): (off_t, off_t) = (256 << 20, 0)
         while size >= 4096 {
             if posix_fallocate(file, end, size) == 0 { end += size } else { size /= 2 }
         }
