@@ -10,7 +10,8 @@ struct KeyRotationTests {
         [["swarm", "ca", "--rotate", "-q"]]
         + ["--payload", "--link", "--log", "--unlock"].map { ["swarm", "rotate-keys", "-q", $0] }
 
-    @Test func `every key rotates under load, alone and overlapping, while managers are killed and a node is off`() throws
+    @Test func `every key rotates under load, alone and overlapping, while managers are killed and a node is off`()
+        throws
     {
         let cluster = try TestCluster("rotating")
         defer { cluster.tearDown() }

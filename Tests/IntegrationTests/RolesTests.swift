@@ -111,7 +111,9 @@ struct RolesTests {
         let dialler = try Dialler(state: cluster.state("thief").path, port: port)
         try cluster.waitUntil("the old key opens no channel") { try !dialler.knock().isIn }
         cluster.stop("m4")
-        try cluster.waitUntil("the payload key has rotated") { try cluster.status("m1", "{{.Keys.PayloadEpoch}}") > "1" }
+        try cluster.waitUntil("the payload key has rotated") {
+            try cluster.status("m1", "{{.Keys.PayloadEpoch}}") > "1"
+        }
         try cluster.must("m1", "secret", "create", "later", "-", input: "v")
 
         // The manager that was down still takes the thief for a member, until it has heard from the others.

@@ -204,8 +204,8 @@ struct EngineTests {
     @Test(arguments: RealEngines.kinds)
     func `both the engine's log and the saved log of a container are bounded`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
-        // 37 MB, over twice the bound. The lines are long, since an engine's cost is by the line.
-        let task = try node.launch("yes \(String(repeating: "0123456789", count: 100)) | head -n 37000")
+        // 20 MB, which is over both bounds. The lines are long, since an engine's cost is by the line.
+        let task = try node.launch("yes \(String(repeating: "0123456789", count: 100)) | head -n 20000")
         try node.start(task)
         #expect(node.end(task) == .ended(code: 0, reason: ""))
         let maxBytes = 2 * LogFile.usualBytes + (1 << 20)
