@@ -23,7 +23,9 @@ LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "
 # Modules whose tests wait for processes, sockets or timers.
 WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transport"]
 # A suite that matches gets a process of its own. Those of memory watch a child, and would wait for others' children too.
-OWN_PROCESS = re.compile(r"(IntegrationTests\.\w+|SimulationTests\.\w+|RunnersTests\.EngineTests|\w+\.\w*MemoryTests)/")
+OWN_PROCESS = re.compile(r"(IntegrationTests\.\w+|RunnersTests\.EngineTests|\w+\.\w*MemoryTests)/")
+# The simulations take minutes of CPU, and are dealt out to so many processes.
+SIMULATION_SHARES = 8
 ANY_SUITE = re.compile(r"(\w+\.\w+)/")
 
 
@@ -140,7 +142,13 @@ class Plan:
             for name in [name for name in groups if "." in name and rank(name, HEAVY) is not None]:
                 del groups[name]
         names = sorted(groups, key=lambda name: (rank(name, LONGEST) is None, rank(name, LONGEST)))
-        return [self.test_step(name, groups[name], listed) for name in names]
+        steps = []
+        for name in names:
+            shares = min(SIMULATION_SHARES if name == "SimulationTests" else 1, len(groups[name]))
+            for share in range(shares):
+                steps.append(self.test_step(name, groups[name][share::shares], listed))
+                steps[-1].name += f" {share + 1}/{shares}" if shares > 1 else ""
+        return steps
 
     def test_step(self, name: str, tests: list[str], listed: list[str]) -> Step:
         step = Step(name, [*self.isolation, *BUNDLE], tests=len(tests))

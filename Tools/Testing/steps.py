@@ -29,8 +29,8 @@ class Lane(enum.Enum):
 
     @property
     def width(self) -> int:
-        """How many steps run at once. A suite with daemons uses about a third of a core."""
-        return CORES if self is Lane.COMPUTING else min(2 * CORES + 1, 12)
+        """How many steps run at once. A suite with daemons uses about a quarter of a core."""
+        return CORES if self is Lane.COMPUTING else min(3 * CORES, 12)
 
 
 @dataclass
