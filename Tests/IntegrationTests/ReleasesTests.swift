@@ -93,7 +93,8 @@ struct ReleasesTests {
                 ).version
             }
         }
-        #expect(try cluster.must("m1", "status").contains("\(level); level \(level + 1) waits for m3"))
+        let isOlder = level < FeatureLevel.own
+        #expect(try cluster.must("m1", "status").contains("\(level); level \(level + 1) waits for m3") == isOlder)
         #expect(try formats() == managers.map { _ in NodeIdentity.version(atLevel: level) })
         #expect(
             try cluster.conclave("m1", "audit").errors.contains("no audit trail yet") == (level < FeatureLevel.audit))
@@ -102,6 +103,6 @@ struct ReleasesTests {
         try cluster.waitUntil("every manager has the new level") {
             try formats() == managers.map { _ in NodeIdentity.newestVersion }
         }
-        #expect(try cluster.must("m3", "audit").contains("cluster.upgrade"))
+        #expect(try cluster.must("m3", "audit").contains("cluster.upgrade") == isOlder)
     }
 }

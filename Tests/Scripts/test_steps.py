@@ -34,7 +34,7 @@ def is_alive(pid):
 class Verdicts(unittest.TestCase):
     def test_each_test_counts_once(self):
         output = """◇ Test "a" started.
-✔ Test "a" with 2 test cases passed after 1.500 seconds.
+◇ Test case passing 1 argument text → "cut✔ Test "a" with 2 test cases passed after 1.500 seconds.
 ✘ Test "b" failed after 0.001 seconds with 2 issues.
 ➜ Test "c" skipped: "needs root"
 ✘ Suite S failed after 2.000 seconds with 2 issues.

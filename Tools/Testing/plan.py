@@ -160,7 +160,7 @@ class Plan:
         if rank(name.partition(".")[0], WAITING) is not None:
             step.lane = Lane.WAITING
         if not name.startswith(("IntegrationTests", "RunnersTests.EngineTests")):
-            # One at a time, each test's time is its own.
-            step.command.append("--no-parallel")
+            # One at a time, each test's time is its own. The cases of a lone test may use all cores.
+            step.command += ["--no-parallel"] if len(tests) > 1 or step.lane is Lane.WAITING else []
             step.has_unit_tests = not name.startswith("SimulationTests")
         return step

@@ -15,8 +15,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 CORES = len(os.sched_getaffinity(0))
+# A verdict may begin within a line: the test library cuts the line before it at a NUL in an argument.
 VERDICT = re.compile(
-    r"\S+ Test (?!run with |case )(?P<name>.*?)(?: with \d+ test cases?)?"
+    r" Test (?!run with |case )(?P<name>.*?)(?: with \d+ test cases?)?"
     r" (?:(?P<word>passed|failed) after (?P<seconds>[\d.]+) seconds|skipped(?:\.$|: ))"
 )
 
@@ -114,7 +115,7 @@ class Execution:
                 step.lines.append(line.rstrip("\n"))
                 if step.is_live:
                     print(line, end="", file=sys.stderr)
-                if found := VERDICT.match(line):
+                if found := VERDICT.search(line):
                     before, spent = spent, max(spent, cpu_seconds_of(pid))
                     seconds = float(found["seconds"] or 0)
                     step.verdicts.append(Verdict(found["name"], found["word"] or "skipped", seconds, spent - before))
