@@ -15,11 +15,11 @@ BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift
 
 # Suites on hosts that boot Debian, and install this build's package.
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package"]
-# The suites that --quick leaves out: booted hosts, real engines, the browser, compilers, and every crash point.
+# The suites that --quick leaves out: booted hosts, real engines, the browser, other foreign programs, KeyCrash.
 HEAVY = [*BOOTED, "Containers", "ContainerTargets", "Engine", "KeyCrash", "ContainerPages"]
-HEAVY += ["Article", "ProgramPages", "Verification", "Web"]
+HEAVY += ["Article", "ProgramPages", "RotationPages", "Verification", "Web", "Client", "ForeignNoise"]
 # These suites and modules begin first, so that no long one runs alone at the end.
-LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "RotationPages", "Leaving", "Planning"]
+LONGEST = [*HEAVY, "Simulation", "Lifetime", "Runners", "KeyRotation", "Logs", "Race", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.
 WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transport"]
 # A suite that matches gets a process of its own. Those of memory watch a child, and would wait for others' children too.
