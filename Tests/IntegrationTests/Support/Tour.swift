@@ -17,7 +17,7 @@ enum Tour: CaseIterable {
             Self.users(
                 "Start/FromSwarm", "Services/RunContainer", "Services/Logs", "Services/InspectTask", "Services/Events",
                 "Services/UpdateService", "Services/DeployStack", "Services/HealthChecks", "Services/Images",
-                "Services/ContainerFiles", "Services/Placeholders")
+                "Services/ContainerFiles", "Services/Placeholders", "Services/ScaleService")
         case .operations:
             Self.users(
                 "Cluster/InstallCluster", "Cluster/JoinHost", "Cluster/Settings", "Secrets/ChangeSecret",
