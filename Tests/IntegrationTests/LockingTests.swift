@@ -25,6 +25,12 @@ struct LockingTests {
         try restart(managers, cluster)
         let shown = try cluster.conclave("m1", "status")
         #expect(shown.code == 7 && shown.output.contains("locked"), "\(shown.all)")
+        // Locked peers can't help, so the daemon stops telling its clients to wait.
+        try cluster.waitUntil("m1 has asked both peers") {
+            try cluster.conclave("m1", "status").output.components(separatedBy: "locked too").count > 2
+        }
+        let hasty = try cluster.conclave("m1", "--timeout", "1s", "secret", "ls")
+        #expect(hasty.code == 7 && !hasty.errors.contains("is asking"), "\(hasty.all)")
         for command in ["secret ls", "--stale node ls", "swarm unlock-key", "swarm join-token worker", "swarm init"] {
             let refused = try cluster.conclave("m1", arguments: command.components(separatedBy: " "))
             #expect(refused.code == 7 && refused.errors.contains("swarm unlock"), "\(command): \(refused.all)")

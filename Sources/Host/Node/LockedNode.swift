@@ -21,7 +21,7 @@ final class LockedNode {
     private var failedAddresses: [String: Moment] = [:]
     /// Why each manager has not handed the part over.
     private var refusals: [NodeID: String] = [:]
-    /// The managers whose last dial failed: they are down, or locked too.
+    /// The managers that gave no answer when they were last asked: they are down, or locked too.
     private var unreachable: Set<NodeID> = []
     private let startedAt: Moment
     /// Whether an operator's key is being tried; a passphrase takes much memory, so there is one at a time.
@@ -85,9 +85,7 @@ final class LockedNode {
             switch result {
             case .success(let connection) where opened != nil: greetManager(manager, at: text, over: connection, slot)
             case .success(let connection): connection.abort()
-            case .failure:
-                unreachable.insert(manager.nodeID)
-                askAgain(manager, failed: text, "it is not running, or is locked too")
+            case .failure: askAgain(manager, failed: text, "it is not running, or is locked too")
             }
         }
     }
@@ -99,7 +97,6 @@ final class LockedNode {
         let proof = SecretBox(SecretBytes(copying: slot.proof))
         let peer = Peer(dial: connection, hello: hello, key: proof, environment: environment, authority: self)
         peers[manager.nodeID] = peer
-        unreachable.remove(manager.nodeID)
         var refusal: String?
         peer.onClosed = { [weak self] in
             self?.askAgain(
@@ -116,7 +113,12 @@ final class LockedNode {
     }
 
     private func askAgain(_ manager: ManagerAddress, failed address: String?, _ why: String) {
-        if let address { failedAddresses[address] = environment.time.now }
+        if let address {
+            failedAddresses[address] = environment.time.now
+            unreachable.insert(manager.nodeID)
+        } else {
+            unreachable.remove(manager.nodeID)
+        }
         peers[manager.nodeID] = nil
         refusals[manager.nodeID] = why
         environment.time.after(Self.pause) { [weak self] in self?.askManager(manager) }
