@@ -103,6 +103,7 @@ public enum HandleKind {}
 public enum DeploymentKind {}
 public enum PageKind {}
 public enum RolloutKind {}
+public enum NetworkKind {}
 
 public typealias ClusterID = ID<ClusterKind>
 public typealias NodeID = ID<NodeKind>
@@ -111,6 +112,7 @@ public typealias ConfigID = ID<ConfigKind>
 public typealias ServiceID = ID<ServiceKind>
 public typealias TaskID = ID<TaskKind>
 public typealias RolloutID = ID<RolloutKind>
+public typealias NetworkID = ID<NetworkKind>
 public typealias SessionID = ID<SessionKind>
 public typealias RequestID = ID<RequestKind>
 /// Binds a value's envelope to its place; 16 random bytes.

@@ -189,6 +189,7 @@ public struct ChangeTasks: Message {
     public var pins: [ImagePin] = []
     public var rollouts: [RolloutProgress] = []
     public var releases: [Release] = []
+    public var runs: [JobRun] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -201,6 +202,7 @@ public struct ChangeTasks: Message {
         try coder.messages(3, "pins", &pins)
         try coder.messages(4, "rollouts", &rollouts)
         try coder.messages(5, "releases", &releases)
+        try coder.messages(6, "runs", &runs)
         try coder.unknown(&unknown)
     }
 }

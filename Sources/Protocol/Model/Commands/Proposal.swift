@@ -68,6 +68,9 @@ public indirect enum Command: OneOf {
     case hookResult(HookResult)
     case raiseLevel(RaiseLevel)
     case recordExec(RecordExec)
+    case createNetwork(CreateNetwork)
+    case removeNetwork(RemoveNetwork)
+    case moveNetwork(MoveNetwork)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -151,6 +154,15 @@ public indirect enum Command: OneOf {
         }
         try coder.message(74, "record_exec", &value, Self.recordExec) {
             if case .recordExec(let message) = $0 { message } else { nil }
+        }
+        try coder.message(75, "create_network", &value, Self.createNetwork) {
+            if case .createNetwork(let message) = $0 { message } else { nil }
+        }
+        try coder.message(76, "remove_network", &value, Self.removeNetwork) {
+            if case .removeNetwork(let message) = $0 { message } else { nil }
+        }
+        try coder.message(77, "move_network", &value, Self.moveNetwork) {
+            if case .moveNetwork(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -38,6 +38,10 @@ public indirect enum Operation: OneOf {
     case changeRollout(ChangeRollout)
     case previewChange(PreviewChange)
     case readAudit(ReadAudit)
+    case listNetworks(ListObjects)
+    case putNetwork(PutNetwork)
+    case deleteNetwork(DeleteObject)
+    case convertNetwork(ConvertNetwork)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -143,6 +147,18 @@ public indirect enum Operation: OneOf {
         try coder.message(76, "read_audit", &value, Self.readAudit) {
             if case .readAudit(let message) = $0 { message } else { nil }
         }
+        try coder.message(80, "list_networks", &value, Self.listNetworks) {
+            if case .listNetworks(let message) = $0 { message } else { nil }
+        }
+        try coder.message(81, "put_network", &value, Self.putNetwork) {
+            if case .putNetwork(let message) = $0 { message } else { nil }
+        }
+        try coder.message(82, "delete_network", &value, Self.deleteNetwork) {
+            if case .deleteNetwork(let message) = $0 { message } else { nil }
+        }
+        try coder.message(83, "convert_network", &value, Self.convertNetwork) {
+            if case .convertNetwork(let message) = $0 { message } else { nil }
+        }
     }
 }
 
@@ -192,6 +208,11 @@ extension Operation {
         case .putPiece(let put): Row(.leader, .changes, .update, .stack, level: put.level)
         case .deployStack: Row(.leader, .changes, .update, .stack)
 
+        case .listNetworks(let list): Row(.leader, .lists(list), .view, .network, level: FeatureLevel.networks)
+        case .putNetwork: Row(.leader, .changes, .create, .network, level: FeatureLevel.networks)
+        case .convertNetwork: Row(.leader, .changes, .update, .network, level: FeatureLevel.networks)
+        case .deleteNetwork: Row(.leader, .changes, .remove, .network, level: FeatureLevel.networks)
+
         case .listRollouts(let list): Row(.leader, .lists(list), .view, .rollout)
         case .changeRollout: Row(.leader, .changes, .update, .rollout)
         case .previewChange(let preview): Row(.leader, .reads, .update, preview.object, level: preview.level)
@@ -210,11 +231,24 @@ extension VersionChange {
 }
 
 extension ServiceSpec {
-    fileprivate var level: UInt32? { task?.program?.reaction == nil ? nil : FeatureLevel.sets }
+    fileprivate var level: UInt32? {
+        let (task, program) = (task ?? TaskSpec(), task?.program ?? ProgramSpec())
+        let isPlain =
+            job == nil && !usesDNSRoundRobin && task.ports.isEmpty && task.logging == nil
+            && (task.container != nil || task.networks.isEmpty) && program.sysctls.pairs.isEmpty && program.dns == nil
+            && program.devices.isEmpty && program.shmBytes == 0 && program.oomScoreAdjustment == 0
+        return !isPlain ? FeatureLevel.networks : program.reaction == nil ? nil : FeatureLevel.sets
+    }
 }
 
 extension PutPiece {
-    fileprivate var level: UInt32? { if case .service(let put)? = piece { put.spec?.level } else { nil } }
+    fileprivate var level: UInt32? {
+        switch piece {
+        case .service(let put): put.spec?.level
+        case .network: FeatureLevel.networks
+        case .secret, .config, nil: nil
+        }
+    }
 }
 
 extension PreviewChange {

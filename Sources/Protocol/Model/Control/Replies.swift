@@ -57,6 +57,7 @@ public indirect enum Answer: OneOf {
     case rollouts(RolloutList)
     case preview(ChangePreview)
     case audit(AuditPage)
+    case networks(NetworkList)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -95,6 +96,9 @@ public indirect enum Answer: OneOf {
         }
         try coder.message(27, "audit", &value, Self.audit) {
             if case .audit(let message) = $0 { message } else { nil }
+        }
+        try coder.message(32, "networks", &value, Self.networks) {
+            if case .networks(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -445,6 +449,10 @@ public struct ShownService: Message {
     public var service: Service?
     public var running: UInt64 = 0
     public var desired: UInt64 = 0
+    /// The tasks of a job's latest run that have succeeded.
+    public var completed: UInt64 = 0
+    /// Zero: the service has no schedule.
+    public var nextRun = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -455,6 +463,8 @@ public struct ShownService: Message {
         try coder.message(1, "service", &service)
         try coder.uint64(2, "running", &running)
         try coder.uint64(3, "desired", &desired)
+        try coder.uint64(4, "completed", &completed)
+        try coder.uint64(5, "next_run", &nextRun)
         try coder.unknown(&unknown)
     }
 }

@@ -41,6 +41,10 @@ extension Reply {
             for case .rollouts(let page)? in more { list.rollouts += page.rollouts }
             if operation?.namesObjects != true { list.rollouts.sort { $0.begun > $1.begun } }
             result = .rollouts(list)
+        case .networks(var list)?:
+            for case .networks(let page)? in more { list.networks += page.networks }
+            sort(&list.networks) { $0.network?.name }
+            result = .networks(list)
         case .status?, .token?, .joined?, .events?, .preview?, .audit?, nil: break
         }
     }

@@ -1,11 +1,12 @@
 import Bytes
 import Wire
 
-/// The content of a piece: a secret, config or service.
+/// The content of a piece: a secret, config, network or service.
 public indirect enum PieceContent: OneOf {
     case secret(PutSecret)
     case config(PutConfig)
     case service(PutService)
+    case network(PutNetwork)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -17,6 +18,9 @@ public indirect enum PieceContent: OneOf {
         }
         try coder.message(4, "service", &value, Self.service) {
             if case .service(let message) = $0 { message } else { nil }
+        }
+        try coder.message(6, "network", &value, Self.network) {
+            if case .network(let message) = $0 { message } else { nil }
         }
     }
 }
@@ -157,11 +161,12 @@ public struct StagedService: Message {
     }
 }
 
-/// A staged secret, config or service.
+/// A staged secret, config, network or service.
 public indirect enum StagedPiece: OneOf {
     case secret(StagedSecret)
     case config(StagedConfig)
     case service(StagedService)
+    case network(CreateNetwork)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -173,6 +178,9 @@ public indirect enum StagedPiece: OneOf {
         }
         try coder.message(4, "service", &value, Self.service) {
             if case .service(let message) = $0 { message } else { nil }
+        }
+        try coder.message(5, "network", &value, Self.network) {
+            if case .network(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -9,6 +9,8 @@ public struct Meta: Message {
     public var specRevision = Index.zero
     public var created = Timestamp.zero
     public var updated = Timestamp.zero
+    /// The stack that the object belongs to; no label changes it. Level 7.
+    public var stack = ""
     public var unknown = UnknownFields()
 
     @inlinable
@@ -20,6 +22,7 @@ public struct Meta: Message {
         try coder.uint64(2, "spec_revision", &specRevision)
         try coder.uint64(3, "created", &created)
         try coder.uint64(4, "updated", &updated)
+        try coder.string(5, "stack", &stack)
         try coder.unknown(&unknown)
     }
 }

@@ -44,6 +44,8 @@ public struct NodeDescription: Message {
     public var warnings: [String] = []
     /// Whether a verification finds the new files at the paths that the task uses.
     public var showsStaged = false
+    /// Absent: its version has no networks between hosts.
+    public var network: NodeNetwork?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -62,6 +64,7 @@ public struct NodeDescription: Message {
         try coder.strings(9, "runners", &runners)
         try coder.strings(10, "warnings", &warnings)
         try coder.bool(11, "shows_staged", &showsStaged)
+        try coder.message(12, "network", &network)
         try coder.unknown(&unknown)
     }
 }
@@ -142,6 +145,8 @@ public struct Node: Message {
     public var refusedPromotion = ""
     /// When the other managers last unlocked this one.
     public var unlockedAt = Timestamp.zero
+    /// Selects the node's address in the tunnel; 0 below level 7.
+    public var networkNumber: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -178,6 +183,7 @@ public struct Node: Message {
         try coder.bool(29, "moved", &moved)
         try coder.string(30, "refused_promotion", &refusedPromotion)
         try coder.uint64(31, "unlocked_at", &unlockedAt)
+        try coder.uint32(32, "network_number", &networkNumber)
         try coder.unknown(&unknown)
     }
 }

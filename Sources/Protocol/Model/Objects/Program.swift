@@ -214,6 +214,13 @@ public struct ProgramSpec: Message {
     public var hosts: [String] = []
     /// For each secret and config, as far as it has no verification, on-change or time limit of its own. Level 6.
     public var reaction: Reaction?
+    /// This field and the later ones need level 7.
+    public var sysctls = StringMap()
+    public var dns: DNSConfig?
+    public var devices: [Device] = []
+    /// The size of `/dev/shm`; 0: the runner's default.
+    public var shmBytes: UInt64 = 0
+    public var oomScoreAdjustment: Int32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -243,6 +250,11 @@ public struct ProgramSpec: Message {
         try coder.strings(20, "capabilities_dropped", &capabilitiesDropped)
         try coder.strings(21, "hosts", &hosts)
         try coder.message(22, "reaction", &reaction)
+        try coder.map(23, "sysctls", &sysctls)
+        try coder.message(24, "dns", &dns)
+        try coder.messages(25, "devices", &devices)
+        try coder.uint64(26, "shm_bytes", &shmBytes)
+        try coder.int32(27, "oom_score_adjustment", &oomScoreAdjustment)
         try coder.unknown(&unknown)
     }
 }

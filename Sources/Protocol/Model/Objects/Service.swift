@@ -79,6 +79,10 @@ public struct ServiceSpec: Message {
     public var task: TaskSpec?
     public var update: UpdateConfig?
     public var rollback: UpdateConfig?
+    /// Absent: the tasks are kept running.
+    public var job: JobSpec?
+    /// Its names answer with its tasks' addresses, and it has no virtual address. Level 7.
+    public var usesDNSRoundRobin = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -93,6 +97,8 @@ public struct ServiceSpec: Message {
         try coder.message(7, "task", &task)
         try coder.message(8, "update", &update)
         try coder.message(9, "rollback", &rollback)
+        try coder.message(10, "job", &job)
+        try coder.bool(11, "dns_round_robin", &usesDNSRoundRobin)
         try coder.unknown(&unknown)
     }
 }
@@ -140,6 +146,10 @@ public struct Service: Message {
     public var previousImageDigest = ""
     /// The first user ID of the default range when the service was created; 0: today's.
     public var userBase: UInt32 = 0
+    /// The spec's ports, with the numbers that the cluster chose for ingress.
+    public var ports: [PortConfig] = []
+    public var virtualAddresses: [NetworkAddress] = []
+    public var jobStatus: JobStatus?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -157,6 +167,9 @@ public struct Service: Message {
         try coder.string(8, "image_digest", &imageDigest)
         try coder.string(9, "previous_image_digest", &previousImageDigest)
         try coder.uint32(10, "user_base", &userBase)
+        try coder.messages(11, "ports", &ports)
+        try coder.messages(12, "virtual_addresses", &virtualAddresses)
+        try coder.message(13, "job_status", &jobStatus)
         try coder.unknown(&unknown)
     }
 }

@@ -62,6 +62,10 @@ package enum StoreLimits {
     package static let placementBytes = 1024
     /// Mounts, and networks, of a task: each is work for its node's kernel or engine.
     package static let attachments = 256
+    /// Published ports of a service: each is a socket on every node.
+    package static let ports = 4096
+    /// Networks: every node with a task in one is told of all.
+    package static let networks = 2048
     /// Requests remembered: at 5,000 a second the last 50 s, at 100 a second 43 min.
     package static let requests = 262_144
     /// Tasks of one service: a typing error must not fill the store.

@@ -73,6 +73,12 @@ public struct StoredTask: Message {
     public var frozen: [SourceVersion] = []
     /// Copied from the service.
     public var userBase: UInt32 = 0
+    /// The job's run that the task belongs to.
+    public var jobIteration: UInt64 = 0
+    /// Given with its node. Published ports lead to the first address.
+    public var networks: [TaskNetwork] = []
+    /// The spec's ports with their numbers, given with its node.
+    public var ports: [PortConfig] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -97,6 +103,9 @@ public struct StoredTask: Message {
         try coder.string(15, "image_digest", &imageDigest)
         try coder.messages(16, "frozen", &frozen)
         try coder.uint32(17, "user_base", &userBase)
+        try coder.uint64(18, "job_iteration", &jobIteration)
+        try coder.messages(19, "networks", &networks)
+        try coder.messages(20, "ports", &ports)
         try coder.unknown(&unknown)
     }
 }

@@ -130,6 +130,10 @@ public struct TaskSpec: Message {
     public var forceUpdate: UInt64 = 0
     public var onPartition = OnPartition.unspecified
     public var memory = MemoryDemand.unspecified
+    /// Level 7.
+    public var ports: [PortConfig] = []
+    /// Level 7.
+    public var logging: LogDriver?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -147,6 +151,8 @@ public struct TaskSpec: Message {
         try coder.uint64(9, "force_update", &forceUpdate)
         try coder.enumeration(10, "on_partition", &onPartition)
         try coder.enumeration(11, "memory", &memory)
+        try coder.messages(12, "ports", &ports)
+        try coder.message(13, "logging", &logging)
         try coder.unknown(&unknown)
     }
 }

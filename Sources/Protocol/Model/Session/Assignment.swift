@@ -103,6 +103,7 @@ public indirect enum AssignedThing: OneOf {
     case config(AssignedConfig)
     case removedConfig(RemovedConfig)
     case versions(AssignedVersions)
+    case networkRow(NetworkRow)
 
     @inlinable
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -126,6 +127,9 @@ public indirect enum AssignedThing: OneOf {
         }
         try coder.message(7, "versions", &value, Self.versions) {
             if case .versions(let message) = $0 { message } else { nil }
+        }
+        try coder.message(8, "network_row", &value, Self.networkRow) {
+            if case .networkRow(let message) = $0 { message } else { nil }
         }
     }
 }

@@ -1,0 +1,50 @@
+import Wire
+
+/// Makes a service a job: each slot or node runs one task to a successful end, in each run. Level 7. `JobSpec` in
+/// `proto/model.proto`.
+@frozen
+public struct JobSpec: Message {
+    /// Tasks of a replicated job at a time; 0: all.
+    public var maxConcurrent: UInt64 = 0
+    /// In cron's syntax; empty: the job runs when it is created or changed.
+    public var schedule = ""
+    /// Such as `Europe/Berlin`; empty: UTC.
+    public var timeZone = ""
+    /// A run that is due while the last one goes on is left out.
+    public var skipsWhileRunning = false
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.uint64(1, "max_concurrent", &maxConcurrent)
+        try coder.string(2, "schedule", &schedule)
+        try coder.string(3, "time_zone", &timeZone)
+        try coder.bool(4, "skip_running", &skipsWhileRunning)
+        try coder.unknown(&unknown)
+    }
+}
+
+/// A job's latest run. `JobStatus` in `proto/model.proto`.
+@frozen
+public struct JobStatus: Message {
+    /// Counts the runs from 1; 0: none yet.
+    public var iteration: UInt64 = 0
+    public var started = Timestamp.zero
+    /// The schedule has been followed up to this time.
+    public var scheduled = Timestamp.zero
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    @inlinable
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.uint64(1, "iteration", &iteration)
+        try coder.uint64(2, "started", &started)
+        try coder.uint64(3, "scheduled", &scheduled)
+        try coder.unknown(&unknown)
+    }
+}
