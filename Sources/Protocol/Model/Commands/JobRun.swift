@@ -9,6 +9,8 @@ public struct JobRun: Message {
     public var scheduled = Timestamp.zero
     /// No run begins.
     public var isSkipped = false
+    /// The run with this number has ended; 0: none.
+    public var endedIteration: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -20,6 +22,7 @@ public struct JobRun: Message {
         try coder.uint64(2, "after", &after)
         try coder.uint64(3, "scheduled", &scheduled)
         try coder.bool(4, "skipped", &isSkipped)
+        try coder.uint64(5, "ended_iteration", &endedIteration)
         try coder.unknown(&unknown)
     }
 }

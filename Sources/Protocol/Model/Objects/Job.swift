@@ -12,6 +12,8 @@ public struct JobSpec: Message {
     public var timeZone = ""
     /// A run that is due while the last one goes on is left out.
     public var skipsWhileRunning = false
+    /// Set by the manager: the labels `swarm.cronjob.*` made the service a job, and decide its settings.
+    public var isFromLabels = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -23,6 +25,7 @@ public struct JobSpec: Message {
         try coder.string(2, "schedule", &schedule)
         try coder.string(3, "time_zone", &timeZone)
         try coder.bool(4, "skip_running", &skipsWhileRunning)
+        try coder.bool(5, "from_labels", &isFromLabels)
         try coder.unknown(&unknown)
     }
 }
@@ -35,6 +38,8 @@ public struct JobStatus: Message {
     public var started = Timestamp.zero
     /// The schedule has been followed up to this time.
     public var scheduled = Timestamp.zero
+    /// When the run of a scheduled job ended; it gets no task after that. 0: it goes on, or the job has no schedule.
+    public var ended = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -45,6 +50,7 @@ public struct JobStatus: Message {
         try coder.uint64(1, "iteration", &iteration)
         try coder.uint64(2, "started", &started)
         try coder.uint64(3, "scheduled", &scheduled)
+        try coder.uint64(4, "ended", &ended)
         try coder.unknown(&unknown)
     }
 }
