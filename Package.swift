@@ -101,6 +101,7 @@ let targets: [Target] = [
     module("Sources/Agent/Worker", "Bytes", "Model", "Wire"),
     module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "Model", "Platform", "Wire", "Worker"),
     module("Sources/Agent/Containers", "DockerJSON", "Model", "Text"),
+    module("Sources/Agent/NameService"),
     module(
         "Sources/Agent/Runners", "Bytes", "Containers", "DockerJSON", "HTTP", "Model", "Platform", "Text", "Wire",
         exclude: ["Helper"], plugins: ["EmbedHelper"]),
