@@ -40,16 +40,24 @@ import Wire
         #expect(node.runner.unavailable != nil)
     }
 
-    @Test func `an engine that is too old is refused, and a newer one is asked in its oldest API version`() throws {
+    @Test func `an engine that is too old is refused`() throws {
         let (old, _) = try fakeNode { $0.line == "GET /version" ? .status(200, #"{"ApiVersion":"1.30"}"#) : nil }
         #expect(old.runner.unavailable?.contains("1.41") == true)
-        let (new, engine) = try fakeNode { request in
-            if request.line == "GET /version" { return .status(200, #"{"ApiVersion":"1.60","MinAPIVersion":"1.44"}"#) }
-            return request.line.hasPrefix("GET /v1.44/images") ? .status(500, #"{"message":"so far"}"#) : nil
+    }
+
+    @Test(arguments: [("1.24", "1.44", "1.44"), ("1.44", "1.60", "1.51"), ("1.55", "1.60", "1.55")])
+    func `an engine is asked in the newest API version that both know, or else in its oldest`(
+        oldest: String, newest: String, spoken: String
+    ) throws {
+        let (node, engine) = try fakeNode { request in
+            if request.line == "GET /version" {
+                return .status(200, #"{"ApiVersion":"\#(newest)","MinAPIVersion":"\#(oldest)"}"#)
+            }
+            return request.line.hasPrefix("GET /v\(spoken)/images") ? .status(500, #"{"message":"so far"}"#) : nil
         }
-        let task = try new.launch("true")
-        #expect(complaint { try new.prepare(task) }.contains("so far"))
-        #expect(engine.asked("GET /v1.44/images").count == 1)
+        let task = try node.launch("true")
+        #expect(complaint { try node.prepare(task) }.contains("so far"))
+        #expect(engine.asked("GET /v\(spoken)/images").count == 1)
     }
 
     @Test func `an image is pulled once, and only the pull carries the credentials`() throws {

@@ -14,6 +14,8 @@ package final class Engine {
     package typealias Answer<T> = (Result<T, EngineError>) -> Void
 
     let socket: SocketAddress
+    /// The API version of every request.
+    let version: APIVersion
     let isPodman: Bool
     /// Whether the engine's default runtime makes ordinary processes of this kernel, unlike gVisor or Kata.
     private(set) var sharesKernel = true
@@ -21,8 +23,8 @@ package final class Engine {
     private let sockets: any Sockets
     private let time: any Time
 
-    /// The API version that these requests are written for.
-    private static let version = APIVersion(1, 41)
+    /// The API versions that these requests are written for: from Docker 20.10's to Docker 28.5's.
+    private static let knownVersions = APIVersion(1, 41)...APIVersion(1, 51)
     /// The runtimes that are known to share the host's kernel.
     private static let plainRuntimes = ["runc", "crun", "youki", "nvidia"]
     /// An engine under load is slow, but not silent for this long.
@@ -32,13 +34,13 @@ package final class Engine {
     /// The maximum size of a response; the longest is a list of containers.
     private static let maxBytes = 8 << 20
 
-    /// - Parameter oldest: the oldest API version that the engine says it supports.
-    init(socket: SocketAddress, oldest: APIVersion, isPodman: Bool, sockets: any Sockets, time: any Time) {
+    init(socket: SocketAddress, version: APIVersion, isPodman: Bool, sockets: any Sockets, time: any Time) {
         self.socket = socket
+        self.version = version
         self.isPodman = isPodman
         self.sockets = sockets
         self.time = time
-        prefix = "/v\(max(Self.version, oldest))"
+        prefix = "/v\(version)"
     }
 
     // MARK: - Requests
@@ -72,20 +74,29 @@ package final class Engine {
             result in
             switch result {
             case .success(let answer):
-                guard let newest = APIVersion(answer["ApiVersion"]?.string ?? ""), newest >= version else {
-                    let said = answer["ApiVersion"]?.string ?? "nothing"
-                    let reason = "container engine API version \(version) is required; the engine reports \(said)"
+                guard let version = negotiateVersion(answer) else {
+                    let (least, said) = (knownVersions.lowerBound, answer["ApiVersion"]?.string ?? "nothing")
+                    let reason = "container engine API version \(least) is required; the engine reports \(said)"
                     return done(.failure(.refused(status: 200, reason)))
                 }
-                let oldest = APIVersion(answer["MinAPIVersion"]?.string ?? "") ?? version
                 let parts = answer["Components"]?.array?.compactMap { $0["Name"]?.string } ?? []
                 let isPodman = parts.contains("Podman Engine")
-                let engine = Engine(socket: socket, oldest: oldest, isPodman: isPodman, sockets: sockets, time: time)
+                let engine = Engine(socket: socket, version: version, isPodman: isPodman, sockets: sockets, time: time)
                 engine.sharesKernel = parts.contains { part in plainRuntimes.contains { part.contains($0) } }
                 done(.success(engine))
             case .failure(let error): done(.failure(error))
             }
         }
+    }
+
+    /// The newest version that both sides know, since Docker gives older clients its older behaviour. An engine that
+    /// has dropped all known versions is asked in its oldest. `nil`: the engine is too old.
+    private static func negotiateVersion(_ answer: JSON) -> APIVersion? {
+        guard let newest = APIVersion(answer["ApiVersion"]?.string ?? ""), newest >= knownVersions.lowerBound else {
+            return nil
+        }
+        let oldest = APIVersion(answer["MinAPIVersion"]?.string ?? "") ?? knownVersions.lowerBound
+        return max(min(newest, knownVersions.upperBound), oldest)
     }
 
     private static func performRequest(

@@ -34,7 +34,9 @@ struct PullProgress {
             isLineTooLong = false
         }
         guard !isLineTooLong, let said = try? JSON.read(line) else { return }
-        if let text = said["error"]?.string ?? (head.isGood ? nil : said["message"]?.string) { error = text }
+        // `error` is deprecated from API 1.48 on.
+        let detail = said["errorDetail"]?["message"]?.string
+        if let text = detail ?? said["error"]?.string ?? (head.isGood ? nil : said["message"]?.string) { error = text }
     }
 
     /// The result of the pull; read once, at the end.
