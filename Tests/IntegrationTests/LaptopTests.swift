@@ -11,7 +11,9 @@ struct LaptopTests {
         let cluster = try TestCluster("dev")
         defer { cluster.tearDown() }
         func withNode(_ options: [String], _ body: () throws -> Void) throws {
-            let dev = try Running(program, ["dev", "--dir", cluster.folder("dev").path] + options)
+            let dev = try Running(
+                program, ["dev", "--dir", cluster.folder("dev").path] + options,
+                environment: TestCluster.withoutNetworking)
             defer {
                 kill(dev.pid, SIGINT)
                 #expect(dev.wait().code == 0)

@@ -65,6 +65,9 @@ final class TestCluster: @unchecked Sendable {
         return ("/usr/bin/nsenter", ["--net=/run/netns/\(namespace)", program] + arguments)
     }
 
+    /// The variables of a daemon in this machine's own network namespace, whose firewall and links no test may touch.
+    static let withoutNetworking = ["CONCLAVED_NETWORKING": "off"]
+
     /// The options that every daemon gets in addition to its own addresses and paths.
     var flags: [String] = []
     /// Variables for the daemon of a node, and for the commands that are run on its host.
@@ -85,7 +88,8 @@ final class TestCluster: @unchecked Sendable {
                 "--run-dir", folder(node).appending(path: "run").path, "--socket", socket(node),
             ] + flags + extra)
         let words = launcher + [program] + arguments
-        daemons[node] = try Running(words[0], Array(words.dropFirst()), environment: variables(node))
+        let environment = variables(node).merging(namespaces[node] == nil ? Self.withoutNetworking : [:]) { $1 }
+        daemons[node] = try Running(words[0], Array(words.dropFirst()), environment: environment)
         // A daemon that has exited will not come up.
         let isUp = try eventually { try !isAlive(node) || conclave(node, "status", "--local").code != 6 }
         if !isUp || !isAlive(node) { throw TestFailure("\(node) did not come up:\n\(log(node))") }

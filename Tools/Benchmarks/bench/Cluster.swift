@@ -83,6 +83,8 @@ final class Cluster {
             request = SpawnRequest(
                 program: "/usr/bin/nsenter", arguments: words + request.arguments.dropFirst(),
                 environment: request.environment)
+        } else {
+            request.environment.append("CONCLAVED_NETWORKING=off")
         }
         // A benchmark that is killed leaves no daemons behind.
         request.diesWithParent = true
