@@ -134,7 +134,7 @@ package enum Moments {
     /// The date of a day counted from 1970-01-01, in the proleptic Gregorian calendar.
     ///
     /// Years begin in March here, so that the leap day is the last of its year.
-    private static func civil(_ days: Int64) -> (year: Int64, month: Int64, day: Int64) {
+    package static func civil(_ days: Int64) -> (year: Int64, month: Int64, day: Int64) {
         let shifted = days + 719_468
         let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
         let dayOfEra = shifted - era * 146_097
@@ -146,7 +146,8 @@ package enum Moments {
         return (year, month < 10 ? month + 3 : month - 9, day)
     }
 
-    private static func days(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
+    /// The number of a date, counted from 1970-01-01.
+    package static func days(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
         let shifted = month <= 2 ? year - 1 : year
         let era = (shifted >= 0 ? shifted : shifted - 399) / 400
         let yearOfEra = shifted - era * 400
