@@ -18,6 +18,7 @@ extension RequestPlanner {
         case .listConfigs(let list): reply.result = .configs(try listConfigs(list, &page, observed))
         case .listRollouts(let list): reply.result = .rollouts(try listRollouts(list, &page, observed))
         case .listServices(let list): reply.result = .services(try listServices(list, &page, observed))
+        case .listNetworks(let list): reply.result = .networks(try listNetworks(list, &page))
         case .listTasks(let list): reply.result = .tasks(try listTasks(list, &page, observed))
         default: throw Failure(.unimplemented, "this manager does not support that request")
         }
@@ -29,7 +30,7 @@ extension RequestPlanner {
     /// The most service names in one row: the names of all services would not fit in a message.
     private static let maxUsers = 1000
 
-    private static func shortened(_ users: [String]) -> [String] {
+    static func shortened(_ users: [String]) -> [String] {
         users.count <= maxUsers ? users : users.prefix(maxUsers) + ["and \(users.count - maxUsers) more"]
     }
 

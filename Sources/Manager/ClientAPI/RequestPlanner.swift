@@ -101,6 +101,17 @@ extension RequestPlanner {
             var command = RemoveService()
             command.id = try store.findService(delete.reference).id
             return Planned(command: .removeService(command))
+        case .putNetwork(let put):
+            return Planned(command: .createNetwork(Self.creation(of: put, generator: &generator)))
+        case .convertNetwork(let convert):
+            var command = MoveNetwork()
+            command.id = NetworkID(random: &generator)
+            command.name = try store.findNetwork(convert.reference).name
+            return Planned(command: .moveNetwork(command))
+        case .deleteNetwork(let delete):
+            let network = try store.findNetwork(delete.reference)
+            try store.checkUnused(network.name)
+            return Planned(command: .removeNetwork(RemoveNetwork { $0.id = network.id }))
         case .putPiece(let put): return try plan(put, generator: &generator)
         case .deployStack(let deploy):
             guard !deploy.stack.isEmpty || deploy.set else { throw Failure(.invalid, "a stack must have a name") }
@@ -125,7 +136,7 @@ extension RequestPlanner {
             return Planned(command: .removeNode(command))
         case .getStatus, .initCluster, .joinCluster, .leaveCluster, .getJoinToken, .listNodes, .listSecrets,
             .listConfigs, .listServices, .listTasks, .watchEvents, .createBackup, .restoreCluster, .getUnlockKey,
-            .unlockNode, .listRollouts, .readAudit, nil:
+            .unlockNode, .listRollouts, .listNetworks, .readAudit, nil:
             throw Failure(.unimplemented, "this manager does not support that request")
         }
     }
@@ -273,9 +284,17 @@ extension RequestPlanner {
                 $0.spec = service.spec
             }
             command.piece = .service(staged)
-        case nil: throw Failure(.invalid, "a piece of a stack must be a service, a secret or a config")
+        case .network(let network): command.piece = .network(Self.creation(of: network, generator: &generator))
+        case nil: throw Failure(.invalid, "a piece of a stack must be a service, a network, a secret or a config")
         }
         return Planned(command: .stagePiece(command))
+    }
+
+    private static func creation(of put: PutNetwork, generator: inout some RandomNumberGenerator) -> CreateNetwork {
+        var command = CreateNetwork()
+        command.id = NetworkID(random: &generator)
+        command.spec = put.spec
+        return command
     }
 
     private func plan(_ change: ChangeNode) throws(Failure) -> Planned {

@@ -23,6 +23,8 @@ struct AssignmentPlan {
     private(set) var refused: [(task: TaskID, reason: String)] = []
     /// New versions that running tasks do not get, with the reason.
     private(set) var withheld: [HeldVersion] = []
+    /// The networks of the node's tasks.
+    private(set) var networks: Set<NetworkID> = []
     /// Whether new tasks were left for the next assignment.
     private(set) var isPartial = false
     /// The remainder of `Pacing.allowance`.
@@ -47,6 +49,7 @@ struct AssignmentPlan {
         self.session = session
         self.store = store
         let live = store.tasks(on: node).filter { !$0.hasEnded }
+        for task in live { networks.formUnion(task.addresses.map(\.networkID)) }
         func isThere(_ task: TaskID) -> Bool { observed[task] != nil || session.sent.tasks[task] != nil }
         let memory = store.node(node)?.description?.memoryBytes ?? 0
         let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)

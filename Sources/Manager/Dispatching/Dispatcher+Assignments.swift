@@ -14,7 +14,9 @@ extension Dispatcher {
         func flushDue(_ node: NodeID) {
             while sessions[node]?.isDue == true, !isDown(node, store) {
                 if sessions[node]?.outgoing == nil {
-                    guard pacing.admitAssignment(of: node), takeNews(of: node, store) else { return }
+                    guard pacing.admitAssignment(of: node) else { return }
+                    if takeNews(of: node, store) { sessions[node]?.isDirty = true }
+                    guard sessions[node]?.isDue == true else { return }
                 }
                 flushAssignment(node, store, time, &effects)
             }
@@ -65,7 +67,10 @@ extension Dispatcher {
             if session.outgoing == nil { beginAssignment(&session, node, store, time, &effects) }
             sendPart(&session, node, store, &effects)
         }
-        if quarantine.omits(session.workItem) { session.isDirty = false }
+        if quarantine.omits(session.workItem) {
+            session.isDirty = false
+            session.feed = nil
+        }
         sessions[node] = session
     }
 
@@ -73,6 +78,18 @@ extension Dispatcher {
         _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp,
         _ effects: inout [Effect]
     ) {
+        let tasks = session.isDirty ? planTasks(&session, node, store, time, &effects) : []
+        // The rows go first, so that a new task finds its names.
+        let steps = takeNetworkRows(&session, of: node) + tasks
+        guard session.number == 0 || !steps.isEmpty else { return }
+        session.number += 1
+        session.outgoing = steps[...]
+    }
+
+    private mutating func planTasks(
+        _ session: inout WorkerSession, _ node: NodeID, _ store: ReplicatedStore, _ time: Timestamp,
+        _ effects: inout [Effect]
+    ) -> [AssignmentPlan.Step] {
         let plan = AssignmentPlan(
             for: node, session, store, observed: observed, allowance: pacing.allowance, quarantine)
         pacing.allowance = plan.allowance
@@ -85,10 +102,9 @@ extension Dispatcher {
         // plan.
         if plan.isPartial, plan.refused.isEmpty || !steps.isEmpty { pacing.postpone(node) }
         session.isDirty = false
-        guard session.number == 0 || !steps.isEmpty else { return }
-        session.sent = plan.content
-        session.number += 1
-        session.outgoing = steps[...]
+        session.feed?.follow(plan.networks, in: directory)
+        if session.number == 0 || !steps.isEmpty { session.sent = plan.content }
+        return steps
     }
 
     private func isShown(_ version: HeldVersion) -> Bool {

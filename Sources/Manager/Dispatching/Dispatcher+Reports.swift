@@ -33,6 +33,7 @@ extension Dispatcher {
             // Within a session a task's state only advances.
             if let known, status.state < known.state { continue }
             stampStatus(&status, task, known, isNew: number != 0, time)
+            directory.noticeTask(task)
             if status.state.hasEnded || task.hasEnded {
                 observed[task.id] = nil
                 held[task.id] = nil

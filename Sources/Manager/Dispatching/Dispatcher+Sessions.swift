@@ -27,6 +27,8 @@ extension Dispatcher {
         session.lapse = lapse(of: node, store, heardAt: now)
         session.restedAt = restedAt
         session.claims = (address, register.description)
+        if register.description?.network?.unavailable.isEmpty == true { session.feed = NetworkFeed() }
+        viewers.remove(node)
         if sessions[node] == nil {
             order.append(node)
             ranks += 1
@@ -150,6 +152,7 @@ extension Dispatcher {
             if let channel = session.channel { effects.append(.close(channel)) }
             sessions[node] = nil
             returning.remove(node)
+            viewers.remove(node)
             down.append(node)
         }
         let gone = Set(down)
@@ -175,6 +178,7 @@ extension Dispatcher {
     /// - Parameter told: tasks that the node is just reporting again.
     mutating func forgetObserved(of node: NodeID, _ store: ReplicatedStore, but told: Set<TaskID> = []) {
         for task in store.tasks(on: node) {
+            directory.noticeTask(task)
             if !told.contains(task.id), observed.removeValue(forKey: task.id) != nil { news.insert(task.id) }
             if held.removeValue(forKey: task.id) != nil { news.insert(task.id) }
         }

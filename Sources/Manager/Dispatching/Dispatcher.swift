@@ -28,6 +28,8 @@ package struct Dispatcher {
         case changed([NodeID])
         /// Other versions of these secrets and configs may be due.
         case sourcesChanged([Source])
+        /// These objects changed, so rows of the nodes' views of the networks may have.
+        case objectsChanged([Change.Object])
         /// The result of `seal`; a value that could not be opened is missing.
         case sealed(NodeID, SessionID, [AssignedValue])
         /// The answer to `drain`: the connection has taken all that was sent.
@@ -117,6 +119,9 @@ package struct Dispatcher {
     var news: Set<TaskID> = []
     /// The ledger: which versions tasks hold, and how far they have come with them.
     package internal(set) var held: [TaskID: [HeldVersion]] = [:]
+    var directory: NetworkDirectory
+    /// The nodes whose view of the networks is not empty.
+    var viewers: Set<NodeID> = []
     /// Values that each node was sent: for tests and the simulator; bounded.
     package internal(set) var trace = DeliveryTrace()
 
@@ -131,6 +136,7 @@ package struct Dispatcher {
         self.lease = lease
         seenAt = now
         self.generator = generator
+        directory = NetworkDirectory(store)
         let timeout = store.wasJustForced ? max(lease * 2, .seconds(60)) : lease * 2
         for (id, node) in store.nodes where node.status?.mayHoldLease == true { awaited[id] = now + timeout }
         firstLapse = awaited.isEmpty ? nil : now + timeout
@@ -177,6 +183,7 @@ package struct Dispatcher {
         case .changed(let nodes):
             for node in nodes { markDirty(node) }
         case .sourcesChanged(let sources): noticeVersions(of: sources, store)
+        case .objectsChanged(let objects): directory.noticeChanges(objects, store)
         case .sealed(let node, let id, let values):
             valuesSealed(node, id, values, store, time, &effects)
             unsettled.insert(node)
@@ -200,6 +207,7 @@ package struct Dispatcher {
         case .flush: unsettled.formUnion(returning)
         case .wake: expireSessions(store, now, &effects)
         }
+        refreshDirectory(store)
         flushAll(store, now, time, &effects)
         if let next = nextWake() { effects.append(.wakeAt(next)) }
         return effects

@@ -39,6 +39,8 @@ struct WorkerSession: Sendable {
     var number: UInt64 = 0
     var sent = Content()
     var isDirty = true
+    /// `nil`: the node has no networks of the cluster.
+    var feed: NetworkFeed?
     /// Tasks whose secrets or configs have changed since their versions were last compared with `sent`.
     var unchecked: Set<TaskID> = []
     /// The rest of the assignment that is under way; `nil`: there is none.
@@ -58,7 +60,9 @@ struct WorkerSession: Sendable {
     }
 
     /// Whether there may be something to send, and nothing to wait for.
-    var isDue: Bool { channel != nil && !isWaiting && (isDirty || outgoing != nil || !unchecked.isEmpty) }
+    var isDue: Bool {
+        channel != nil && !isWaiting && (isDirty || outgoing != nil || !unchecked.isEmpty || feed?.isDue == true)
+    }
 
     /// The values that are still to be sealed among the next `bytes` of values.
     func unsealed(within bytes: Int) -> [Dispatcher.SealRequest] {

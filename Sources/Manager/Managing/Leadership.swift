@@ -96,6 +96,7 @@ package final class Leadership {
             default: concernsPlanner = true
             }
         }
+        if manager.store.level >= FeatureLevel.networks { stepDispatcher(.objectsChanged(changes.map(\.object))) }
         if !sources.isEmpty { stepDispatcher(.sourcesChanged(Set(sources).sorted())) }
         if !nodes.isEmpty { stepDispatcher(.changed(nodes)) }
         if concernsPlanner || sources.contains(where: manager.store.isReleasable) { stepPacer(.changed) }

@@ -50,7 +50,7 @@ extension Manager {
         status.keys = KeyStatus(store)
         status.expiring = UInt64(store.expiringSources(at: wallClock).count)
         status.warnings =
-            clusterWarnings + store.nodeWarnings
+            clusterWarnings + store.nodeWarnings + store.networkWarnings
             + store.versionWarnings(
                 at: wallClock, observed: leadership?.dispatcher.observed ?? [:],
                 ledger: leadership?.dispatcher.held ?? [:])

@@ -1,4 +1,5 @@
 import Model
+import Store
 
 /// The load on each node from its assigned tasks that have not ended; maintained task by task.
 struct NodeLoads: Sendable {
@@ -7,6 +8,8 @@ struct NodeLoads: Sendable {
         var files = 0
         var cpuNano: UInt64 = 0
         var memoryBytes: UInt64 = 0
+        /// By `PortConfig.indexKey`.
+        var hostPorts: [UInt32: [PortConfig]] = [:]
 
         /// Whether the node has enough free resources for the task's reservations.
         func leavesRoom(for task: StoredTask, on node: Node) -> Bool {
@@ -21,7 +24,20 @@ struct NodeLoads: Sendable {
         /// Whether the node's agent can hold another task with this many files.
         func canHold(files more: Int) -> Bool { tasks < PlanLimits.nodeTasks && files + more <= PlanLimits.nodeFiles }
 
+        func canOpen(_ ports: [PortConfig]) -> Bool {
+            !ports.contains { hostPorts[$0.indexKey]?.contains(where: $0.collides) == true }
+        }
+
+        mutating func countPorts(_ ports: [PortConfig], _ sign: Int) {
+            for port in ports {
+                var open = hostPorts[port.indexKey] ?? []
+                if sign > 0 { open.append(port) } else if let place = open.firstIndex(of: port) { open.remove(at: place) }
+                hostPorts[port.indexKey] = open.isEmpty ? nil : open
+            }
+        }
+
         mutating func addTask(_ task: StoredTask) {
+            countPorts(task.hostPorts, 1)
             tasks += 1
             files += task.spec?.fileCount ?? 0
             cpuNano &+= task.spec?.reservations?.cpuNano ?? 0
@@ -35,6 +51,7 @@ struct NodeLoads: Sendable {
         var files: Int
         var cpuNano: UInt64
         var memoryBytes: UInt64
+        var hostPorts: [PortConfig]
     }
 
     private var loads: [NodeID: Load] = [:]
@@ -53,7 +70,7 @@ struct NodeLoads: Sendable {
         let share = Share(
             node: task.nodeID, service: task.serviceID, files: task.spec?.fileCount ?? 0,
             cpuNano: task.spec?.reservations?.cpuNano ?? 0,
-            memoryBytes: task.spec?.reservations?.memoryBytes ?? 0)
+            memoryBytes: task.spec?.reservations?.memoryBytes ?? 0, hostPorts: task.hostPorts)
         shares[id] = share
         applyShare(share, 1)
     }
@@ -61,6 +78,7 @@ struct NodeLoads: Sendable {
     private mutating func applyShare(_ share: Share, _ sign: Int) {
         var load = loads[share.node] ?? Load()
         load.tasks += sign
+        load.countPorts(share.hostPorts, sign)
         load.files += sign * share.files
         load.cpuNano = sign > 0 ? load.cpuNano &+ share.cpuNano : load.cpuNano &- share.cpuNano
         load.memoryBytes =
@@ -69,5 +87,12 @@ struct NodeLoads: Sendable {
         let count = (ofService[share.service]?[share.node] ?? 0) + sign
         ofService[share.service, default: [:]][share.node] = count == 0 ? nil : count
         if ofService[share.service]?.isEmpty == true { ofService[share.service] = nil }
+    }
+}
+
+extension StoredTask {
+    /// The ports that the task takes on its node alone; before it has a node, those whose numbers its spec names.
+    var hostPorts: [PortConfig] {
+        (ports.isEmpty ? spec?.ports ?? [] : ports).filter { $0.isHostMode && $0.published != 0 }
     }
 }

@@ -33,6 +33,7 @@ package struct Preview {
         switch change.object {
         case .secret(let id): addSource(.secret(id))
         case .config(let id): addSource(.config(id))
+        case .network: addObject("network", change.name, change.action.word)
         case .service(let id): addService(id, named: change.name)
         case .rollout(let id): if let rollout = after.rollouts[id], !rollout.state.hasEnded { addRollout(rollout) }
         default: break

@@ -1,20 +1,24 @@
 /// Why no node would take a task: how many nodes failed each condition, in Swarm's words, the most frequent first.
 struct Refusals: Error {
     enum Reason: Int, CaseIterable {
-        case unavailable, resources, runner, constraints, maxReplicas, full
+        case unavailable, resources, runner, constraints, maxReplicas, full, hostPort
     }
 
     /// The runner that the task needs.
     var runner = ""
     private var counts: [Reason: Int] = [:]
+    /// How many nodes have each obstacle to the task's networks.
+    var obstacles: [String: Int] = [:]
 
     mutating func countRefusal(_ reason: Reason) { counts[reason, default: 0] += 1 }
 
     var explanation: String {
         let reasons = Reason.allCases.filter { counts[$0] != nil }
             .sorted { (counts[$1] ?? 0, $0.rawValue) < (counts[$0] ?? 0, $1.rawValue) }
-        guard !reasons.isEmpty else { return "no suitable node" }
-        return "no suitable node (\(reasons.map { sentence($0, counts[$0] ?? 0) }.joined(separator: "; ")))"
+        let sentences =
+            reasons.map { sentence($0, counts[$0] ?? 0) }
+            + obstacles.sorted { $0.key < $1.key }.prefix(3).map { "on \($1) node\($1 == 1 ? "" : "s"): \($0)" }
+        return sentences.isEmpty ? "no suitable node" : "no suitable node (\(sentences.joined(separator: "; ")))"
     }
 
     private func sentence(_ reason: Reason, _ count: Int) -> String {
@@ -25,6 +29,7 @@ struct Refusals: Error {
         case .runner: "no \(runner) runner on \(nodes)"
         case .constraints: "scheduling constraints not satisfied on \(nodes)"
         case .full: "the limit of \(PlanLimits.nodeTasks) tasks or \(PlanLimits.nodeFiles) files is reached on \(nodes)"
+        case .hostPort: "host-mode port already in use on \(nodes)"
         case .maxReplicas: "max replicas per node limit exceed"
         }
     }

@@ -35,7 +35,7 @@ struct Scheduler {
         // Taken out while it changes, so that it is not copied.
         var group =
             groups.removeValue(forKey: key)
-            ?? SchedulingGroup(task, nodes, candidateRange(of: task), faulty(for: task), counts(of: task))
+            ?? SchedulingGroup(task, nodes, candidateRange(of: task), faulty(for: task), counts(of: task), in: view.store)
         switch group.chooseCandidate(task, nodes, taken) {
         case .success(let choice):
             group.countPlacement(choice)
@@ -57,11 +57,12 @@ struct Scheduler {
         precondition(node.spec?.availability == .active, "P2: node \(node.id) takes no tasks")
         precondition(task.boundNode == .none || task.boundNode == node.id, "P2: task \(task.id) is another node's")
         precondition(taken[index].leavesRoom(for: task, on: node), "P2: node \(node.id) has no room for \(task.id)")
+        precondition(taken[index].canOpen(task.hostPorts), "A2: node \(node.id) has a port of \(task.id) in use")
     }
 
     /// Whether no node takes a task, for the same reason that its status already gives.
     mutating func isStuck(_ task: StoredTask) -> Bool {
-        var group = SchedulingGroup(task, nodes, candidateRange(of: task), [], counts(of: task))
+        var group = SchedulingGroup(task, nodes, candidateRange(of: task), [], counts(of: task), in: view.store)
         guard task.startAfter <= view.time, case .failure(let refusals) = group.chooseCandidate(task, nodes, taken)
         else {
             return false

@@ -37,7 +37,11 @@ struct SchedulingGroup {
     /// - Parameters:
     ///   - indexes: the indices of the nodes to consider.
     ///   - counts: how many of the service's tasks each node has.
-    init(_ task: StoredTask, _ nodes: [Node], _ indexes: Range<Int>, _ faulty: Set<NodeID>, _ counts: [NodeID: Int]) {
+    init(
+        _ task: StoredTask, _ nodes: [Node], _ indexes: Range<Int>, _ faulty: Set<NodeID>, _ counts: [NodeID: Int],
+        in store: ReplicatedStore
+    ) {
+        let networks = task.spec.map(store.networks(of:)) ?? []
         refused.runner = task.spec?.runner ?? ""
         let constraints = task.spec?.constraints ?? []
         let labels = (task.spec?.placement?.spread ?? []).compactMap { try? SpreadLabel($0) }
@@ -46,6 +50,10 @@ struct SchedulingGroup {
             let node = nodes[index]
             if let reason = Self.refusal(task, node, constraints) {
                 refused.countRefusal(reason)
+                continue
+            }
+            if let obstacle = store.obstacle(to: networks, on: node) {
+                refused.obstacles[obstacle, default: 0] += 1
                 continue
             }
             let ofService = counts[node.id] ?? 0
@@ -79,6 +87,7 @@ struct SchedulingGroup {
         if let exhausted { return .failure(exhausted) }
         let maxReplicas = task.spec?.placement.map { Int(clamping: $0.maxReplicas) } ?? 0
         let files = task.spec?.fileCount ?? 0
+        let hostPorts = task.hostPorts
         var refused = refused
         var best: Int?
         for (index, candidate) in candidates.enumerated() {
@@ -92,6 +101,10 @@ struct SchedulingGroup {
             }
             guard taken[candidate.node].canHold(files: files) else {
                 refused.countRefusal(.full)
+                continue
+            }
+            guard taken[candidate.node].canOpen(hostPorts) else {
+                refused.countRefusal(.hostPort)
                 continue
             }
             if best.map({ isBefore(candidate, candidates[$0], taken) }) ?? true { best = index }

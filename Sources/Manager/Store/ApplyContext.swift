@@ -12,4 +12,6 @@ struct ApplyContext {
     var footprintBytes: Int?
     /// The entry's `min_level`: the rules by which it is applied.
     var level = FeatureLevel.own
+    /// Whether ports are compared later: a stack may pass a port from one of its services to another.
+    var defersPortCheck = false
 }

@@ -23,10 +23,12 @@ enum SavedKind: UInt32, CaseIterable {
     case rollout = 13
     case exposure = 14
     case audit = 15
+    case network = 16
 
     /// The kinds of rows, in the order of the stream.
     static let rowKinds: [any StoredKind.Type] = [
         Node.self, Secret.self, Config.self, Service.self, StoredTask.self, Rollout.self, Exposure.self,
+        Network.self,
     ]
 
     /// The order of the stream; a record of any other kind belongs to the record before it.
@@ -43,6 +45,7 @@ struct Indexes: Sendable {
     var services = ServiceIndexes()
     var tasks = TaskIndexes()
     var rollouts = RolloutIndexes()
+    var networks = NetworkIndexes()
 
     // MARK: Shared by several kinds
 
@@ -62,6 +65,7 @@ package enum ObjectKind: UInt8, Sendable {
     case service = 5
     case task = 6
     case rollout = 7
+    case network = 8
 
     package var word: String {
         switch self {
@@ -72,13 +76,14 @@ package enum ObjectKind: UInt8, Sendable {
         case .service: "service"
         case .task: "task"
         case .rollout: "rollout"
+        case .network: "network"
         }
     }
 
     /// Whether stacks have objects of this kind; a deployment audits each one that it changes.
     var isInStacks: Bool {
         switch self {
-        case .secret, .config, .service: true
+        case .secret, .config, .service, .network: true
         case .cluster, .node, .task, .rollout: false
         }
     }
@@ -93,6 +98,7 @@ extension Change {
         case service(ServiceID)
         case task(TaskID)
         case rollout(RolloutID)
+        case network(NetworkID)
 
         package var kind: ObjectKind {
             switch self {
@@ -103,6 +109,7 @@ extension Change {
             case .service: .service
             case .task: .task
             case .rollout: .rollout
+            case .network: .network
             }
         }
 
@@ -116,6 +123,7 @@ extension Change {
             case .service(let id): id.bytes
             case .task(let id): id.bytes
             case .rollout(let id): id.bytes
+            case .network(let id): id.bytes
             }
         }
     }
@@ -132,6 +140,7 @@ extension ReplicatedStore {
         case .service(let id): auditTexts(ofRow: services[id])
         case .task(let id): auditTexts(ofRow: tasks[id])
         case .rollout(let id): auditTexts(ofRow: rollouts[id])
+        case .network(let id): auditTexts(ofRow: networks[id])
         }
     }
 

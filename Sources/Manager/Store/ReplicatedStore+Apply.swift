@@ -164,6 +164,7 @@ extension ReplicatedStore {
         }
         cluster.level = command.level
         put(cluster, at)
+        if command.level >= FeatureLevel.networks { numberAllNodes(at) }
         return Self.successOutcome(cluster.id, at)
     }
 

@@ -23,6 +23,9 @@ extension ReplicatedStore {
         case .createService(let command): return try createService(command, at)
         case .updateService(let command): return try updateService(command, at)
         case .removeService(let command): return try removeService(command, at)
+        case .createNetwork(let command): return try createNetwork(command, at)
+        case .moveNetwork(let command): return try moveNetwork(command, at)
+        case .removeNetwork(let command): return try removeNetwork(command, at)
         case .addNode(let command): return try addNode(command, at)
         case .updateNode(let command): return try updateNode(command, at)
         case .removeNode(let command): return try removeNode(command, at)
@@ -74,6 +77,11 @@ extension ReplicatedStore {
                 update.rollback ? "service.rollback" : "service.update", .service(update.id), at, usedSecrets(update.id)
             )
         case .removeService(let remove): return auditRecord("service.remove", .service(remove.id), at)
+        case .createNetwork(let create):
+            return auditRecord("network.create", .network(create.id), at, else: create.spec?.name)
+        case .moveNetwork(let move):
+            return auditRecord("network.move", .network(network(named: move.name)?.id ?? .none), at, else: move.name)
+        case .removeNetwork(let remove): return auditRecord("network.remove", .network(remove.id), at)
         case .publishStack(let publish):
             return AuditRecord(publish.set ? "set.update" : "stack.deploy", at, name: publish.stack)
         case .steerRollout(let steer):

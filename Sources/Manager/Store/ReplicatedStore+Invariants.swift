@@ -52,7 +52,7 @@ extension ReplicatedStore {
             }
         }
         guard (cluster != nil) || (nodes.isEmpty && secrets.isEmpty && services.isEmpty) else { return "S8" }
-        return nil
+        return brokenNetworkInvariant
     }
 
     private func brokenVersions(of object: some Versioned) -> String? {

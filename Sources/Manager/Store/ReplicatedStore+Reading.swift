@@ -217,7 +217,7 @@ extension ReplicatedStore {
     }
 
     /// The one object whose ID begins with `reference` or is among `named`.
-    private func findByPrefix<Kind, Object: Sendable>(
+    func findByPrefix<Kind, Object: Sendable>(
         _ kind: String, _ reference: String, _ map: OrderedMap<ID<Kind>, Object>, named: [ID<Kind>] = []
     ) throws(Failure) -> Object {
         var found = Set(named)

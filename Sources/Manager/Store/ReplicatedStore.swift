@@ -27,6 +27,7 @@ package struct ReplicatedStore: Sendable {
     package internal(set) var services = OrderedMap<ServiceID, Service>()
     package internal(set) var tasks = OrderedMap<TaskID, StoredTask>()
     package internal(set) var rollouts = OrderedMap<RolloutID, Rollout>()
+    package internal(set) var networks = OrderedMap<NetworkID, Network>()
     /// Which nodes were ever entitled to which versions.
     var exposures = OrderedMap<CompositeKey<SecretID, NodeID>, Exposure>()
     /// Stacks whose pieces wait to be published.

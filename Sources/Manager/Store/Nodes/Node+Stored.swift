@@ -34,6 +34,8 @@ struct NodeIndexes: Sendable {
     /// The number of rows whose role is worker.
     var workerRows = 0
     var categories: [NodeCategory: Int] = [:]
+    /// The `networkNumber` of each row.
+    var numbers: Set<UInt32> = []
     @usableFromInline var byMember: [MemberID: NodeID] = [:]
 }
 
@@ -42,6 +44,8 @@ extension Indexes {
         if let old { nodes.byName[CompositeKey(old.name.folded, old.id)] = nil }
         if let new { nodes.byName[CompositeKey(new.name.folded, new.id)] = Present() }
         footprint.replace(spec: old?.spec, new?.spec)
+        if let old { nodes.numbers.remove(old.networkNumber) }
+        if let new { nodes.numbers.insert(new.networkNumber) }
         if let old, old.member != .none { nodes.byMember[old.member] = nil }
         if let new, new.member != .none { nodes.byMember[new.member] = new.id }
         if let old {

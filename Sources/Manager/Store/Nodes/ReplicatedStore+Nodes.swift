@@ -15,6 +15,7 @@ extension ReplicatedStore {
         // No entry carries the configuration that the founder's log begins with.
         configuration = Configuration(voters: [node.member])
         put(cluster, at, spec: true)
+        numberNode(&node, at)
         put(Self.withSpecDefaults(node), at, spec: true)
         var outcome = Self.successOutcome(cluster.id, at)
         outcome.member = node.member
@@ -54,6 +55,7 @@ extension ReplicatedStore {
             node.memberState = .learner
             outcome.member = node.member
         }
+        numberNode(&node, at)
         put(Self.withSpecDefaults(node), at, spec: true)
         return outcome
     }
@@ -151,6 +153,7 @@ extension ReplicatedStore {
             if let description = observation.description { node.description = description }
             if node.accepted == nil { node.accepted = observation.accepted }
             if node != before { put(node, at) }
+            if at.level >= FeatureLevel.networks { yieldToEngineNetworks(of: node, at) }
         }
         return Outcome { $0.revision = at.index }
     }

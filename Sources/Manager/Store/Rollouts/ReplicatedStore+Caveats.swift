@@ -9,12 +9,15 @@ extension ReplicatedStore {
         var seen: Set<Change.Object> = []
         let lines = changes.filter { seen.insert($0.object).inserted }.flatMap { change -> [String] in
             switch change.object {
-            case .service(let id): services[id].flatMap(blindVerificationCaveat).map { [$0] } ?? []
+            case .service(let id):
+                services[id].map { portCaveats($0) + (blindVerificationCaveat($0).map { [$0] } ?? []) } ?? []
+            case .network(let id): networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
             case .rollout(let id): rollouts[id].map { untoldCaveats($0) + jointCaveats($0) } ?? []
             case .cluster, .node, .secret, .config, .task: []
             }
         }
-        return lines.prefix(10).joined(separator: "\n")
+        var said: Set<String> = []
+        return lines.filter { said.insert($0).inserted }.prefix(10).joined(separator: "\n")
     }
 
     private func blindVerificationCaveat(_ service: Service) -> String? {
@@ -67,7 +70,7 @@ extension ReplicatedStore {
         }
     }
 
-    private static func list(_ names: [String]) -> String {
+    static func list(_ names: [String]) -> String {
         names.prefix(20).joined(separator: ", ") + (names.count > 20 ? " and \(names.count - 20) more" : "")
     }
 }

@@ -21,7 +21,7 @@ extension ReplicatedStore {
             case .secret(let piece): try checkHarmless(secrets[piece.id], envelope, piece.change, at)
             case .config(let piece):
                 try checkHarmless(config(named: piece.spec?.name ?? ""), .data(piece.data), piece.change, at)
-            case .service, nil: break
+            case .service, .network, nil: break
             }
         default: break
         }

@@ -19,6 +19,7 @@ struct Deployment: Equatable, Sendable {
                 case .secret(let secret): Footprint.bytes(of: secret.spec)
                 case .config(let config): Footprint.bytes(of: config.spec)
                 case .service(let service): Footprint.bytes(of: service.spec)
+                case .network(let network): Footprint.bytes(of: network.spec)
                 }
         }
     }
@@ -36,7 +37,7 @@ extension Deployment.Piece {
         switch content {
         case .secret: sealed.count + 1024
         case .config(let config): config.data.count + 1024
-        case .service: 4096
+        case .service, .network: 4096
         }
     }
 }

@@ -24,7 +24,7 @@ extension ReplicatedStore {
         service.spec = spec
         service.userOrdinal = ordinal
         try checkFootprint(of: service, at)
-        put(service, at, spec: true)
+        putConnected(try connecting(service, at), at)
         return Self.successOutcome(service.id, at)
     }
 
@@ -56,7 +56,7 @@ extension ReplicatedStore {
             return outcome
         }
         try checkFootprint(of: service, at)
-        put(service, at, spec: true)
+        putConnected(try connecting(service, at), at)
         return Self.successOutcome(service.id, at)
     }
 
@@ -75,7 +75,7 @@ extension ReplicatedStore {
             $0.message = "manually requested rollback"
         }
         try checkFootprint(of: service, at)
-        put(service, at, spec: true)
+        putConnected(try connecting(service, at), at)
         return Self.successOutcome(service.id, at)
     }
 

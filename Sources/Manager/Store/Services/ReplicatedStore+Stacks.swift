@@ -66,9 +66,11 @@ extension ReplicatedStore {
         _ deployment: Deployment, _ command: PublishStack, _ at: ApplyContext
     ) throws(Failure) -> (rollout: RolloutID, isUnchanged: Bool) {
         let before = self
+        var at = at
+        at.defersPortCheck = true
         var named: Set<ServiceID> = []
         var targets: [SourceVersion] = []
-        // Secrets and configs first: the services name them.
+        // Secrets, configs and networks first: the services name them.
         for piece in deployment.pieces {
             var update: VersionUpdate?
             switch piece.content {
@@ -80,8 +82,12 @@ extension ReplicatedStore {
                 update = try naming(piece: "config \(config.spec?.name ?? "")") { () throws(Failure) in
                     try publishConfig(config, command, at)
                 }
-            case .service where command.set: throw Failure(.invalid, "a set has only secrets and configs")
+            case .service where command.set, .network where command.set: throw Failure(.invalid, "a set has only secrets and configs")
             case .service: break
+            case .network(let network):
+                try naming(piece: "network \(network.spec?.name ?? "")") { () throws(Failure) in
+                    try publishNetwork(network, command.stack, at)
+                }
             }
             if let update, update.isAsked { targets[update.target.source] = update.target }
         }
@@ -95,6 +101,9 @@ extension ReplicatedStore {
         }
         joinRollout(rollout, to: named.sorted(), after: before, at)
         if command.prune, !command.set { try pruneServices(command.stack, keeping: named, at) }
+        for service in named.sorted().compactMap({ services[$0] }) {
+            try naming(piece: "service \(service.name)") { () throws(Failure) in try checkPortsAreFree(service) }
+        }
         return (rollout, isUnchanged && command.set)
     }
 

@@ -48,6 +48,8 @@ extension ReplicatedStore {
         task.userOrdinal = service.userOrdinal
         task.nodeID = .none
         task.frozen = []
+        task.networks = []
+        task.ports = []
         if task.desired == .unspecified { task.desired = .running }
         if task.status == nil {
             task.status = TaskStatus {
@@ -59,9 +61,10 @@ extension ReplicatedStore {
         put(task, at)
     }
 
-    private func assignTask(_ task: inout StoredTask, _ node: NodeID, _ at: ApplyContext) {
+    private mutating func assignTask(_ task: inout StoredTask, _ node: NodeID, _ at: ApplyContext) {
         guard node != .none, task.nodeID == .none, task.isAlive, nodes[node] != nil else { return }
         guard task.boundNode == .none || task.boundNode == node else { return }
+        guard at.level < FeatureLevel.networks || connectTask(&task, on: node) else { return }
         task.nodeID = node
         freezeVersions(of: &task)
         if let service = services[task.serviceID], task.spec?.isOfSameImage(as: service.spec?.task) == true {
@@ -110,7 +113,7 @@ extension ReplicatedStore {
                 service.previousImageDigest = ""
             }
         }
-        put(service, at, spec: progress.rollback)
+        if progress.rollback { putRolledBack(service, at) } else { put(service, at) }
     }
 
     /// Stores the image digest that a node found: the first report holds for the whole service.

@@ -11,6 +11,7 @@ extension Service: StoredObject {
 
     static func replace(_ old: Service?, with new: Service?, at id: ServiceID, in store: inout ReplicatedStore) {
         store.indexes.replace(old, new)
+        store.indexes.networks.replace(old, new)
         store.services[id] = new
     }
 

@@ -24,6 +24,7 @@ enum ServiceRules {
             }
         default: throw Failure(.invalid, "Unrecognized service mode")
         }
+        try NetworkRules.checkPorts(of: spec)
         guard spec.rollback?.failureAction != .rollback else {
             throw Failure(.invalid, "the failure action of a rollback can't be rollback", try: "pause or continue")
         }

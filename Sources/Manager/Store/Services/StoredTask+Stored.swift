@@ -11,6 +11,7 @@ extension StoredTask: StoredObject {
 
     static func replace(_ old: StoredTask?, with new: StoredTask?, at id: TaskID, in store: inout ReplicatedStore) {
         store.indexes.replace(old, new)
+        store.indexes.networks.replace(old, new)
         store.tasks[id] = new
     }
 

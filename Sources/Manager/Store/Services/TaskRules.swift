@@ -52,13 +52,14 @@ enum TaskRules {
         try Names.checkLabels(labels: container.labels)
     }
 
-    /// A host program has no image and no network of its own; unsupported settings are refused, not ignored.
+    /// A host program has no image and no engine; unsupported settings are refused, not ignored.
     private static func checkProcess(_ task: TaskSpec, _ program: ProgramSpec) throws(Failure) {
         guard let first = program.command.first, !first.isEmpty else {
             throw Failure(.invalid, "ProgramSpec: a command must be provided")
         }
         let asked: [(String, Bool)] = [
-            ("a network", !task.networks.isEmpty), ("a volume", program.mounts.contains { $0.type == .volume }),
+            ("the network none or bridge", task.networks.contains { ["none", "bridge"].contains($0.network) }),
+            ("a volume", program.mounts.contains { $0.type == .volume }),
             ("a terminal", program.terminal), ("an open standard input", program.openInput),
             ("no init", program.usesInit == false), ("a capability", !program.capabilitiesAdded.isEmpty),
         ]

@@ -1,0 +1,42 @@
+import Model
+import Store
+
+// MARK: - The nodes' views of the networks
+
+extension Dispatcher {
+    /// Brings the directory up to date, and notes which nodes are owed its changes.
+    mutating func refreshDirectory(_ store: ReplicatedStore) {
+        let hadPublishers = directory.publishers > 0
+        let changes = directory.refreshRows(store) { [observed, awaited] task in
+            Self.endpointState(of: task, observed[task.id], isAwaited: awaited[task.nodeID] != nil, store)
+        }
+        guard !changes.isEmpty else { return }
+        for node in viewers {
+            for change in changes { sessions[node]?.feed?.noticeRow(change.key, change.old, change.new) }
+        }
+        unsettled.formUnion(viewers)
+        guard hadPublishers != (directory.publishers > 0) else { return }
+        for node in order where sessions[node]?.feed != nil { markDirty(node) }
+    }
+
+    mutating func takeNetworkRows(_ session: inout WorkerSession, of node: NodeID) -> [AssignmentPlan.Step] {
+        if session.feed?.isViewing == true { viewers.insert(node) } else { viewers.remove(node) }
+        return (session.feed?.takeRows(from: directory) ?? []).map { .ready(AssignmentChange(.networkRow($0))) }
+    }
+
+    /// Whether a task takes traffic; `nil`: it is gone for sure.
+    private static func endpointState(
+        of task: StoredTask, _ observed: TaskStatus?, isAwaited: Bool, _ store: ReplicatedStore
+    ) -> EndpointState? {
+        // A node counts as down also if only its daemon is away, and its tasks then run on.
+        if store.condition(of: task.nodeID)?.isDown == true, task.spec?.onPartition != .stop,
+            !task.hasEnded || task.state == .orphaned
+        {
+            return .lost
+        }
+        guard !task.hasEnded else { return nil }
+        guard task.desired <= .running else { return .unready }
+        guard let observed else { return isAwaited ? .unspecified : .unready }
+        return observed.state == .running && observed.message != TaskStatus.leavingMessage ? .ready : .unready
+    }
+}

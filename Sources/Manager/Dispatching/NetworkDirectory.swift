@@ -1,0 +1,132 @@
+import Bytes
+import Model
+import Store
+import Wire
+
+/// All rows of the nodes' views of the networks, kept up to date row by row.
+///
+/// A row follows from the store and from the agents' reports, so a new leader derives the same directory.
+struct NetworkDirectory {
+    private(set) var rows: [NetworkRow.Key: NetworkRow] = [:]
+    /// The number of services with a port that every node answers.
+    private(set) var publishers = 0
+    /// The rows that must be derived again.
+    private var stale: Set<NetworkRow.Key> = []
+    /// Whether the nodes have rows. A cluster without networks spends nothing on them.
+    private var listsPeers = false
+
+    init(_ store: ReplicatedStore) {
+        guard !store.networks.isEmpty else { return }
+        stale.formUnion(store.networks.map { .network($0.key) })
+        stale.formUnion(store.services.map { .service($0.key) })
+        for (_, task) in store.tasks { noticeTask(task) }
+    }
+
+    mutating func noticeTask(_ task: StoredTask) { if !task.networks.isEmpty { stale.insert(.task(task.id)) } }
+
+    mutating func noticeChanges(_ objects: [Change.Object], _ store: ReplicatedStore) {
+        guard listsPeers || !store.networks.isEmpty else { return }
+        for object in objects {
+            switch object {
+            case .network(let id): stale.insert(.network(id))
+            case .service(let id): stale.insert(.service(id))
+            case .task(let id): stale.insert(.task(id))
+            case .node(let id):
+                stale.insert(.peer(id))
+                for task in store.tasks(on: id) { noticeTask(task) }
+            default: break
+            }
+        }
+    }
+
+    /// Derives the stale rows again, and returns those that have changed, in order.
+    ///
+    /// - Parameter state: whether a task takes traffic; `nil`: it has no row.
+    mutating func refreshRows(
+        _ store: ReplicatedStore, state: (StoredTask) -> EndpointState?
+    ) -> [(key: NetworkRow.Key, old: NetworkRow?, new: NetworkRow?)] {
+        guard !stale.isEmpty else { return [] }
+        if !listsPeers { stale.formUnion(store.nodes.map { .peer($0.key) }) }
+        listsPeers = true
+        return exchange(&stale, with: []).sorted().compactMap { key in
+            let (old, new) = (rows[key], Self.row(key, store, state))
+            guard old != new else { return nil }
+            rows[key] = new
+            publishers += (new?.service?.ports.isEmpty == false ? 1 : 0) - (old?.service?.ports.isEmpty == false ? 1 : 0)
+            return (key, old, new)
+        }
+    }
+
+    // MARK: - Rows
+
+    private static func row(
+        _ key: NetworkRow.Key, _ store: ReplicatedStore, _ state: (StoredTask) -> EndpointState?
+    ) -> NetworkRow? {
+        var row = NetworkRow()
+        switch key {
+        case .peer(let id): row.peer = store.node(id).flatMap(peer)
+        case .network(let id): row.network = store.networks[id].flatMap { $0.isLocal ? nil : $0.forNodes }
+        case .service(let id): row.service = store.service(id).flatMap { endpoint(of: $0, store) }
+        case .task(let id):
+            guard let task = store.task(id), !task.addresses.isEmpty, let state = state(task) else { return nil }
+            row.task = endpoint(of: task, state, store)
+        }
+        return row.key == nil ? nil : row
+    }
+
+    private static func peer(_ node: Node) -> NetworkPeer? {
+        guard let network = node.description?.network, network.unavailable.isEmpty, node.networkNumber != 0,
+            !node.pending
+        else { return nil }
+        var peer = NetworkPeer()
+        peer.nodeID = node.id
+        peer.number = node.networkNumber
+        guard network.tunnelUnavailable.isEmpty, network.publicKey.count == 32 else { return peer }
+        peer.publicKey = network.publicKey
+        // The address that the node advertises, unless that is a name: then the one that its session comes from.
+        let hosts = [node.address, node.status?.address ?? ""].compactMap { SocketAddress($0, defaultPort: 1) }
+        if let host = hosts.first(where: { !$0.isLoopback && IPAddress(endpoint: "\($0)") != nil })?.host,
+            let port = UInt16(exactly: network.port), port != 0
+        {
+            peer.endpoint = "\(SocketAddress.tcp(host: host, port: port))"
+        }
+        return peer
+    }
+
+    private static func endpoint(of service: Service, _ store: ReplicatedStore) -> ServiceEndpoint? {
+        var endpoint = ServiceEndpoint()
+        endpoint.serviceID = service.id
+        endpoint.name = service.name
+        endpoint.ports = service.ports.filter { !$0.isHostMode }
+        for attachment in service.spec?.task?.networks ?? [] {
+            guard let network = store.network(named: attachment.network), !network.isLocal else { continue }
+            var names = ServiceNames()
+            names.networkID = network.id
+            names.virtualAddress = service.virtualAddresses.first { $0.networkID == network.id }?.address ?? 0
+            names.names = [service.name] + attachment.aliases
+            endpoint.networks.append(names)
+        }
+        return endpoint.ports.isEmpty && endpoint.networks.isEmpty ? nil : endpoint
+    }
+
+    private static func endpoint(of task: StoredTask, _ state: EndpointState, _ store: ReplicatedStore) -> TaskEndpoint {
+        var endpoint = TaskEndpoint()
+        endpoint.taskID = task.id
+        endpoint.serviceID = task.serviceID
+        endpoint.nodeID = task.nodeID
+        endpoint.addresses = task.addresses
+        endpoint.ports = task.ports.filter { !$0.isHostMode }
+        endpoint.state = state
+        endpoint.names = ["\(task.name).\(task.id)", hostname(of: task, store)]
+        return endpoint
+    }
+
+    /// Members of a database cluster find each other by host names such as `db{{.Task.Slot}}`.
+    private static func hostname(of task: StoredTask, _ store: ReplicatedStore) -> String {
+        let written = task.spec?.program?.hostname ?? ""
+        guard !written.isEmpty else { return task.id.short }
+        var (bare, allowance) = (task, 0)
+        bare.spec?.program = ProgramSpec { $0.hostname = written }
+        return (try? bare.filled(store, charging: &allowance))?.spec?.program?.hostname ?? task.id.short
+    }
+}

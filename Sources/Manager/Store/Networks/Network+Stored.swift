@@ -1,0 +1,81 @@
+import Bytes
+import Model
+import Wire
+
+extension Network: StoredObject {
+    static var savedAs: SavedKind { .network }
+    var rowKey: NetworkID { id }
+    var watchedAs: Change.Object { .network(id) }
+
+    static func rows(in store: borrowing ReplicatedStore) -> OrderedMap<NetworkID, Network> { store.networks }
+
+    static func replace(_ old: Network?, with new: Network?, at id: NetworkID, in store: inout ReplicatedStore) {
+        if old?.name != new?.name {
+            if let old { store.indexes.networks.byName[old.name] = nil }
+            if let new { store.indexes.networks.byName[new.name] = id }
+        }
+        store.indexes.footprint.replace(spec: old?.spec, new?.spec)
+        store.networks[id] = new
+    }
+
+    func auditDetail(in store: borrowing ReplicatedStore) -> String { subnet.map { "\($0)" } ?? "" }
+}
+
+// MARK: - Indexes
+
+/// Who uses which network, address and port.
+struct NetworkIndexes: Sendable {
+    /// As in the engines, the case of a network's name matters.
+    var byName: [String: NetworkID] = [:]
+    /// The services whose current spec names a network, with or without an object.
+    var users = OrderedMap<CompositeKey<String, ServiceID>, Present>()
+    /// The addresses of services and tasks, and their number in each network.
+    var addresses = OrderedMap<CompositeKey<NetworkID, UInt32>, Present>()
+    var addressCounts: [NetworkID: Int] = [:]
+    var liveTasks: [NetworkID: Int] = [:]
+    /// By `PortConfig.indexKey`.
+    var publishers = OrderedMap<CompositeKey<UInt32, ServiceID>, Present>()
+
+    mutating func replace(_ old: Service?, _ new: Service?) {
+        if let old { count(old, isAdded: false) }
+        if let new { count(new, isAdded: true) }
+    }
+
+    mutating func replace(_ old: StoredTask?, _ new: StoredTask?) {
+        if let old { count(old, isAdded: false) }
+        if let new { count(new, isAdded: true) }
+    }
+
+    private mutating func count(_ service: Service, isAdded: Bool) {
+        let mark = isAdded ? Present() : nil
+        for name in service.spec?.task?.networkNames ?? [] { users[CompositeKey(name, service.id)] = mark }
+        for port in service.ports where port.published != 0 {
+            publishers[CompositeKey(port.indexKey, service.id)] = mark
+        }
+        count(service.virtualAddresses, isAdded: isAdded)
+    }
+
+    private mutating func count(_ task: StoredTask, isAdded: Bool) {
+        guard !task.networks.isEmpty else { return }
+        if task.holdsAddresses { count(task.addresses, isAdded: isAdded) }
+        guard !task.hasEnded else { return }
+        for network in task.networks.compactMap(\.network) { liveTasks.addCount(isAdded ? 1 : -1, of: network.id) }
+    }
+
+    private mutating func count(_ held: [NetworkAddress], isAdded: Bool) {
+        for each in held {
+            addresses[CompositeKey(each.networkID, each.address)] = isAdded ? Present() : nil
+            addressCounts.addCount(isAdded ? 1 : -1, of: each.networkID)
+        }
+    }
+}
+
+extension StoredTask {
+    /// The task of a lost node may still run, so nobody else gets its addresses while its row exists.
+    var holdsAddresses: Bool { !hasEnded || state == .orphaned }
+}
+
+extension PortConfig {
+    /// The same for all ports that can collide.
+    package var indexKey: UInt32 { published << 1 | (isUDP ? 1 : 0) }
+}

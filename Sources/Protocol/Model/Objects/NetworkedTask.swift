@@ -1,0 +1,36 @@
+/// A task of this node that has an address in a network of the cluster, as its agent knows it.
+package struct NetworkedTask: Equatable, Sendable {
+    package enum Stage: Sendable {
+        /// It is prepared, and its program does not run yet.
+        case starting
+        /// Its program runs, but has yet to pass its health check, or is about to be stopped.
+        case unready
+        case ready
+    }
+
+    package var id: TaskID
+    package var serviceID: ServiceID
+    package var serviceName: String
+    /// Without the local ones.
+    package var networks: [TaskNetwork]
+    package var ports: [PortConfig]
+    package var isContainer: Bool
+    /// Whether it is also on a bridge of its engine.
+    package var hasLocalNetwork: Bool
+    /// The servers for names that are not the cluster's; empty: the host's.
+    package var nameServers: [String]
+    package var stage: Stage
+
+    package init(_ task: StoredTask, _ stage: Stage) {
+        id = task.id
+        serviceID = task.serviceID
+        serviceName = task.serviceName
+        networks = task.networks.filter { $0.address != 0 && $0.network?.subnet != nil }
+        ports = task.ports
+        isContainer = task.spec?.container != nil
+        let names = networks.compactMap(\.network?.name)
+        hasLocalNetwork = isContainer && task.spec?.networks.contains { !names.contains($0.network) } == true
+        nameServers = task.spec?.program?.dns?.servers ?? []
+        self.stage = stage
+    }
+}
