@@ -37,6 +37,12 @@ struct SettingsTests {
         #expect(parsed.text("log-dir") == "/a b#c" && parsed.has("fast") && !parsed.isGiven("keep"))
     }
 
+    @Test func `a byte order mark is skipped, and UTF-16 is named`() throws {
+        #expect(try parse(file: "\u{feff}# a\n\u{feff}log-dir = /a\n").text("log-dir") == "/a")
+        let error = #expect(throws: UsageError.self) { try parse(file: "#\0 \0a\0") }
+        #expect(error?.message.hasSuffix("is in UTF-16, not UTF-8") == true)
+    }
+
     @Test(arguments: [
         ("\n  kep = 1", "f:2:3: unknown option kep"),
         ("keep = x", "f:1:8: invalid value \"x\" for keep: give a whole number, 0 or more"),

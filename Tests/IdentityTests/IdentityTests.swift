@@ -139,7 +139,12 @@ private struct Fixture {
     let token = JoinSecret(role: .manager, rootDigest: digest, random: &random)
     let text = bytes(token.text())
     #expect(text.count == 145 && String(decoding: text, as: UTF8.self).hasPrefix("CNCLT-1-m-"))
-    for shown in [text, Array(String(decoding: text, as: UTF8.self).lowercased().utf8) + [10]] {
+    let marked: [UInt8] = [0xef, 0xbb, 0xbf] + text + [13, 10]
+    let wide: [UInt8] = [0xff, 0xfe] + text.flatMap { [$0, 0] }
+    #expect(throws: IdentityError.token("the token is in UTF-16; convert it with iconv -f UTF-16 -t UTF-8")) {
+        try unsafe Bytes(wide).withUnsafeBytes { _ = try unsafe JoinSecret(parsing: $0) }
+    }
+    for shown in [text, Array(String(decoding: text, as: UTF8.self).lowercased().utf8) + [10], marked] {
         let read = try unsafe Bytes(shown).withUnsafeBytes { try unsafe JoinSecret(parsing: $0) }
         #expect(read.role == .manager && read.rootDigest == digest && read.handle == token.handle)
         #expect(read.secret == token.secret && read.sharedKey == token.sharedKey)
