@@ -51,12 +51,26 @@ package struct Template: Sendable {
         nodes = try reader.document()
     }
 
-    /// Whether the template has no blocks, so that no part of it runs more than once.
+    /// Whether the template has no blocks.
     package var isPlain: Bool {
         nodes.allSatisfy { node in
             switch node {
             case .text, .output: true
             case .choice, .with, .range: false
+            }
+        }
+    }
+
+    /// Whether the template has a `range`, so that a part of it may run more than once.
+    package var hasLoops: Bool { Self.hasLoops(nodes) }
+
+    private static func hasLoops(_ nodes: [Node]) -> Bool {
+        nodes.contains { node in
+            switch node {
+            case .text, .output: false
+            case .choice(_, let then, let otherwise), .with(_, let then, let otherwise):
+                hasLoops(then) || hasLoops(otherwise)
+            case .range: true
             }
         }
     }
