@@ -162,6 +162,7 @@ extension ReplicatedStore {
         {
             cluster.keyState?.turned = purge
         }
+        if level < FeatureLevel.networks, command.level >= FeatureLevel.networks { fillStackFields() }
         cluster.level = command.level
         put(cluster, at)
         if command.level >= FeatureLevel.networks { numberAllNodes(at) }

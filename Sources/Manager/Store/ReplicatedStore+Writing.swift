@@ -11,7 +11,9 @@ extension ReplicatedStore {
     mutating func put<Object: StoredObject>(_ object: Object, _ at: ApplyContext, spec: Bool = false) {
         var object = object
         let old = Object.rows(in: self)[object.rowKey]
-        object.meta = Self.meta(old?.meta, at, spec: spec)
+        var meta = Self.meta(old?.meta, at, spec: spec)
+        if old == nil, at.level >= FeatureLevel.networks { meta.stack = object.labelledStack }
+        object.meta = meta
         Object.replace(old, with: object, at: object.rowKey, in: &self)
         var change = Change(object.watchedAs, old == nil ? .created : .updated, name: object.name, at)
         object.describe(in: &change)

@@ -36,6 +36,8 @@ extension StoredKind {
 protocol StoredObject: StoredKind {
     var meta: Meta? { get set }
     var name: String { get }
+    /// The stack that the object's labels name, which a new object joins; by default none.
+    var labelledStack: String { get }
 
     var watchedAs: Change.Object { get }
     /// Adds the details that watchers learn of every change, also of a removal; by default none.
@@ -49,6 +51,7 @@ protocol StoredObject: StoredKind {
 
 extension StoredObject {
     var savedName: String { "\(watchedAs.kind.word) \(rowKey)" }
+    var labelledStack: String { "" }
     func describe(in change: inout Change) {}
     func compare(with old: Self?, in change: inout Change) {}
     func auditDetail(in store: borrowing ReplicatedStore) -> String { "" }

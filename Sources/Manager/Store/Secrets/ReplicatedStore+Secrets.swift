@@ -5,7 +5,8 @@ import Wire
 
 extension ReplicatedStore {
     mutating func create(_ command: CreateSecret, _ at: ApplyContext) throws(Failure) -> Outcome {
-        let spec = command.spec ?? SecretSpec()
+        var spec = command.spec ?? SecretSpec()
+        spec.labels.followStack(of: nil, at)
         try Self.checkSecretSpec(spec)
         try Self.checkEnvelope(envelope: at.sealed)
         guard indexes.secrets.byName[spec.name.folded] == nil else {
@@ -42,7 +43,8 @@ extension ReplicatedStore {
         guard var secret = secrets[command.id] else { throw Self.notFound("secret", command.id) }
         let before = secret
         try Self.checkRevision(command.expected, secret.meta?.specRevision ?? .zero, "secret", secret.name)
-        if let spec = command.spec {
+        if var spec = command.spec {
+            spec.labels.followStack(of: secret.meta, at)
             guard spec.name == secret.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
             try Self.checkSecretSpec(spec)
             try checkFootprint(of: spec, replacing: secret.spec, at)
@@ -72,7 +74,8 @@ extension ReplicatedStore {
     }
 
     mutating func create(_ command: CreateConfig, _ at: ApplyContext) throws(Failure) -> Outcome {
-        let spec = command.spec ?? ConfigSpec()
+        var spec = command.spec ?? ConfigSpec()
+        spec.labels.followStack(of: nil, at)
         try Self.checkConfigSpec(spec)
         try Self.checkChange(command.change)
         try Self.checkConfigData(data: command.data)
@@ -100,7 +103,8 @@ extension ReplicatedStore {
         guard var config = configs[command.id] else { throw Self.notFound("config", command.id) }
         let before = config
         try Self.checkRevision(command.expected, config.meta?.specRevision ?? .zero, "config", config.name)
-        if let spec = command.spec {
+        if var spec = command.spec {
+            spec.labels.followStack(of: config.meta, at)
             guard spec.name == config.name else { throw Failure(.invalid, "only updates to Labels are allowed") }
             try Self.checkConfigSpec(spec)
             try checkFootprint(of: spec, replacing: config.spec, at)

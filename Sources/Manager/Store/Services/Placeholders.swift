@@ -17,6 +17,8 @@ package struct Placeholders {
     private let task: StoredTask
     private let service: Service?
     private let node: Node?
+    /// Whether `{{if}}` and `{{with}}` may be used; before level 7 a spec with them was refused.
+    private var allowsConditions = true
     /// Built only when a text needs them: most specs have no placeholders.
     private lazy var facts = makeFacts()
     /// The remaining output budget for this task's texts, in bytes.
@@ -34,7 +36,7 @@ package struct Placeholders {
     }
 
     /// The placeholders of a sample task for a spec.
-    init(tryOut spec: ServiceSpec) {
+    init(tryOut spec: ServiceSpec, _ at: ApplyContext) {
         var task = StoredTask()
         task.serviceName = spec.name
         task.slot = 1
@@ -43,6 +45,7 @@ package struct Placeholders {
         var node = Node()
         node.name = "node"
         self.init(task, service, on: node)
+        allowsConditions = at.level >= FeatureLevel.networks
     }
 
     private func makeFacts() -> JSON {
@@ -115,7 +118,10 @@ package struct Placeholders {
         parsedBytes += text.utf8.count
         do throws(TextError) {
             let template = try Template(text)
-            guard template.isPlain else { throw .template("{{if}}, {{with}} and {{range}} can't be used here") }
+            guard !template.hasLoops else { throw .template("{{range}} can't be used here") }
+            guard allowsConditions || template.isPlain else {
+                throw .template("{{if}} and {{with}} can't be used here until all managers are upgraded")
+            }
             let filled = try template.fill(facts, within: &left)
             guard filled.utf8.count <= StoreLimits.filledBytes else {
                 throw .template("the result has more than \(StoreLimits.filledBytes) bytes")

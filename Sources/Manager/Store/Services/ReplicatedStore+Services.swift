@@ -5,6 +5,7 @@ import Wire
 extension ReplicatedStore {
     mutating func createService(_ command: CreateService, _ at: ApplyContext) throws(Failure) -> Outcome {
         var spec = command.spec ?? ServiceSpec()
+        spec.labels.followStack(of: nil, at)
         try Names.checkService(spec.name)
         try checkAndNormaliseSpec(&spec, at)
         if let other = indexes.services.byName[spec.name.folded] {
@@ -33,6 +34,7 @@ extension ReplicatedStore {
         try Self.checkRevision(command.expected, service.meta?.specRevision ?? .zero, "service", service.name)
         if command.rollback { return try rollBack(service, at) }
         var spec = command.spec ?? ServiceSpec()
+        spec.labels.followStack(of: service.meta, at)
         // Swift may treat strings with different bytes as equal; the index compares bytes.
         try Names.checkService(spec.name)
         guard spec.name == service.name, indexes.services.byName[spec.name.folded] == service.id else {

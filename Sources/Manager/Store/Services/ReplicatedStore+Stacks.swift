@@ -157,6 +157,7 @@ extension ReplicatedStore {
         spec.name = held.name
         spec.keep = held.keep
         spec.hook = held.hook
+        spec.labels.followStack(of: held.meta, at)
         var command = UpdateSecret {
             $0.id = held.id
             $0.change = publish.rollout.map { _ in staged.change ?? VersionChange() }
