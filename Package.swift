@@ -102,8 +102,9 @@ let targets: [Target] = [
     module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "Model", "Platform", "Wire", "Worker"),
     module("Sources/Agent/Containers", "DockerJSON", "Model", "Text"),
     module("Sources/Agent/NameService"),
+    module("Sources/Agent/Networking", "Bytes", "Model", "NameService", "Text", "Wire"),
     module(
-        "Sources/Agent/Runners", "Bytes", "Containers", "DockerJSON", "HTTP", "Model", "Platform", "Text", "Wire",
+        "Sources/Agent/Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Model", "NameService", "Networking", "Platform", "Text", "Wire",
         exclude: ["Helper"], plugins: ["EmbedHelper"]),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "Model"),

@@ -69,7 +69,7 @@ extension ContainerLifecycle {
     package enum Operation: Equatable, Sendable {
         case engine(EngineRequest)
         /// Jobs of `LocalNetworks`, which all tasks of a node share.
-        case ensureNetworks([String])
+        case ensureNetworks([NetworkRecipe])
         case leaveNetworks
         /// Refuses the mounts that Podman would silently get wrong.
         case checkMounts([Mount])

@@ -66,8 +66,10 @@ extension ContainerLifecycle {
         case .failure(let error): return [.dropCredentials] + failPreparation(.engine(error))
         case .success(let image):
             work.result = image
-            let names = work.needs.networks.map(\.network)
-            return [.dropCredentials] + enter(.preparing(.ensuringNetworks, work), awaiting: .ensureNetworks(names))
+            let recipes = work.needs.networks.map { joined in
+                work.needs.recipes.first { $0.name == joined.network } ?? NetworkRecipe(joined.network)
+            }
+            return [.dropCredentials] + enter(.preparing(.ensuringNetworks, work), awaiting: .ensureNetworks(recipes))
         }
     }
 
@@ -119,7 +121,7 @@ extension ContainerLifecycle {
             state = .ready
             return [.reportPrepared(.success(work.result))]
         }
-        let request = EngineRequest.connectContainer(work.result.containerID, next)
+        let request = EngineRequest.connectContainer(work.result.containerID, next, address: work.needs.addresses[next.network])
         return enter(.preparing(.joiningNetwork(rest: networks.dropFirst()), work), awaiting: .engine(request))
     }
 

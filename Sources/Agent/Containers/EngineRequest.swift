@@ -17,7 +17,7 @@ package enum EngineRequest: Equatable, Sendable {
     /// The containers in a network, started or not.
     case listAttached(network: String)
     case createContainer(name: String, body: JSON)
-    case connectContainer(String, NetworkAttachment)
+    case connectContainer(String, NetworkAttachment, address: IPv4Address? = nil)
     case startContainer(String)
     case inspectContainer(String)
     case unpauseContainer(String)
@@ -26,11 +26,11 @@ package enum EngineRequest: Equatable, Sendable {
 
     /// Refused if several networks have the name.
     case inspectNetwork(String)
-    /// The networks whose names contain `name`; engines allow duplicates.
+    /// The networks whose names contain `name`, which may be empty; engines allow duplicates.
     case listNetworks(name: String)
     /// The networks that the daemon `node` created.
     case listOwnNetworks(node: String)
-    case createNetwork(String, node: String)
+    case createNetwork(NetworkRecipe, node: String)
     case removeNetwork(String)
 }
 
@@ -43,6 +43,6 @@ extension EngineAnswer {
 
     /// The ID of the object that a request created.
     package var createdID: Result<String, EngineError> {
-        flatMap { $0["Id"]?.string.map { .success($0) } ?? .failure(.garbled("it has no ID for the created object")) }
+        flatMap { ($0["Id"] ?? $0["id"])?.string.map { .success($0) } ?? .failure(.garbled("it has no ID for the created object")) }
     }
 }

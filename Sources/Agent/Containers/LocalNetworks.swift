@@ -13,7 +13,7 @@ import Text
 package struct LocalNetworks {
     package enum Job: Equatable, Sendable {
         /// Makes the task a user of the networks, and ensures that they exist.
-        case ensure([String], TaskID)
+        case ensure([NetworkRecipe], TaskID)
         /// Takes the task out of all networks, and removes those that are now unused. Never fails.
         case leave(TaskID)
         /// Removes this daemon's unused networks: a daemon may die between removing a task and its network.
@@ -92,9 +92,9 @@ package struct LocalNetworks {
     /// network that a later one needs.
     private mutating func updateUsers(for job: Job) -> [String] {
         switch job {
-        case .ensure(let names, let task):
-            addUser(task, to: names)
-            return names
+        case .ensure(let recipes, let task):
+            addUser(task, to: recipes.map(\.name))
+            return recipes.map(\.name)
         case .leave(let task):
             let left = users.keys.sorted().filter { users[$0]?.contains(task) ?? false }
             for name in left {
@@ -123,8 +123,10 @@ package struct LocalNetworks {
     }
 
     private mutating func createNext() -> [Effect] {
-        guard let name = queue[0].names.popFirst() else { return finishJob(.done) }
-        let creation = NetworkCreation(name, node: node)
+        guard let name = queue[0].names.popFirst(), case .ensure(let recipes, _) = queue[0].job,
+            let recipe = recipes.first(where: { $0.name == name })
+        else { return finishJob(.done) }
+        let creation = NetworkCreation(recipe, node: node)
         return enter(.creating(creation), creation.effect)
     }
 

@@ -14,13 +14,16 @@ struct NetworkCreation {
 
     private enum State {
         case inspecting, creating, listing, waiting
+        /// Removes a network of the same name that an earlier one has left, or waits for its last tasks to go.
+        case replacing(id: String), awaitingTasks
         /// Removes the network that this daemon has just created.
         case withdrawing(id: String)
         /// `count` networks have the name; `older` are the next to try.
         case removingDuplicate(id: String, older: ArraySlice<EngineNetwork>, count: Int)
     }
 
-    private let name: String
+    private let recipe: NetworkRecipe
+    private var name: String { recipe.name }
     private let node: String
     private var state = State.inspecting
     /// The ID of the network that this daemon has just created.
@@ -32,8 +35,8 @@ struct NetworkCreation {
 
     private static let retryDelay = Duration.milliseconds(50)
 
-    init(_ name: String, node: String) {
-        self.name = name
+    init(_ recipe: NetworkRecipe, node: String) {
+        self.recipe = recipe
         self.node = node
     }
 
@@ -41,17 +44,29 @@ struct NetworkCreation {
     var effect: LocalNetworks.Effect {
         switch state {
         case .inspecting: .ask(.inspectNetwork(name))
-        case .creating: .ask(.createNetwork(name, node: node))
+        case .creating: .ask(.createNetwork(recipe, node: node))
         case .listing: .ask(.listNetworks(name: name))
         case .waiting: .wait(Self.retryDelay)
-        case .withdrawing(let id), .removingDuplicate(let id, _, _): .ask(.removeNetwork(id))
+        case .awaitingTasks: .wait(Self.retryDelay * 10)
+        case .replacing(let id), .withdrawing(let id), .removingDuplicate(let id, _, _): .ask(.removeNetwork(id))
         }
     }
 
     /// Takes the answer to `effect`, and returns `nil` if there is another effect.
     mutating func takeAnswer(_ answer: EngineAnswer) -> Outcome? {
         switch (state, answer) {
-        case (.inspecting, .success): return .success(())
+        case (.inspecting, .success(let description)):
+            let found = EngineNetwork(dockerJSON: description)
+            guard found.clusterID != recipe.clusterID else { return .success(()) }
+            guard found.isOurs else {
+                return .failure(.refused(status: 409, "the engine has a network \(name) of its own"))
+            }
+            state = .replacing(id: found.id)
+        case (.replacing, .success), (.awaitingTasks, _): state = .inspecting
+        case (.replacing, .failure(let error)):
+            guard retries > 0 else { return .failure(error.prefixed("an earlier network \(name) is in the way")) }
+            retries -= 1
+            state = .awaitingTasks
         case (.inspecting, .failure(let error)) where error.isMissing: state = .creating
         case (.inspecting, .failure(let error)):
             absence = error

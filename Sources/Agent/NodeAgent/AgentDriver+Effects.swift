@@ -54,6 +54,7 @@ extension AgentDriver {
             // The task's outcome is recorded before the runner forgets it.
             recordChange(of: id) { [self] in cleanUpTask(id, pause: .seconds(1)) }
         case .forget(let id): forgetTask(id)
+        case .view(let rows, let beginsSession): networks?.takeRows(rows, beginsSession: beginsSession)
         case .remember(let managers): link.rememberManagers(managers)
         case .wakeAt: break  // `rearmTimer` handles it.
         }
@@ -142,17 +143,18 @@ extension AgentDriver {
         // A program that can't be started must not get its values first.
         _ = try plan.launch(of: task, as: user, folders: nil)
         let folders = try taskFiles.prepareFiles(task.id, owned, required: plan.requiresMemory(task))
-        let launch = try plan.launch(of: task, as: user, folders: folders)
+        var launch = try plan.launch(of: task, as: user, folders: folders)
+        if !task.addresses.isEmpty { launch.networkNamespace = networks?.namespace(of: task.id) }
         launches[task.id] = launch
         runner(of: task.id).prepareTask(launch, credentials: credentials) { [self] result in
             switch result {
-            case .success(let prepared): stepAgent(.runner(task.id, .prepared(prepared)))
+            case .success(let prepared): connectTask(task, prepared: prepared)
             case .failure(let error): rejectTask(task.id, error)
             }
         }
     }
 
-    private func rejectTask(_ id: TaskID, _ error: SystemError) {
+    func rejectTask(_ id: TaskID, _ error: SystemError) {
         stepAgent(.runner(id, .program(.failed(reason: "\(error)"))))
     }
 
@@ -335,6 +337,10 @@ extension AgentDriver {
         for id in noted.keys.sorted() {
             left += 1
             records.removeRecord(id) { _ in one() }
+        }
+        if let networks {
+            left += 1
+            networks.leaveNetworks(done: one)
         }
         environment.time.atEndOfTurn { one() }
     }

@@ -88,6 +88,14 @@ package final class AgentDriver {
     /// Tasks whose leftovers are being removed, such as after an unreadable record, each with the action that follows.
     var discarding: [TaskID: () -> Void] = [:]
 
+    // Networks.
+    /// `nil`: the node has none.
+    var networks: (any TaskNetworks)?
+    var nodeID = NodeID.none
+    /// The prepared tasks that have addresses.
+    var connected: [TaskID] = []
+    var isFollowDue = false
+
     // Users.
     /// The `userBase` of every task from a leader whose version does not know that field; else 0.
     package var impliedUserBase: UInt32 = 0
@@ -135,6 +143,7 @@ package final class AgentDriver {
             hasBegun = true
             waiting.insert(.started(adopted: adopted, managers: managers), at: 0)
             drainEvents()
+            beginNetworks()
             if !adopted.isEmpty { reviewUsers() }
         }
     }
@@ -180,6 +189,7 @@ package final class AgentDriver {
         isShut = true
         timer?.cancel()
         noteTimer?.cancel()
+        networks?.shutDown()
         unlink()
     }
 
@@ -221,6 +231,7 @@ package final class AgentDriver {
         }
         waiting = []
         isStepping = false
+        followTasksLater()
         concludeLeave()
     }
 

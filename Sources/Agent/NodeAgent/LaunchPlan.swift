@@ -50,6 +50,7 @@ struct LaunchPlan: Sendable {
         launch.hostname = program.hostname.isEmpty ? task.id.short : program.hostname
         launch.environment = environment(program, hostname: launch.hostname)
         launch.limits = limits(task)
+        launch.networks = task.networks
         launch.stopSignal = stopSignal
         launch.secretsDirectory = folders?.secrets
         launch.configsDirectory = folders?.configs

@@ -22,6 +22,8 @@ extension Agent {
         if assignment.more { return }
         let changes = parts
         parts = []
+        let rows = changes.compactMap { if case .networkRow(let row) = $0.thing { row } else { nil } }
+        if !rows.isEmpty { effects.append(.view(rows, beginsSession: assignment.kind == .complete)) }
         if assignment.kind == .complete { removeAbsent(changes, at: now, &effects) }
         for change in changes { applyChange(change, at: now, &effects) }
         applied = assignment.number
@@ -64,6 +66,7 @@ extension Agent {
             for id in order { tasks[id]?.noteContent(of: .config(key.config), key.version, replacesOther: true) }
         case .removedConfig(let removed):
             configs[ConfigKey(config: removed.configID, version: removed.revision.rawValue)] = nil
+        case .networkRow: break
         case nil: break  // A kind of change from a newer dispatcher; this agent can't need it.
         }
     }

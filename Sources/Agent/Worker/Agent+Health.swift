@@ -59,7 +59,7 @@ extension Agent {
             watched.removeAll { $0 == id }
             guard !held.isStopping else { return }
             tasks[id]?.complaint = "task: unhealthy: \(why)"
-            effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds))
+            stopProgram(id, at: now, &effects)
         }
     }
 }

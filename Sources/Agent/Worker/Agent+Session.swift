@@ -127,6 +127,7 @@ extension Agent {
             effects.append(.heartbeat(heartbeat))
         }
         beginHealthChecks(at: now, &effects)
+        stopLeavingTasks(at: now, &effects)
         if let lapse, lapse <= now {
             self.lapse = nil
             for id in order where tasks[id]?.task.spec?.onPartition == .stop { endTask(id, at: now, &effects) }
@@ -153,6 +154,6 @@ extension Agent {
 
     func nextWake() -> [Effect] {
         let checks = watched.compactMap { tasks[$0]?.health?.due }
-        return ([redial, answerDue, nextHeartbeat, lapse].compactMap(\.self) + checks).min().map { [.wakeAt($0)] } ?? []
+        return ([redial, answerDue, nextHeartbeat, lapse, leaving.first?.stop].compactMap(\.self) + checks).min().map { [.wakeAt($0)] } ?? []
     }
 }

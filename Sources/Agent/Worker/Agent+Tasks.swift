@@ -108,7 +108,7 @@ extension Agent {
         switch held.phase {
         case .starting, .running:
             tasks[id]?.isStopping = true
-            effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds))
+            stopProgram(id, at: now, &effects)
         case .preparing:
             tasks[id]?.isStopping = true  // `prepared` or `failed` will come, and then it is cleaned.
         case .accepted, .ready:
@@ -116,6 +116,24 @@ extension Agent {
             setTaskState(id, .shutdown, "shutdown")
             cleanUpTask(id, &effects)
         case .cleaning, .cleaned: return
+        }
+    }
+
+    /// Stops a program; one that takes traffic first leaves names and ports.
+    mutating func stopProgram(_ id: TaskID, at now: Moment, _ effects: inout [Effect]) {
+        guard let held = tasks[id] else { return }
+        guard held.status.state == .running, !held.task.addresses.isEmpty else {
+            return effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds))
+        }
+        guard held.status.message != TaskStatus.leavingMessage else { return }
+        setTaskState(id, .running, TaskStatus.leavingMessage)
+        leaving.append((id, now + Self.leavingTime))
+    }
+
+    mutating func stopLeavingTasks(at now: Moment, _ effects: inout [Effect]) {
+        while let (id, stop) = leaving.first, stop <= now {
+            leaving.removeFirst()
+            if let held = tasks[id], held.isLive { effects.append(.stop(id, graceMilliseconds: held.task.graceMilliseconds)) }
         }
     }
 

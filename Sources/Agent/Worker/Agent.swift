@@ -94,6 +94,8 @@ package struct Agent {
         case cleanUp(TaskID)
         /// Removes the record.
         case forget(TaskID)
+        /// Rows of the node's view of the networks; those of a session's first assignment begin it.
+        case view([NetworkRow], beginsSession: Bool)
         /// The list of managers changed; it is kept for the next start.
         case remember([ManagerAddress])
         case wakeAt(Moment)
@@ -154,6 +156,9 @@ package struct Agent {
     var configs: [ConfigKey: Bytes] = [:]
     /// The running tasks that have a health check, in the order in which they started.
     var watched: [TaskID] = []
+
+    /// The tasks that leave names and ports, with the moment at which each gets its stop signal, in that order.
+    var leaving: [(task: TaskID, stop: Moment)] = []
 
     // Reports.
     var dirty: [TaskID] = []
@@ -255,6 +260,8 @@ extension Agent {
     static let listBytes = 1 << 19
     /// How much earlier than the dispatcher the agent believes its lease to end (D2): clocks may drift.
     static let leaseMargin = Duration.milliseconds(200)
+    /// The time that all nodes get to stop sending clients to a task; as in Swarm.
+    static let leavingTime = Duration.seconds(2)
     /// How long an answer to `Register` or a heartbeat may take before the manager counts as silent.
     static let answerTimeout = Duration.milliseconds(2_000)
 }

@@ -69,6 +69,14 @@ package struct HeldTask: Sendable {
     /// Whether the task's program runs, and has passed its health check if it has one.
     var isReady: Bool { phase == .running && health?.isHealthy != false }
 
+    /// The task as the node's networks need to know it; `nil`: it has ended.
+    package var networked: NetworkedTask? {
+        guard mayHoldValues else { return nil }
+        // A task that is adopted while its engine is away is reported as running, and is taken to be.
+        guard status.state == .running else { return NetworkedTask(task, phase == .running ? .unready : .starting) }
+        return NetworkedTask(task, isStopping || complaint != nil ? .unready : .ready)
+    }
+
     /// Whether the task has not ended: nothing would wipe a value that arrived later.
     var mayHoldValues: Bool { phase != .cleaning && phase != .cleaned }
 

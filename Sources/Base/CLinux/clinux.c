@@ -216,6 +216,8 @@ int cl_peer_credentials(int fd, uint32_t *uid, uint32_t *gid, int32_t *pid) {
 // Whether an interface is a bridge that a container engine made: `docker0`, `br-` and 12 digits, `podman1`.
 static int is_of_engine(const char *name) {
     return strncmp(name, "docker", 6) == 0 || strncmp(name, "podman", 6) == 0 || strncmp(name, "cni-podman", 10) == 0
+        || strncmp(name, "conclave", 8) == 0
+        || (strlen(name) == 15 && (strncmp(name, "cnb", 3) == 0 || strncmp(name, "cnt", 3) == 0))
         || (strncmp(name, "br-", 3) == 0 && strlen(name) == 15 && strspn(name + 3, "0123456789abcdef") == 12);
 }
 

@@ -4,4 +4,6 @@ package enum EngineLabel {
     package static let node = "conclave.node"
     package static let name = "conclave.name"
     package static let network = "conclave.network"
+    /// The ID of the cluster's network that an engine's network is a part of.
+    package static let clusterNetwork = "conclave.network.id"
 }

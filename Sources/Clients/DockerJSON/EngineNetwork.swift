@@ -8,6 +8,8 @@ package struct EngineNetwork: Equatable {
     package var created: Int64 = 0
     /// Whether a daemon on this host created the network for tasks.
     package var isOurs = false
+    /// The ID of the cluster's network that it is a part of; empty: it is local.
+    package var clusterID = ""
 
     /// Reads the known fields of a response and ignores the rest.
     package init(dockerJSON answer: JSON) {
@@ -15,6 +17,7 @@ package struct EngineNetwork: Equatable {
         name = answer["Name"]?.string ?? ""
         created = (try? Moments.read(timestamp: answer["Created"]?.string ?? "")) ?? 0
         isOurs = answer["Labels"]?[EngineLabel.network] != nil
+        clusterID = answer["Labels"]?[EngineLabel.clusterNetwork]?.string ?? ""
     }
 }
 

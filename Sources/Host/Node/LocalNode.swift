@@ -28,6 +28,8 @@ package struct NodeParts {
     package var logSizes = LogSizes()
     /// `nil`: every hook fails.
     package var hooks: (any Hooks)?
+    /// `nil`: the node is like one of a version without networks.
+    package var networks: (any TaskNetworks)?
 
     package init(
         environment: any Environment, runners: [any Runner], taskFiles: any TaskFiles, logger: Logger,
@@ -106,10 +108,12 @@ final class LocalNode {
         var description = NodeFacts.describe(
             files: parts.environment.files, runners: parts.runners, taskFiles: parts.taskFiles, version: parts.version)
         description.hostname = identity.name
+        description.network = parts.networks?.description
         let agent = AgentDriver(
             environment: parts.environment, runners: parts.runners, taskFiles: parts.taskFiles,
             nodeName: identity.name, options: parts.agentOptions, description: description,
             sealKey: sealKey.publicKey.bytes, link: self)
+        if let networks = parts.networks { agent.useNetworks(networks, as: identity.nodeID) }
         agent.inform = { [logger = parts.logger] in logger.info($0) }
         agent.notice = { [logger = parts.logger] in logger.warning($0) }
         self.agent = agent

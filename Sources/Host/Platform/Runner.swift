@@ -19,6 +19,10 @@ package struct TaskLaunch: Equatable, Sendable {
     package var directory: String?
     package var hostname = ""
     package var limits = TaskLimits()
+    /// The task's stored networks, with its addresses.
+    package var networks: [TaskNetwork] = []
+    /// The path of the namespace that a host program joins; `nil`: it stays in the host's.
+    package var networkNamespace: String?
     /// The signal that asks the task to stop.
     package var stopSignal: Int32 = 15
     /// The task's own file system in memory on the host; its directory is seen at `/run/secrets`.

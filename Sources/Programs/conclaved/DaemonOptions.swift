@@ -30,6 +30,8 @@ struct DaemonOptions: Equatable, Sendable {
     var hookUser = ""
     /// Socket of the container engine, or `none`; empty: Docker's and Podman's default sockets are tried.
     var engine = ""
+    /// Whether the node takes part in networks between hosts and publishes ports.
+    var hasNetworking = true
     var logLevel = LogLevel.info
     /// `nil`: the journal's if standard error leads there, and otherwise text.
     var logFormat: LogFormat?
@@ -120,6 +122,9 @@ extension DaemonOptions {
             .text(
                 "engine", nil, "address", "Socket of the container engine, or none (default Docker's or Podman's own)"),
             .choice(
+                "networking", nil, ["on", "off"], "Networks between hosts and published ports; off leaves the firewall alone",
+                standard: "on"),
+            .choice(
                 "log-level", nil, LogLevel.allCases.map(\.rawValue), "Lowest level to log",
                 standard: standard.logLevel.rawValue),
             .choice(
@@ -180,6 +185,7 @@ extension DaemonOptions {
         taskUsers.groups = parsed.list("allow-task-group")
         taskUsers.allowsRoot = parsed.has("allow-root-tasks")
         engine = try Self.engine(parsed)
+        hasNetworking = parsed.text("networking") != "off"
         logLevel = parsed.text("log-level").flatMap(LogLevel.init) ?? logLevel
         logFormat = parsed.text("log-format").flatMap(LogFormat.init)
         backups = try Self.backups(parsed)

@@ -21,6 +21,7 @@ final class Running {
     private var daemon: Daemon?
     private let registry = DaemonRegistry()
     private var registered: String?
+    private lazy var networkSupport = findNetworkSupport()
     private var crashes: CrashFile { CrashFile("\(options.runDirectory)/crashes") }
 
     init(_ options: DaemonOptions, _ parsed: Parsed<Work>, _ logger: Logger) {
@@ -188,12 +189,21 @@ final class Running {
         agent.maskedPaths = registry.paths()
         agent.users = options.taskUsers
         agent.boot = Boot.id
+        let engine = ContainerRunner(host: environment, options: containers)
         var parts = NodeParts(
             environment: environment,
-            runners: [runner, ContainerRunner(host: environment, options: containers)], taskFiles: files,
+            runners: [runner, engine], taskFiles: files,
             logger: logger, agentOptions: agent, version: programVersion, backups: options.backups)
         parts.hooks = HookRunner(host: environment, options: options.hooks, user: hookUser)
+        parts.networks = LinuxNetworks(networkSupport, containers: engine, version: programVersion, host: environment)
         return parts
+    }
+
+    private func findNetworkSupport() -> NetworkSupport {
+        let port: UInt16 = if case .tcp(_, let port)? = SocketAddress(options.listen) { port } else { 0 }
+        let support = NetworkSupport(isOn: options.hasNetworking, runDirectory: options.runDirectory, port: port, host: environment)
+        if options.hasNetworking, let warning = support.warning { logger.warning(warning) }
+        return support
     }
 
     /// The path of systemd's credential for unlocking; empty: the unit has none.

@@ -414,7 +414,7 @@ struct EngineTests {
             var made: [EngineAnswer] = []
             let tasks = nodes.map { _ in TaskID(high: 1, low: UInt64(number)) }
             for (node, task) in zip(nodes, tasks) {
-                node.runner.networks.submitJob(.ensure([name], task), try #require(node.runner.engine)) {
+                node.runner.networks.submitJob(.ensure([NetworkRecipe(name)], task), try #require(node.runner.engine)) {
                     made.append($0)
                 }
             }

@@ -13,6 +13,7 @@ struct ContainerPlan {
     /// Identifies this daemon among the daemons that share the engine.
     let node: String
     var isForPodman = false
+    var version = APIVersion(1, 41)
 
     var program: ProgramSpec { launch.spec.program ?? ProgramSpec() }
     var container: ContainerSpec { launch.spec.container ?? ContainerSpec() }
@@ -20,19 +21,13 @@ struct ContainerPlan {
     /// The container's name, as the engine's own command line shows it.
     var name: String { "\(launch.name).\(launch.task)" }
 
-    /// Networks that are not built in, in the order in which they are joined.
-    var networks: [NetworkAttachment] { launch.spec.networks.filter { !Self.isBuiltIn($0.network) } }
-
-    private static func isBuiltIn(_ network: String) -> Bool { ["none", "host", "bridge"].contains(network) }
-
-    /// The first network, which is joined when the container is created; the others are joined before it starts.
-    var mode: String { launch.spec.networks.first?.network ?? "bridge" }
-
     var needs: ContainerNeeds {
         var needs = ContainerNeeds(name: name, image: image)
         needs.resolvesTag = container.lookup > 0
         needs.networks = networks
         needs.firstNetwork = mode
+        needs.recipes = recipes
+        needs.addresses = addresses
         needs.mounts = isForPodman ? program.mounts : nil
         needs.body = body()
         return needs
@@ -65,7 +60,7 @@ struct ContainerPlan {
         if mode != "host" { body["Hostname"] = JSON(launch.hostname) }
         if !program.stopSignal.isEmpty { body["StopSignal"] = JSON(program.stopSignal) }
         if let first = networks.first, first.network == mode {
-            body["NetworkingConfig"] = ["EndpointsConfig": .object([mode: first.engineEndpointJSON])]
+            body["NetworkingConfig"] = ["EndpointsConfig": .object([mode: first.engineEndpoint(address: addresses[mode])])]
         }
         return .object(body)
     }
@@ -98,6 +93,7 @@ struct ContainerPlan {
         if !program.capabilitiesAdded.isEmpty { host["CapAdd"] = program.capabilitiesAdded.dockerJSON }
         if !program.capabilitiesDropped.isEmpty { host["CapDrop"] = program.capabilitiesDropped.dockerJSON }
         if !program.hosts.isEmpty { host["ExtraHosts"] = program.engineHostsJSON }
+        addResolver(to: &host)
         return host
     }
 
@@ -111,7 +107,7 @@ struct ContainerPlan {
     /// The service's mounts and the task's own files. Engines mount shorter targets first, whatever the order here.
     private var mounts: [JSON] {
         program.mounts.filter { !isForPodman || PodmanMounts.bind($0) == nil }.map(\.engineJSON)
-            + ContainerLayout(launch).binds.map {
+            + (ContainerLayout(launch).binds + (hasOwnResolver ? [(resolverPath, TaskResolver.path)] : [])).map {
                 ["Type": "bind", "Source": JSON($0.source), "Target": JSON($0.target), "ReadOnly": true]
             }
     }

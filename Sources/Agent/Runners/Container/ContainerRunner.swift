@@ -65,6 +65,18 @@ package final class ContainerRunner: Runner, TaskKeeper {
     /// Calls `body` once it is known whether there is an engine.
     func whenKnown(_ body: @escaping () -> Void) { finder.whenKnown(body) }
 
+    /// Calls `done`, if the engine answers, with the first names of its networks that no daemon has made.
+    func listForeignNetworks(done: @escaping ([String]) -> Void) {
+        guard unavailable == nil else { return }
+        engine?.send(.listNetworks(name: "")) { answer in
+            guard case .success(let list) = answer else { return }
+            let names = (list.array ?? []).map { EngineNetwork(dockerJSON: $0) }.filter { !$0.isOurs }.map(\.name)
+            let usable = names.filter { $0.utf8.count <= StoreLimits.nameBytes && !Network.builtInNames.contains($0) }
+            // A node's description is bounded.
+            done(Array(Set(usable).sorted().prefix(96)))
+        }
+    }
+
     // MARK: - Runner
 
     package func startRunner(keeping tasks: [TaskID], changed: @escaping () -> Void) {

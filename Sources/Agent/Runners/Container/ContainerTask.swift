@@ -1,5 +1,6 @@
 import Bytes
 import Containers
+import DockerJSON
 import Glibc
 import Model
 import Platform
@@ -32,7 +33,7 @@ final class ContainerTask: KeptTask {
     private var plan: ContainerPlan {
         ContainerPlan(
             launch: launch, limits: runner.limits, node: runner.options.stateDirectory,
-            isForPodman: runner.engine?.isPodman ?? false)
+            isForPodman: runner.engine?.isPodman ?? false, version: runner.engine?.version ?? APIVersion(1, 41))
     }
 
     /// The engine's ID of the container, while the task runs.
@@ -144,6 +145,9 @@ final class ContainerTask: KeptTask {
     /// Brings the sources of the task's mounts up to date, and returns the reason if that fails.
     private func prepareSources() -> String? {
         do { try layout.prepareSources() } catch { return "\(error)" }
+        guard plan.hasOwnResolver, let text = TaskResolver.text(for: launch, host: SmallFile.text(TaskResolver.path) ?? "")
+        else { return nil }
+        do { try SmallFile.replace(plan.resolverPath, Array(text.utf8), mode: 0o644) } catch { return "\(error)" }
         return nil
     }
 

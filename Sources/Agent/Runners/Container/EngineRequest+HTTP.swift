@@ -22,20 +22,19 @@ extension EngineRequest {
             HTTPRequest(.get, "containers", "json", query: [("all", "1"), filter("network", network)])
         case .createContainer(let name, let body):
             HTTPRequest(.post, "containers", "create", query: [("name", name)], body: encode(body))
-        case .connectContainer(let id, let attachment):
+        case .connectContainer(let id, let attachment, let address):
             HTTPRequest(
                 .post, "networks", attachment.network, "connect",
-                body: encode(["Container": JSON(id), "EndpointConfig": attachment.engineEndpointJSON]))
+                body: encode(["Container": JSON(id), "EndpointConfig": attachment.engineEndpoint(address: address)]))
         case .startContainer(let id): HTTPRequest(.post, "containers", id, "start")
         case .inspectContainer(let id): HTTPRequest(.get, "containers", id, "json")
         case .unpauseContainer(let id): HTTPRequest(.post, "containers", id, "unpause")
         case .removeContainer(let id): HTTPRequest(.delete, "containers", id, query: [("force", "1"), ("v", "1")])
         case .inspectNetwork(let name): HTTPRequest(.get, "networks", name)
-        case .listNetworks(let name): HTTPRequest(.get, "networks", query: [filter("name", name)])
+        case .listNetworks(let name): HTTPRequest(.get, "networks", query: name.isEmpty ? [] : [filter("name", name)])
         case .listOwnNetworks(let node):
             HTTPRequest(.get, "networks", query: [filter("label", "\(EngineLabel.node)=\(node)")])
-        case .createNetwork(let name, let node):
-            HTTPRequest(.post, "networks", "create", body: encode(bridge(name, node: node)))
+        case .createNetwork(let recipe, let node): recipe.creation(node: node)
         case .removeNetwork(let id): HTTPRequest(.delete, "networks", id)
         }
     }
@@ -44,10 +43,5 @@ extension EngineRequest {
 
     private func filter(_ key: String, _ value: String) -> (name: String, value: String) {
         ("filters", JSON.object([key: [JSON(value)]]).text)
-    }
-
-    private func bridge(_ name: String, node: String) -> JSON {
-        let labels = JSON.object([EngineLabel.network: JSON(name), EngineLabel.node: JSON(node)])
-        return ["Name": JSON(name), "Driver": "bridge", "CheckDuplicate": true, "Labels": labels]
     }
 }

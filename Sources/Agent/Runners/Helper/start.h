@@ -6,7 +6,7 @@
 
 __attribute__((noreturn)) static void start_main(char **words, char **environment) {
     struct drop drop;
-    const char *tasks = 0, *keep = 0, *value;
+    const char *tasks = 0, *keep = 0, *network = 0, *value;
     char **options = words;
     long result;
     drop_defaults(&drop);
@@ -14,11 +14,18 @@ __attribute__((noreturn)) static void start_main(char **words, char **environmen
     for (; *words != 0 && !same(*words, "--"); words++) {
         if ((value = after(*words, "tasks="))) tasks = value;
         else if ((value = after(*words, "keep="))) keep = value;
+        else if ((value = after(*words, "network="))) network = value;
         else if (!same(*words, "read-only") && !after(*words, "bind=") && !after(*words, "size=") && !after(*words, "memory="))
             fail(&drop, "an option of the helper is wrong", 0, 125);
     }
     if (*words == 0 || words[1] == 0 || words[2] == 0 || (tasks == 0) != (keep == 0))
         fail(&drop, "the sandbox's program is missing", 0, 125);
+    if (network != 0) {
+        long space = CALL3(openat, AT_FDCWD, network, O_RDONLY | O_CLOEXEC);
+        result = space < 0 ? space : CALL2(setns, space, CLONE_NEWNET);
+        if (result < 0) fail(&drop, "cannot join the task's network", result, 125);
+        CALL1(close, space);
+    }
     if ((result = CALL1(unshare, CLONE_NEWNS)) < 0) fail(&drop, "cannot make a mount namespace", result, 125);
     // Unmounts made here do not affect the host. The host's later mounts stay out: they would arrive writable.
     result = CALL5(mount, 0, "/", 0, MS_REC | MS_PRIVATE, 0);

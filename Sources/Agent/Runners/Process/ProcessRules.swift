@@ -11,7 +11,7 @@ struct ProcessRules {
     func checkSpec(_ spec: TaskSpec) throws(SystemError) {
         let program = spec.program ?? ProgramSpec()
         let asked: [(what: String, isAsked: Bool)] = [
-            ("a network of its own", !spec.networks.isEmpty), ("a terminal of its own", program.terminal),
+            ("a terminal of its own", program.terminal),
             ("an open standard input", program.openInput), ("its own process 1", program.usesInit == false),
             ("a capability", !program.capabilitiesAdded.isEmpty),
             ("a ulimit of this type", ResourceLimits.options(program.ulimits) == nil),

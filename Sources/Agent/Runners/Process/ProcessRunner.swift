@@ -205,6 +205,10 @@ package final class ProcessRunner: Runner, TaskKeeper {
         guard launch.spec.container == nil else {
             throw SystemError("start a task", detail: "an image needs the container runner")
         }
+        let joined = launch.networks.filter { $0.address != 0 }.compactMap(\.network?.name) + ["host"]
+        if let other = launch.spec.networks.first(where: { !joined.contains($0.network) }) {
+            throw SystemError("start a task", detail: "a host program can't have a network of the engine: \(other.network)")
+        }
         let mounts = launch.spec.program?.mounts ?? []
         try ProcessRules(masks: mounts.isEmpty ? [] : masks(launch)).checkSpec(launch.spec)
         for word in launch.arguments + launch.environment + [launch.hostname, launch.directory ?? ""]

@@ -11,6 +11,8 @@ struct Sandbox: Equatable {
     var masks: [String] = []
     /// Folders and sockets in `/run` that name resolution needs; each is shown read-only.
     var runPaths: [String] = []
+    /// The task's own `resolv.conf`, and the path in `/run` that the host's is a link to; empty: it is none.
+    var resolver: [String] = []
     var secrets: String?
     var configs: String?
     /// The paths of files that the task sees in place of the host's, by their name in `/etc`.
@@ -40,6 +42,7 @@ struct Sandbox: Equatable {
         words += ["--dev", "/dev", "--perms", "1777", "--tmpfs", "/dev/shm"]
         words += ["--perms", "1777", "--tmpfs", "/tmp", "--perms", "0755", "--tmpfs", "/run"]
         for path in runPaths { words += ["--ro-bind", path, path] }
+        if !resolver.isEmpty { words += ["--ro-bind"] + resolver }
         if let secrets { words += ["--ro-bind", secrets, "/run/secrets"] }
         if let configs { words += ["--ro-bind", configs, "/run/configs"] }
         // The helper mounts these in /etc, again whenever the host replaces its file.

@@ -126,7 +126,8 @@ final class SandboxedTask: KeptTask {
                 drop.append("cgroup=\(child)")
             }
             let sandbox = try sandbox(account, drop: drop)
-            let start = ["conclave-start", "start"] + hiding + sandbox.sourceOptions
+            let network = launch.networkNamespace.map { ["network=\($0)"] } ?? []
+            let start = ["conclave-start", "start"] + network + hiding + sandbox.sourceOptions
             var request = SpawnRequest(
                 program: helper,
                 arguments: start + ["--", bubblewrap, "bwrap"] + sandbox.arguments(),
@@ -176,13 +177,21 @@ final class SandboxedTask: KeptTask {
         if !program.hosts.isEmpty {
             files.append(("hosts", (SmallFile.text("/etc/hosts") ?? "").appending(lines: program.hosts)))
         }
+        let resolver = TaskResolver.text(for: launch, host: SmallFile.text(TaskResolver.path) ?? "")
+        if let resolver { files.append(("resolv.conf", resolver)) }
         // Process 1 mounts these by path, with all capabilities, while the task runs.
         for (name, text) in files where !sandbox.isLeftToSpec("/etc/\(name)") {
             let path = "\(launch.stateDirectory)/\(name)"
             try replaceFile(path, Array(text.utf8), mode: 0o444)
             sandbox.ownFiles[name] = path
         }
-        sandbox.runPaths = NameResolution.paths()
+        // The host's resolvers and its cache of names would answer in place of the task's own file.
+        if resolver == nil { sandbox.runPaths = NameResolution.paths() }
+        if let target = NameResolution.resolved(TaskResolver.path), target.hasPrefix("/run/"),
+            let own = sandbox.ownFiles.removeValue(forKey: "resolv.conf")
+        {
+            sandbox.resolver = [own, target]
+        }
         sandbox.secrets = launch.secretsDirectory
         sandbox.configs = launch.configsDirectory
         sandbox.drop = drop
@@ -410,7 +419,7 @@ final class SandboxedTask: KeptTask {
         group = nil
         watchdog?.killIfUnmounted()
         for path in [statusPath, reportPath, recordPath, environmentPath] { _ = unsafe unlink(path) }
-        for name in ["hosts", "passwd", "group"] { _ = unsafe unlink("\(launch.stateDirectory)/\(name)") }
+        for name in ["hosts", "passwd", "group", "resolv.conf"] { _ = unsafe unlink("\(launch.stateDirectory)/\(name)") }
         atEndOfTurn { _ in done(.success(())) }
     }
 

@@ -74,8 +74,3 @@ extension StoredTask {
     /// The task of a lost node may still run, so nobody else gets its addresses while its row exists.
     var holdsAddresses: Bool { !hasEnded || state == .orphaned }
 }
-
-extension PortConfig {
-    /// The same for all ports that can collide.
-    package var indexKey: UInt32 { published << 1 | (isUDP ? 1 : 0) }
-}

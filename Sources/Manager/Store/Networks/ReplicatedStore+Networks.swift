@@ -73,9 +73,12 @@ extension ReplicatedStore {
         var trial = self
         trial.put(network, at, spec: true)
         for var service in services(naming: name) {
-            // A rollback could not bring the old tasks back, so the previous spec stays what it is.
-            service.spec?.task?.forceUpdate &+= 1
-            service.updateStatus = nil
+            // A job, or a task that has done its work, must not run again.
+            if var spec = service.spec, spec.job == nil, tasks(of: service.id).contains(where: \.isActive) {
+                spec.task?.forceUpdate &+= 1
+                service.replaceSpec(by: spec, at)
+                service.updateStatus = nil
+            }
             trial.putConnected(try trial.connecting(service, at), at)
         }
         self = trial

@@ -50,10 +50,15 @@ extension PortConfig {
         return "\(host)\(published)/\(protocolName)"
     }
 
+    package var isOnAllAddresses: Bool { address.isEmpty || SocketAddress.isWildcard(address) }
+
+    /// The same for all ports that can collide.
+    package var indexKey: UInt32 { published << 1 | (isUDP ? 1 : 0) }
+
     /// Whether one node can't open both ports. All IPv6 addresses share one relay.
     package func collides(with other: PortConfig) -> Bool {
         published != 0 && published == other.published && isUDP == other.isUDP
-            && (address.isEmpty || other.address.isEmpty || address == other.address
+            && (isOnAllAddresses || other.isOnAllAddresses || address == other.address
                 || address.contains(":") && other.address.contains(":"))
     }
 }

@@ -74,7 +74,7 @@ final class SimulatedEngine {
         case .listContainers(let label): return listContainers { label == $0.task.label }
         case .listAttached(let network): return listContainers { $0.networks.contains(network) }
         case .createContainer(let name, _): return createContainer(name)
-        case .connectContainer(let id, let attachment):
+        case .connectContainer(let id, let attachment, _):
             guard let container = container(id), hasNetwork(attachment.network) else { return Self.missing }
             container.networks.append(attachment.network)
         case .startContainer(let id):
@@ -90,7 +90,7 @@ final class SimulatedEngine {
             return found.first.map { .success($0.json) } ?? Self.missing
         case .listNetworks(let name): return listNetworks { $0.name.hasPrefix(name) }
         case .listOwnNetworks(let node): return listNetworks { $0.node == node }
-        case .createNetwork(let name, let node): return createNetwork(name, node: node)
+        case .createNetwork(let recipe, let node): return createNetwork(recipe.name, node: node)
         case .removeNetwork(let id): networks.removeAll { $0.id == id }
         }
         return .done

@@ -1,0 +1,29 @@
+import Model
+
+/// Decides which entries of connection tracking must go, since they would keep clients on a task that has left.
+///
+/// A task that leaves loses its UDP and unanswered entries at once, and established ones when it has ended.
+struct FlowCleaner: Sendable {
+    /// The addresses that take traffic, and those that have and whose tasks may still run.
+    private var serving: Set<IPv4Address> = []
+    private var served: Set<IPv4Address> = []
+    /// The UDP ports that lead to a task.
+    private var openPorts: Set<UInt16> = []
+
+    mutating func steps(for plan: NetworkPlan) -> [HostStep] {
+        let now = Set(plan.virtuals.values.joined()).union(plan.ports.flatMap(\.backends).map(\.address))
+        let ended = served.subtracting(plan.addresses)
+        let left = serving.subtracting(now).subtracting(ended)
+        let ports = Set(plan.ports.filter { $0.port.isUDP && !$0.backends.isEmpty }.map(\.port.port))
+        var filters = ended.sorted().map { "--reply-src \($0)" }
+        filters += left.sorted().flatMap { ["--reply-src \($0) -p udp", "--reply-src \($0) -p tcp --state SYN_SENT"] }
+        // A client that sent before the port led anywhere has an entry without a translation.
+        filters += ports.subtracting(openPorts).sorted().map { "-p udp --orig-port-dst \($0) --reply-port-src \($0)" }
+        serving = now
+        served = served.subtracting(ended).union(now)
+        openPorts = ports
+        guard !filters.isEmpty else { return [] }
+        // conntrack counts it as a failure if no entry matches.
+        return [.run(HostCommand(["conntrack", "--load-file", "-"], input: filters.map { "-D \($0)" }), subject: nil)]
+    }
+}

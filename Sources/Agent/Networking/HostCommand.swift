@@ -1,0 +1,27 @@
+/// A program of the host, with its arguments and its standard input.
+package struct HostCommand: Equatable, Sendable {
+    package var words: [String]
+    package var input = ""
+
+    package init(_ words: [String], text: String = "") {
+        self.words = words
+        input = text
+    }
+
+    init(_ words: [String], input lines: [String]) { self.init(words, text: lines.map { $0 + "\n" }.joined()) }
+
+    /// Runs all lines, also after one has failed; `nil`: there are none.
+    static func batch(_ program: String, _ lines: [String]) -> HostCommand? {
+        lines.isEmpty ? nil : HostCommand([program, "-force", "-batch", "-"], input: lines)
+    }
+}
+
+/// One thing that a driver does to its host.
+package enum HostStep: Equatable, Sendable {
+    /// A failure is reported as one to make `subject`; without a subject it does not matter.
+    case run(HostCommand, subject: String?)
+    /// Runs the first command that succeeds.
+    case runAny([HostCommand], subject: String)
+    /// Writes a value to a file below `/proc/sys/net`.
+    case set(String, to: String)
+}

@@ -1,0 +1,61 @@
+import Model
+
+/// The names and numbers of what a node makes on its host. None of them contains a user's text.
+package enum HostNames {
+    static let table = "inet conclave"
+    /// An empty bridge. It has the node's addresses, and swallows what no other link takes.
+    static let anchor = "conclave0"
+    /// VXLAN inside the tunnel. WireGuard passes only a peer's own addresses, and this carries a client's.
+    static let ingress = "conclave-vx"
+    static let ingressPort = 7379
+    static let tunnelPrefix = "conclave-wg"
+    /// Marks our routes and routing rules; no routing daemon has this number.
+    static let routeProtocol = 73
+
+    /// Where the responder listens, and where the relay sends what came over IPv6.
+    package static let ownAddress = IPv4Address(Subnet.transit.base.rawValue + 1)
+    package static let responderPort = 7380
+
+    /// What WireGuard leaves of 1500 bytes, over IPv6 too.
+    package static let taskMTU = 1420
+
+    /// wireguard-go names its socket after the link, in a folder that all network namespaces of a machine share.
+    static func tunnel(of node: NodeID) -> String { tunnelPrefix + node.description.suffix(4) }
+
+    package static func bridge(of network: NetworkID) -> String { "cnb" + network.description.suffix(12) }
+
+    /// The two ends of a pair that keeps Podman from removing a bridge with its last container.
+    static func keeper(of bridge: String) -> (port: String, peer: String) {
+        ("cnk" + bridge.dropFirst(3), "cnl" + bridge.dropFirst(3))
+    }
+
+    /// The host's end of a host program's link to its network number `place`.
+    static func link(of task: TaskID, _ place: Int) -> String {
+        "cnt" + task.description.suffix(10) + (place < 16 ? "0" : "") + String(place, radix: 16)
+    }
+
+    package static let namespaceFolder = "/run/netns"
+    static func namespacePrefix(of node: NodeID) -> String { "conclave-\(node.description.suffix(6))-" }
+    package static func namespace(of task: TaskID, on node: NodeID) -> String { namespacePrefix(of: node) + "\(task)" }
+
+    static func address(ofNode number: UInt32) -> IPv4Address { IPv4Address(ownAddress.rawValue + (number & 0xffff)) }
+
+    static func hardwareAddress(ofNode number: UInt32) -> String {
+        "02:63:00:00:" + [number >> 8 & 255, number & 255].map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
+            .joined(separator: ":")
+    }
+}
+
+/// The bits that our rules set in a packet's mark.
+enum Mark {
+    /// The engine's firewall lets the packet pass.
+    static let accepted: UInt32 = 0x80_0000
+    /// The packet goes to the node whose number is in the low 16 bits. The whole is also that node's routing table.
+    static let steered: UInt32 = 0x40_0000
+    /// The operator's `DOCKER-USER` sees the packet first: one that is forwarded from or to the outside, or one of the
+    /// IPv6 relay. A tunnel's outer packet inherits the mark, so the two need a bit each.
+    static let foreign: UInt32 = 0x20_0000
+    static let relayed: UInt32 = 0x10_0000
+
+    static func text(_ mark: UInt32) -> String { "0x" + String(mark, radix: 16) }
+}

@@ -1,0 +1,135 @@
+import Model
+
+// MARK: - Making and removing links
+
+extension HostReconciler {
+    /// - Parameter makesBridges: whether the engine is Podman, which makes a bridge only when a container starts, and
+    ///   removes it with the last one. Docker makes and removes a bridge with its network.
+    package func links(_ plan: NetworkPlan, _ host: ObservedHost, makesBridges: Bool) -> [HostStep] {
+        var steps = leftovers(plan, host)
+        func make(_ lines: [String], _ subject: String) {
+            if let command = HostCommand.batch("ip", lines) { steps.append(.run(command, subject: subject)) }
+        }
+        if host.links[HostNames.anchor] == nil { make(["link add \(HostNames.anchor) type bridge"], "the node's link") }
+        let tunnel = HostNames.tunnel(of: plan.node)
+        if !plan.peers.isEmpty, host.links[tunnel] == nil {
+            let ways = [["ip", "link", "add", tunnel, "type", "wireguard"], ["wireguard-go", tunnel]]
+            steps.append(.runAny(ways.map { HostCommand($0) }, subject: Self.tunnelSubject))
+        }
+        if plan.hasIngress, host.links[HostNames.ingress] == nil {
+            let vxlan = "type vxlan id 1 dstport \(HostNames.ingressPort) local \(plan.address) nolearning"
+            make(
+                ["link add \(HostNames.ingress) address \(HostNames.hardwareAddress(ofNode: plan.number)) \(vxlan)"],
+                "the link for other nodes' ports")
+        }
+        for bridge in plan.attached.compactMap(\.bridge) where makesBridges {
+            let (port, peer) = HostNames.keeper(of: bridge)
+            let mtu = "mtu \(HostNames.taskMTU)"
+            // A bridge without an address of its own takes that of a port, and changes it when the port goes.
+            let own = "link add \(bridge) address \(HostNames.hardwareAddress(ofNode: 0)) \(mtu) type bridge"
+            let pair = ["link add \(port) \(mtu) master \(bridge) up type veth peer name \(peer)", "link set \(peer) up"]
+            let attach = host.links[port]?.master == bridge ? [] : ["link set \(port) master \(bridge)"]
+            make((host.links[bridge] == nil ? [own] : []) + (host.links[port] == nil ? pair : attach), "a bridge")
+        }
+        for own in plan.tasks where !own.task.isContainer && own.task.stage == .starting {
+            if own.members.contains(where: { host.links[$0.link] == nil }) { steps += namespace(for: own, plan, host) }
+        }
+        return steps
+    }
+
+    /// A host program's namespace, with one routed link for each network.
+    private func namespace(for own: NetworkPlan.OwnTask, _ plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {
+        let name = HostNames.namespace(of: own.task.id, on: plan.node)
+        var outside = host.namespaces.contains(name) ? [] : ["netns add \(name)"]
+        var inside = ["link set lo up"]
+        for (place, member) in own.members.enumerated() where host.links[member.link] == nil {
+            let mtu = "mtu \(HostNames.taskMTU)"
+            outside.append("link add \(member.link) \(mtu) type veth peer name eth\(place) \(mtu) netns \(name)")
+            inside += ["address add \(member.address)/\(member.subnet.prefix) dev eth\(place)", "link set eth\(place) up"]
+            if place == 0 { inside.append("route add default via \(member.subnet.gateway)") }
+        }
+        let enter = ["nsenter", "--net=\(HostNames.namespaceFolder)/\(name)"]
+        // As in a container, a program may listen on port 80 of its own namespace.
+        let lowPorts = HostCommand(enter + ["sysctl", "-qw", "net.ipv4.ip_unprivileged_port_start=0"])
+        let commands = [
+            HostCommand(["ip", "-batch", "-"], input: outside), HostCommand(enter + ["ip", "-batch", "-"], input: inside),
+            lowPorts,
+        ]
+        return commands.map { .run($0, subject: Self.subject(of: own.task.id)) }
+    }
+
+    /// The subject of the steps that only this task needs.
+    package static func subject(of task: TaskID) -> String { "the network namespace of task \(task)" }
+
+    /// Removes the links that the plan has no use for, and the name of each namespace that its program holds by now.
+    func leftovers(_ plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {
+        let used = Set(plan.tasks.flatMap(\.members).map(\.link))
+        var lines: [String] = []
+        for name in host.links.keys.sorted() where ObservedHost.isOurs(link: name) {
+            let bridge = "cnb" + name.dropFirst(3)
+            if name.hasPrefix("cnt"), !used.contains(name) { lines.append("link delete \(name)") }
+            // Containers that are no tasks may still be on the bridge.
+            guard name.hasPrefix("cnk"), !used.contains(bridge),
+                !host.links.contains(where: { $0.value.master == bridge && $0.key != name })
+            else { continue }
+            lines += ["link delete \(name)", "link delete \(bridge)"]
+        }
+        let awaited = plan.tasks.filter { $0.task.stage == .starting }.map {
+            HostNames.namespace(of: $0.task.id, on: plan.node)
+        }
+        let prefix = HostNames.namespacePrefix(of: plan.node)
+        for name in host.namespaces where name.hasPrefix(prefix) && !awaited.contains(name) {
+            if TaskID(String(name.dropFirst(prefix.count))) != nil { lines.append("netns delete \(name)") }
+        }
+        // A link may go by itself meanwhile, with its namespace.
+        return HostCommand.batch("ip", lines).map { [.run($0, subject: nil)] } ?? []
+    }
+}
+
+// MARK: - The links' settings
+
+extension HostReconciler {
+    mutating func linkSettings(_ plan: NetworkPlan, _ host: ObservedHost) -> [HostStep] {
+        let tunnel = HostNames.tunnel(of: plan.node)
+        let taskLinks = Set(plan.tasks.flatMap(\.members).map(\.link))
+        // WireGuard takes 80 bytes of a packet, and VXLAN 50 more.
+        let mtu = max(min(host.links[host.uplink]?.mtu ?? 1500, 1500), 760) - 80
+        let sizes = [tunnel: mtu, HostNames.ingress: mtu - 50]
+        var steps: [HostStep] = host.forwards ? [] : [.set("ipv4/ip_forward", to: "1")]
+        var (shared, passing): ([String], [String]) = ([], [])
+        for (name, link) in host.links.sorted(by: { $0.key < $1.key }) {
+            let isShared = name == HostNames.anchor || sizes[name] != nil
+            if let size = sizes[name], size != link.mtu { shared.append("link set \(name) mtu \(size)") }
+            guard !configured.contains(link.index) || !link.isUp else { continue }
+            // A task that its own service leads back to is answered through the port that it asked by.
+            if taskLinks.contains(link.master) { passing.append("link set \(name) type bridge_slave hairpin on") }
+            guard isShared || taskLinks.contains(name) else { continue }
+            // Replies come by other links than the routes say. Of this value and the host's, the higher one counts.
+            steps.append(.set("ipv4/conf/\(name)/rp_filter", to: host.filtersStrictly ? "2" : "0"))
+            steps += ["route_localnet", "forwarding"].map { .set("ipv4/conf/\(name)/\($0)", to: "1") }
+            let lines = ["address replace \(plan.address)/32 dev \(name)", "link set \(name) up"]
+            if name == HostNames.anchor { shared.append("address replace \(HostNames.ownAddress)/32 dev \(name)") }
+            guard !isShared else {
+                shared += lines
+                continue
+            }
+            passing += lines
+            // By default, an answer for another host's address waits for up to 0.8 s.
+            steps += [.set("ipv4/conf/\(name)/proxy_arp", to: "1"), .set("ipv4/neigh/\(name)/proxy_delay", to: "0")]
+            steps.append(.set("ipv4/conf/\(name)/send_redirects", to: "0"))
+        }
+        configured = Set(
+            host.links.filter {
+                $0.key.hasPrefix("conclave") || taskLinks.contains($0.key) || taskLinks.contains($0.value.master)
+            }.map(\.value.index))
+        if let command = HostCommand.batch("ip", shared) { steps.append(.run(command, subject: Self.settingsSubject)) }
+        // A task's link goes when the task ends, which may be at any moment.
+        if let command = HostCommand.batch("ip", passing) { steps.append(.run(command, subject: nil)) }
+        return steps
+    }
+}
+
+extension NetworkPlan {
+    /// Whether clients may be passed between this node and others.
+    var hasIngress: Bool { !peers.isEmpty && !ports.isEmpty }
+}

@@ -1,0 +1,99 @@
+import Model
+import Text
+
+/// What a host has now, as far as it concerns the networks.
+package struct ObservedHost: Sendable {
+    struct Link: Sendable {
+        var index: Int64
+        var isUp: Bool
+        var mtu: Int64
+        /// The bridge that it is a port of; empty: none.
+        var master: String
+    }
+
+    /// A route of ours.
+    struct Route: Hashable, Comparable, Sendable {
+        /// As `ip` takes it.
+        var destination: String
+        var link: String
+        var metric: Int64 = 0
+        /// 0: the main table.
+        var table: UInt32 = 0
+
+        static func < (left: Route, right: Route) -> Bool {
+            (left.table, left.destination, left.metric, left.link) < (right.table, right.destination, right.metric, right.link)
+        }
+    }
+
+    private(set) var links: [String: Link] = [:]
+    private(set) var routes: Set<Route> = []
+    /// The tables that our routing rules lead to; 0: the main one.
+    private(set) var ruleTables: Set<UInt32> = []
+    /// The link by which the first peer is reached.
+    private(set) var uplink = ""
+    /// The names in `HostNames.namespaceFolder`.
+    package var namespaces: [String] = []
+    package var hasTable = false
+    /// The output of `iptables -S`; `nil`: the host has no such program.
+    package var firewall: String?
+    package var tunnelPeers = 0
+    /// Whether the host checks reverse paths strictly on all links.
+    package var filtersStrictly = false
+    package var forwards = false
+
+    /// The command whose output `init(listing:)` reads.
+    package static func listing(for plan: NetworkPlan) -> HostCommand {
+        var lines = ["link show", "route show table all proto \(HostNames.routeProtocol)", "rule show"]
+        if let host = plan.peers.lazy.compactMap({ SocketAddress($0.endpoint)?.host }).first {
+            lines.append("route get \(host)")
+        }
+        return HostCommand(["ip", "-json", "-force", "-batch", "-"], input: lines)
+    }
+
+    package static let tableQuery = HostCommand(["nft", "list", "chain", "inet", "conclave", RuleSet.witness])
+    package static let firewallQuery = HostCommand(["iptables", "--wait", "5", "--list-rules"])
+
+    package static func peersQuery(for plan: NetworkPlan) -> HostCommand {
+        HostCommand(["wg", "show", HostNames.tunnel(of: plan.node), "peers"])
+    }
+
+    /// Reads one JSON array a line; `nil`: the first three are not all there.
+    package init?(listing: String) {
+        let parts = listing.split(separator: "\n").map { (try? JSON.read(String($0)))?.array }
+        guard parts.count >= 3, let linkList = parts[0], let routeList = parts[1], let ruleList = parts[2] else { return nil }
+        for link in linkList {
+            links[link["ifname"]?.string ?? ""] = Link(
+                index: link["ifindex"]?.integer ?? 0, isUp: link["flags"]?.array?.contains("UP") == true,
+                mtu: link["mtu"]?.integer ?? 0, master: link["master"]?.string ?? "")
+        }
+        for route in routeList {
+            routes.insert(
+                Route(
+                    destination: route["dst"]?.string ?? "", link: route["dev"]?.string ?? "",
+                    metric: route["metric"]?.integer ?? 0, table: UInt32(route["table"]?.string ?? "") ?? 0))
+        }
+        for rule in ruleList where rule["protocol"]?.string == "\(HostNames.routeProtocol)" {
+            ruleTables.insert(UInt32(rule["table"]?.string ?? "") ?? 0)
+        }
+        uplink = parts.dropFirst(3).first??.first?["dev"]?.string ?? ""
+    }
+
+    /// Whether a link is one that a node makes, or has its engine make.
+    package static func isOurs(link name: some StringProtocol) -> Bool {
+        name.hasPrefix("conclave") || name.utf8.count == 15 && ["cnb", "cnk", "cnl", "cnt"].contains(name.prefix(3))
+    }
+
+    /// The host's own routes, for `NodeNetwork.routes`, from the text of `/proc/net/route`.
+    package static func ownRoutes(inKernelTable text: String) -> [String] {
+        let routes = text.split(separator: "\n").dropFirst().compactMap { line -> String? in
+            let words = line.split(whereSeparator: \.isWhitespace)
+            guard words.count > 7, !isOurs(link: words[0]), let base = UInt32(words[1], radix: 16),
+                let mask = UInt32(words[7], radix: 16), (4...30).contains(mask.nonzeroBitCount)
+            else { return nil }
+            // The kernel prints the bytes of the wire as a number of this host.
+            return "\(Subnet(IPv4Address(UInt32(bigEndian: base)), prefix: UInt32(mask.nonzeroBitCount))) \(words[0])"
+        }
+        // A node's description is bounded.
+        return Array(Set(routes).sorted().prefix(96))
+    }
+}

@@ -1,0 +1,60 @@
+import Model
+import NameService
+
+/// Collects the names of the networks that a node is attached to.
+struct Zones {
+    private var places: [NetworkID: Int] = [:]
+    private var zones: [NameTable.Zone] = []
+    /// The names of services so far, each with its zone.
+    private var serviceNames: Set<String> = []
+
+    init(_ attached: [NetworkPlan.Attached], _ networks: [Network]) {
+        for each in attached where !each.isIngress {
+            places[each.id] = zones.count
+            zones.append(NameTable.Zone(name: networks.first { $0.id == each.id }?.name ?? ""))
+        }
+    }
+
+    func has(_ network: NetworkID) -> Bool { places[network] != nil }
+
+    /// A task's own names answer before it is ready, or members of a cluster could not find each other to get ready.
+    mutating func addTask(_ task: TaskEndpoint) {
+        for each in task.addresses {
+            guard let place = places[each.networkID] else { continue }
+            if let name = task.names.first { zones[place].pointers[each.address] = "\(name).\(zones[place].name)" }
+            guard task.state != .lost else { continue }
+            for name in Set(task.names.map { $0.lowercased() }) { zones[place].records[name, default: []].append(each.address) }
+        }
+    }
+
+    /// Tasks must be added first: a service's name replaces a host name that equals it.
+    mutating func addService(_ service: ServiceNames, tasks: [UInt32]) {
+        guard let place = places[service.networkID] else { return }
+        for name in Set(service.names.map { $0.lowercased() }) {
+            // Several services may share an alias.
+            if serviceNames.insert("\(place) \(name)").inserted { zones[place].records[name] = [] }
+            zones[place].records[name, default: []] += service.virtualAddress == 0 ? tasks : [service.virtualAddress]
+            zones[place].records["tasks.\(name)", default: []] += tasks
+        }
+    }
+
+    func table(for tasks: [NetworkPlan.OwnTask], _ attached: [NetworkPlan.Attached]) -> NameTable {
+        var clients: [NameTable.Client] = []
+        for own in tasks {
+            let searched = own.task.networks.compactMap { $0.network.flatMap { places[$0.id] } }
+            clients += own.members.map {
+                NameTable.Client(
+                    address: $0.address.rawValue, prefix: 32, zones: searched, forwards: own.isOutward,
+                    servers: own.task.nameServers)
+            }
+        }
+        for network in attached where network.isAttachable {
+            let guests = network.subnet.guests
+            clients.append(
+                NameTable.Client(
+                    address: guests.base.rawValue, prefix: guests.prefix, zones: places[network.id].map { [$0] } ?? [],
+                    forwards: !network.isInternal, servers: []))
+        }
+        return NameTable(zones: zones, clients: clients)
+    }
+}

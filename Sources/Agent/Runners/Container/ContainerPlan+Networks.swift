@@ -1,0 +1,59 @@
+import Containers
+import DockerJSON
+import Model
+import Platform
+import Text
+import Wire
+
+// MARK: - A container's networks
+
+extension ContainerPlan {
+    /// All its networks by the engine's names: those of the spec, and then the one for its ports if it needs that.
+    private var attachments: [NetworkAttachment] {
+        let named = launch.spec.networks.map { attachment in
+            var attachment = attachment
+            let given = launch.networks.first { $0.network?.name == attachment.network }
+            attachment.network = given?.network?.engineName ?? attachment.network
+            return attachment
+        }
+        let others = launch.networks.compactMap(\.network?.engineName).filter { !named.map(\.network).contains($0) }
+        return named + others.map { name in NetworkAttachment { $0.network = name } }
+    }
+
+    /// Networks that are not built in, in the order in which they are joined.
+    var networks: [NetworkAttachment] { attachments.filter { !Network.builtInNames.contains($0.network) } }
+
+    /// The first network, which is joined when the container is created; the others are joined before it starts.
+    var mode: String { attachments.first?.network ?? "bridge" }
+
+    var recipes: [NetworkRecipe] {
+        launch.networks.compactMap(\.network).map { network in
+            var recipe = NetworkRecipe(network.engineName, network)
+            recipe.dialect = isForPodman ? .podman : version >= APIVersion(1, 48) ? .dockerWithGatewayModes : .docker
+            return recipe
+        }
+    }
+
+    /// The task's addresses by the engine's names of their networks.
+    var addresses: [String: IPv4Address] {
+        let pairs = launch.networks.filter { $0.address != 0 }.map { ($0.network?.engineName ?? "", IPv4Address($0.address)) }
+        return Dictionary(pairs) { first, _ in first }
+    }
+
+    /// Whether the container asks our responder directly. One that is also on a bridge of the engine keeps the engine's
+    /// resolver, which knows that bridge's names and passes the others on.
+    var hasOwnResolver: Bool {
+        let targets = program.mounts.map(\.target) + ContainerLayout(launch).files.map(\.target)
+        return !addresses.isEmpty && networks.count == addresses.count && !targets.contains(TaskResolver.path)
+    }
+
+    var resolverPath: String { "\(launch.stateDirectory)/resolv.conf" }
+
+    /// Docker's resolver at 127.0.0.11, which many configurations of nginx name, then knows our names too.
+    func addResolver(to host: inout JSONObject) {
+        guard let server = TaskResolver.server(of: launch),
+            hasOwnResolver || launch.networks.contains(where: { $0.address != 0 && $0.network?.name != Network.ingressName })
+        else { return }
+        host["Dns"] = [JSON("\(server)")]
+    }
+}

@@ -1,0 +1,197 @@
+import Bytes
+import Glibc
+import Model
+import NameService
+import Networking
+import Platform
+import Wire
+
+/// Makes this host match the node's `NetworkPlan`, one `NetworkPass` at a time: after each change, and every few seconds.
+package final class LinuxNetworks: TaskNetworks {
+    package private(set) var description: NodeNetwork
+
+    let host: any Host
+    let containers: ContainerRunner
+    let folder: String
+    let names: NetworkHelper
+    let ports: NetworkHelper
+    var reconciler: HostReconciler
+    /// What the helpers were last told, and the ports that are known to be ours.
+    var toldNames: NameTable?
+    var toldPorts: PortRequest?
+    var heldPorts: Set<HeldPort> = []
+
+    private var node = NodeID.none
+    private var view = NetworkView()
+    private var tasks: [NetworkedTask] = []
+    /// `nil`: the view or the tasks have changed since it was made.
+    private var plan: NetworkPlan?
+    private var changes = 0
+    private var changed: () -> Void = {}
+    private var waiting: [(task: TaskID, done: (Result<Void, SystemError>) -> Void)] = []
+    private var isPassing = false
+    private var isPassDue = false
+    private var isShut = false
+    private var left: (() -> Void)?
+    /// When the host last needed anything of ours.
+    private var neededAt: Moment
+
+    private static let pause = Duration.seconds(5)
+    /// How long links and rules stay without a use, since a task that has failed is soon replaced.
+    private static let linger = Duration.seconds(30)
+
+    /// The helpers' folder. While it exists, the host may have links and rules of ours.
+    var sharedFolder: String { "\(folder)/shared" }
+    private var viewPath: String { "\(folder)/view-\(node)" }
+    private var isMade: Bool { (try? host.files.status(sharedFolder)) != nil }
+
+    package init(_ support: NetworkSupport, containers: ContainerRunner, version: String, host: any Host) {
+        self.host = host
+        self.containers = containers
+        description = support.description
+        folder = support.folder
+        neededAt = host.time.now
+        reconciler = HostReconciler(privateKey: support.privateKey, port: support.description.port)
+        func helper(_ verb: String, _ address: String) -> NetworkHelper {
+            NetworkHelper(
+                [verb, "\(support.folder)/shared", address], recordPath: "\(support.folder)/\(verb).process",
+                version: version, host: host)
+        }
+        names = helper("names", "\(HostNames.ownAddress):\(HostNames.responderPort)")
+        ports = helper("ports", "\(HostNames.ownAddress)")
+        if description.unavailable.isEmpty { description.routes = Self.ownRoutes }
+    }
+
+    private static var ownRoutes: [String] { ObservedHost.ownRoutes(inKernelTable: SmallFile.text("/proc/net/route") ?? "") }
+
+    // MARK: - TaskNetworks
+
+    package func startNetworks(of node: NodeID, tasks: [NetworkedTask], changed: @escaping () -> Void) {
+        self.node = node
+        self.tasks = tasks
+        self.changed = changed
+        guard description.unavailable.isEmpty else { return }
+        if let saved = try? host.files.read(viewPath, limit: 1 << 28) {
+            view = (try? NetworkView(encoded: saved)) ?? NetworkView()
+        }
+        for helper in [names, ports] {
+            // The pause keeps a helper that can't run from taking the processor.
+            helper.ended = { [weak self] in self?.host.time.after(.milliseconds(200)) { self?.requestPass() } }
+        }
+        containers.whenKnown { [weak self] in self?.listEngineNetworks() }
+        tick()
+    }
+
+    package func takeRows(_ rows: [NetworkRow], beginsSession: Bool) {
+        view.takeRows(rows, beginsSession: beginsSession)
+        noteChange()
+    }
+
+    package func followTasks(_ tasks: [NetworkedTask]) {
+        guard tasks != self.tasks else { return }
+        self.tasks = tasks
+        noteChange()
+    }
+
+    package func connectTask(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
+        guard description.unavailable.isEmpty else {
+            let error = SystemError("connect a task", detail: description.unavailable)
+            return host.time.atEndOfTurn { done(.failure(error)) }
+        }
+        waiting.append((task, done))
+        requestPass()
+    }
+
+    package func namespace(of task: TaskID) -> String {
+        "\(HostNames.namespaceFolder)/\(HostNames.namespace(of: task, on: node))"
+    }
+
+    package func leaveNetworks(done: @escaping () -> Void) {
+        guard description.unavailable.isEmpty else { return done() }
+        left = done
+        view = NetworkView()
+        tasks = []
+        noteChange()
+    }
+
+    package func shutDown() { isShut = true }
+
+    // MARK: - Passes
+
+    private func tick() {
+        guard !isShut else { return }
+        describe { $0.routes = Self.ownRoutes }
+        listEngineNetworks()
+        requestPass()
+        host.time.after(Self.pause) { [weak self] in self?.tick() }
+    }
+
+    private func listEngineNetworks() {
+        containers.listForeignNetworks { [weak self] names in self?.describe { $0.engineNetworks = names } }
+    }
+
+    private func describe(_ change: (inout NodeNetwork) -> Void) {
+        let before = description
+        change(&description)
+        guard description != before, !isShut else { return }
+        if description.routes != before.routes { noteChange() }
+        changed()
+    }
+
+    private func noteChange() {
+        plan = nil
+        changes += 1
+        requestPass()
+    }
+
+    private func requestPass() {
+        guard description.unavailable.isEmpty, node != .none, !isPassDue else { return }
+        isPassDue = true
+        if !isPassing { host.time.atEndOfTurn { [self] in beginPass() } }
+    }
+
+    /// Without a view, the host keeps what an earlier daemon has made.
+    private func beginPass() {
+        isPassDue = false
+        guard !isShut, view.isKnown || left != nil else { return }
+        isPassing = true
+        let (waiting, isLeaving) = (exchange(&waiting, with: []), left != nil)
+        makePlan { [self] plan in
+            if !plan.isEmpty { neededAt = host.time.now }
+            let isUnused = plan.isEmpty && (isLeaving || !isMade || host.time.now > neededAt + Self.linger)
+            let pass = NetworkPass(plan, for: self) { [self] in finishPass($0, waiting, isLeaving: isLeaving) }
+            if !isUnused { pass.applyPlan() } else if isMade { pass.removeAll() } else { pass.finishPass() }
+        }
+    }
+
+    /// Off the loop: a view may have tens of thousands of rows.
+    private func makePlan(done: @escaping (NetworkPlan) -> Void) {
+        if let plan { return done(plan) }
+        let (view, tasks, node, own, path, changes) = (view, tasks, node, description, viewPath, changes)
+        host.work.job {
+            if view.rows.isEmpty { _ = unsafe unlink(path) } else { try? SmallFile.replace(path, view.encoded.array) }
+            return NetworkPlan(view, tasks, node: node, own: own)
+        } done: { [self] made in
+            if changes == self.changes { plan = made }
+            done(made)
+        }
+    }
+
+    private func finishPass(
+        _ pass: NetworkPass, _ waiting: [(task: TaskID, done: (Result<Void, SystemError>) -> Void)], isLeaving: Bool
+    ) {
+        isPassing = false
+        guard !isShut else { return }
+        describe { $0.problems = pass.problems }
+        for (task, done) in waiting {
+            let obstacle = tasks.first { $0.id == task }.flatMap(pass.obstacle)
+            done(obstacle.map { .failure(SystemError("connect a task", detail: $0)) } ?? .success(()))
+        }
+        if isLeaving {
+            isShut = true
+            left.take()?()
+        } else if isPassDue {
+            host.time.atEndOfTurn { [self] in beginPass() }
+        }
+    }
+}

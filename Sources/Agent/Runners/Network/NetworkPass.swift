@@ -1,0 +1,220 @@
+import Bytes
+import Glibc
+import Model
+import NameService
+import Networking
+import Platform
+import Wire
+
+/// One comparison of the host with a plan, and the steps that `HostReconciler` finds for it.
+///
+///     helpers ──▶ look ──▶ table, links ──▶ look ──▶ settings
+final class NetworkPass {
+    private let plan: NetworkPlan
+    private let networks: LinuxNetworks
+    private var done: ((NetworkPass) -> Void)?
+    private var failures: [(subject: String, reason: String)] = []
+    /// The ports that could not be opened, with the kernel's error.
+    private var refused: [HeldPort: Int32] = [:]
+
+    private var host: any Host { networks.host }
+    private var programs: HostPrograms { HostPrograms(host: host) }
+
+    private static let helperSubject = "the helpers for names and ports"
+    /// How often, and how far apart, the holder of the ports is looked at until it has answered.
+    private static let polls = (count: 1000, pause: Duration.milliseconds(5))
+
+    init(_ plan: NetworkPlan, for networks: LinuxNetworks, done: @escaping (NetworkPass) -> Void) {
+        self.plan = plan
+        self.networks = networks
+        self.done = done
+    }
+
+    func applyPlan() {
+        instructHelpers { [self] in
+            let (plan, held) = (plan, networks.heldPorts)
+            host.work.job {
+                RuleSet(plan, held: held).text
+            } done: { [self] rules in
+                look { [self] in makeLinks(rules, $0) }
+            }
+        }
+    }
+
+    private func makeLinks(_ rules: String, _ state: ObservedHost) {
+        let links = networks.reconciler.links(plan, state, makesBridges: networks.containers.engine?.isPodman == true)
+        perform(networks.reconciler.table(rules, state)[...]) { [self] in
+            // A link without the table's rules would open its network to everybody.
+            guard !failures.contains(where: { $0.subject == HostReconciler.tableSubject }) else { return finishPass() }
+            guard !links.isEmpty else { return configure(state) }
+            perform(links[...]) { [self] in look(configure) }
+        }
+    }
+
+    private func configure(_ state: ObservedHost) {
+        perform(networks.reconciler.settings(plan, state)[...]) { [self] in finishPass() }
+    }
+
+    func removeAll() {
+        look { [self] state in
+            perform(networks.reconciler.removal(of: plan, state)[...]) { [self] in
+                for helper in [networks.names, networks.ports] { helper.killProcess() }
+                networks.toldNames = nil
+                networks.toldPorts = nil
+                networks.heldPorts = []
+                if failures.isEmpty { try? host.files.removeTree(networks.sharedFolder) }
+                finishPass()
+            }
+        }
+    }
+
+    func finishPass() {
+        networks.reconciler.finishPass(failed: Set(failures.map(\.subject)))
+        done.take()?(self)
+    }
+
+    // MARK: - Results
+
+    /// For the node's description, whose size is bounded.
+    var problems: [String] {
+        let taken = plan.ports.compactMap { published in refusal(of: published.port).map { "\($0), so service \(published.service) does not answer there" } }
+        let failed = failures.map { "\($0.subject) can't be set up: \($0.reason)" }
+        return Array(failed.prefix(4)) + Array(taken.prefix(12))
+    }
+
+    /// Why a task's program can't start; `nil`: it can.
+    func obstacle(to task: NetworkedTask) -> String? {
+        let needed = [HostReconciler.tableSubject, HostReconciler.subject(of: task.id), Self.helperSubject]
+        if let failure = failures.first(where: { needed.contains($0.subject) }) {
+            return "\(failure.subject) can't be set up: \(failure.reason)"
+        }
+        return task.ports.filter(\.isHostMode).lazy.compactMap { self.refusal(of: HeldPort($0)) }.first
+    }
+
+    /// A port for one address is simply not open on the nodes that lack this address.
+    private func refusal(of port: HeldPort) -> String? {
+        guard let code = refused[port], code != EADDRNOTAVAIL else { return nil }
+        let name = "port \(PortConfig(port).publishedText)"
+        return code == EADDRINUSE ? "\(name) is taken by a program of the host" : "\(RunnerError.system("open \(name)", code))"
+    }
+
+    // MARK: - The helpers
+
+    private func instructHelpers(done: @escaping () -> Void) {
+        let folder = networks.sharedFolder
+        do throws(SystemError) {
+            for (path, mode) in [(folder, UInt32(0o755)), ("\(folder)/status", 0o700)] where try host.files.status(path) == nil {
+                try host.files.makeDirectory(path, mode: mode)
+            }
+            if plan.names != networks.toldNames { try write(plan.names.text, to: "names") }
+            networks.toldNames = plan.names
+            let wanted = plan.ports.map(\.port).sorted()
+            if wanted != networks.toldPorts?.ports {
+                let request = PortRequest(serial: host.time.random() >> 1, ports: wanted)
+                try write(request.text, to: "ports")
+                networks.toldPorts = request
+            }
+            try networks.names.ensureRunning()
+            if !wanted.isEmpty || !networks.heldPorts.isEmpty { try networks.ports.ensureRunning() }
+        } catch {
+            failures.append((Self.helperSubject, "\(error)"))
+            return done()
+        }
+        awaitPorts(tries: Self.polls.count, done)
+    }
+
+    private func write(_ text: String, to name: String) throws(SystemError) {
+        do { try SmallFile.replace("\(networks.sharedFolder)/\(name)", Array(text.utf8), mode: 0o644) } catch {
+            throw SystemError("write", name, detail: "\(error)")
+        }
+    }
+
+    /// A port is published only once the helper holds it, or we would take it from a program of the host.
+    private func awaitPorts(tries: Int, _ done: @escaping () -> Void) {
+        guard let request = networks.toldPorts, !request.ports.isEmpty else {
+            networks.heldPorts = []
+            return done()
+        }
+        let status = SmallFile.bytes("\(networks.sharedFolder)/status/held").flatMap { try? PortStatus(parsing: $0) }
+        if let status, status.serial == request.serial {
+            refused = status.refused
+            networks.heldPorts = Set(request.ports).subtracting(refused.keys)
+            return done()
+        }
+        guard tries > 0 else {
+            failures.append((Self.helperSubject, "conclave-net does not answer"))
+            return done()
+        }
+        host.time.after(Self.polls.pause) { [self] in
+            try? networks.ports.ensureRunning()
+            awaitPorts(tries: tries - 1, done)
+        }
+    }
+
+    // MARK: - The host
+
+    /// Calls `next` with the host's state, or ends the pass.
+    private func look(_ next: @escaping (ObservedHost) -> Void) {
+        let queries = [
+            ObservedHost.listing(for: plan), ObservedHost.tableQuery, ObservedHost.firewallQuery, ObservedHost.peersQuery(for: plan),
+        ]
+        var answers: [Int: HostPrograms.Outcome] = [:]
+        for (place, query) in queries.enumerated() {
+            programs.run(query) { [self] outcome in
+                answers[place] = outcome
+                if answers.count == queries.count { read(queries.indices.compactMap { answers[$0] }, next) }
+            }
+        }
+    }
+
+    private func read(_ answers: [HostPrograms.Outcome], _ next: @escaping (ObservedHost) -> Void) {
+        let (listing, files) = (answers[0].output, host.files)
+        host.work.job { () -> ObservedHost? in
+            var state = ObservedHost(listing: listing)
+            state?.namespaces = (try? files.list(HostNames.namespaceFolder)) ?? []
+            state?.filtersStrictly = SmallFile.text("/proc/sys/net/ipv4/conf/all/rp_filter") == "1\n"
+            state?.forwards = SmallFile.text("/proc/sys/net/ipv4/ip_forward") == "1\n"
+            return state
+        } done: { [self] found in
+            guard var state = found else {
+                failures.append((HostReconciler.tableSubject, answers[0].failure ?? "ip printed no JSON"))
+                return finishPass()
+            }
+            state.hasTable = answers[1].output.contains("meta mark")
+            state.firewall = answers[2].failure == nil ? answers[2].output : nil
+            state.tunnelPeers = answers[3].output.utf8.count { $0 == UInt8(ascii: "\n") }
+            next(state)
+        }
+    }
+
+    /// Carries out all steps in order, also after one has failed.
+    private func perform(_ steps: ArraySlice<HostStep>, done: @escaping () -> Void) {
+        var rest = steps
+        while case .set(let path, let value)? = rest.first {
+            Self.set("/proc/sys/net/\(path)", to: value)
+            rest.removeFirst()
+        }
+        switch rest.popFirst() {
+        case .run(let command, let subject)?:
+            programs.run(command) { [self, rest] outcome in
+                if let subject, let reason = outcome.failure { failures.append((subject, reason)) }
+                perform(rest, done: done)
+            }
+        case .runAny(let commands, let subject)?:
+            guard commands.count > 1 else { return perform((commands.map { .run($0, subject: subject) } + rest)[...], done: done) }
+            programs.run(commands[0]) { [self, rest] outcome in
+                let others: [HostStep] = outcome.failure == nil ? [] : [.runAny(Array(commands.dropFirst()), subject: subject)]
+                perform((others + rest)[...], done: done)
+            }
+        case .set?, nil: done()
+        }
+    }
+
+    /// The file is missing if its link has just gone.
+    private static func set(_ path: String, to value: String) {
+        let file = unsafe open(path, O_WRONLY | O_CLOEXEC)
+        guard file >= 0 else { return }
+        _ = unsafe Glibc.write(file, value, value.utf8.count)
+        close(file)
+    }
+}

@@ -1,0 +1,29 @@
+import Model
+
+/// A node's part in the cluster's networks: its links, rules, names and published ports. On the loop's thread.
+package protocol TaskNetworks: AnyObject {
+    var description: NodeNetwork { get }
+
+    /// Takes over what an earlier daemon has made, and calls `changed` whenever `description` changes.
+    ///
+    /// - Parameter tasks: those of the earlier daemon that still run.
+    func startNetworks(of node: NodeID, tasks: [NetworkedTask], changed: @escaping () -> Void)
+
+    /// The rows of one assignment.
+    func takeRows(_ rows: [NetworkRow], beginsSession: Bool)
+
+    /// All tasks of this node that are prepared and have not ended.
+    func followTasks(_ tasks: [NetworkedTask])
+
+    /// Calls `done`, in a later turn, once the program of a task that `followTasks` has named can start.
+    func connectTask(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void)
+
+    /// The path of the network namespace that `connectTask` makes for a host program.
+    func namespace(of task: TaskID) -> String
+
+    /// Removes everything from the host; all tasks have ended. Nothing is called after this.
+    func leaveNetworks(done: @escaping () -> Void)
+
+    /// The daemon ends, and traffic goes on without it. Nothing is called after this.
+    func shutDown()
+}
