@@ -137,7 +137,7 @@ let targets: [Target] = [
 
     module(
         "Sources/Simulation/Simulator", "Adversaries", "Bytes", "Client", "Containers", "Cryptography", "Dispatching",
-        "DockerJSON", "Identity", "Linearizability", "Logging", "Managing", "Model", "Node", "NodeAgent", "Platform",
+        "DockerJSON", "Identity", "Linearizability", "Logging", "Managing", "Model", "NameService", "Networking", "Node", "NodeAgent", "Platform",
         "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Storage", "Store", "Text", "Wire", "Worker"),
     module("Sources/Simulation/SimulatedDisks", "Bytes", "RaftLog"),
     module("Sources/Simulation/Linearizability"),
@@ -216,6 +216,7 @@ let targets: [Target] = [
     tests("Metrics", "Metrics", "Model", "Wire"),
     tests("Model", "Bytes", "Model", "TestSupport", "Wire", "WireTools"),
     tests("Mutants", "Mutants", "TestSupport"),
+    tests("Networking", "Bytes", "Model", "NameService", "Networking", "TestSupport", "Wire"),
     tests(
         "NodeAgent", "Bytes", "Linux", "Model", "Node", "NodeAgent", "Platform", "Runners", "TestSupport", "Transport",
         "Wire", "Worker"),

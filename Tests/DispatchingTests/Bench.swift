@@ -240,6 +240,7 @@ extension Assignment {
             case .config: "config"
             case .removedConfig: "removedConfig"
             case .versions: "versions"
+            case .networkRow: "networkRow"
             case nil: "nothing"
             }
         }

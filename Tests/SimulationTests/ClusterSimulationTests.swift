@@ -23,6 +23,12 @@ func `a lost node's tasks run elsewhere within the lease and a second, and none 
     #expect(simulation.started > 0)
 }
 
+/// More seeds by `Tools/simulate --networks`.
+@Test(arguments: Effort.seeds(1...2))
+func `no address or port is given twice, and every node's plan comes to agree with the store`(seed: Int) throws {
+    #expect(try ClusterSimulation(seed: UInt64(seed), managers: 3).runNetworks(seconds: 8) > 0)
+}
+
 /// More seeds by `Tools/simulate --absence`.
 @Test(arguments: Effort.seeds(1...2))
 func `a manager that was away while all others were replaced finds the new ones`(seed: Int) throws {

@@ -11,6 +11,7 @@ import Simulator
 ///     simulate --cluster [--seed N] [--seeds N] [--seconds N]  daemons, for N seconds of faults each
 ///     simulate --lost-node [--seed N] [--seeds N]              daemons, of which one is lost and returns
 ///     simulate --absence [--seed N] [--seeds N]                a manager is away while all others are replaced
+///     simulate --networks [--seed N] [--seeds N] [--seconds N] networks and ports come and go, for N seconds of faults
 ///     simulate --slow-disks [--seed N] [--seeds N]             the leader ends while disks take seconds for a write
 ///     simulate --refusals [--seed N] [--seeds N] [--managers N] a node dies or arrives while all disks are full
 ///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys rotate, roles change
@@ -21,7 +22,7 @@ import Simulator
 @main
 struct Main {
     static let usage = """
-        usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
+        usage: simulate [--members | --cluster | --rollouts | --lost-node | --absence | --networks] [--seed N] [--seeds N] [--steps N | --seconds N] [--trace]
                simulate (--greed [--requests N] | --fault KIND | --key-crash STEP | --slow-disks) [--seed N] [--seeds N] [--trace]
                simulate --refusals [--managers N] [--seed N] [--seeds N] [--trace]
                simulate --containers [--seconds N] [--seed N] [--seeds N] [--trace]
@@ -44,7 +45,7 @@ struct Main {
             }
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
-                "--refusals", "--years", "--rollouts", "--containers",
+                "--refusals", "--years", "--rollouts", "--containers", "--networks",
             ]
             .contains(name) {
                 kind = name
@@ -82,6 +83,12 @@ struct Main {
         case "--lost-node":
             runCluster(seeds, kind, "", isTraced: isTraced) { simulation throws(ClusterSimulation.Failure) in
                 try simulation.loseNode()
+            }
+        case "--networks":
+            let seconds = numbers["--seconds"] ?? 20
+            runCluster(seeds, kind, " --seconds \(seconds)", managers: nil, isTraced: isTraced) {
+                simulation throws(ClusterSimulation.Failure) in
+                try simulation.runNetworks(seconds: seconds)
             }
         case "--absence":
             runCluster(seeds, kind, "", managers: 5, isTraced: isTraced) {

@@ -60,28 +60,3 @@ extension ReplicatedStore {
         ]
     }
 }
-
-// MARK: - Invariants
-
-extension ReplicatedStore {
-    /// A1: no address is given twice. A2: no two services have one port, unless both are in host mode.
-    var brokenNetworkInvariant: String? {
-        var seen: Set<CompositeKey<NetworkID, UInt32>> = []
-        let held = services.values.flatMap(\.virtualAddresses) + tasks.values.filter(\.holdsAddresses).flatMap(\.addresses)
-        for each in held where !seen.insert(CompositeKey(each.networkID, each.address)).inserted {
-            return "A1: \(IPv4Address(each.address)) is given twice"
-        }
-        let subnets = networks.values.compactMap(\.subnet).sorted()
-        for (first, second) in zip(subnets, subnets.dropFirst()) where first.overlaps(second) {
-            return "A1: \(first) overlaps \(second)"
-        }
-        let numbers = nodes.values.map(\.networkNumber).filter { $0 != 0 }
-        guard Set(numbers).count == numbers.count else { return "A1: two nodes have one number" }
-        for (id, service) in services {
-            for port in service.ports where holder(of: port, besides: id) != nil {
-                return "A2: port \(port.publishedText) of service \(id) is another's"
-            }
-        }
-        return nil
-    }
-}

@@ -39,6 +39,10 @@ final class SimulatedNode: SimulatedLife {
     /// Whether the node lies about its tasks: then one of them may run twice.
     var isHostile = false
 
+    /// Whether its daemons have networks, and those of the latest one.
+    var hasNetworks = false
+    private(set) var networks: SimulatedNetworks?
+
     static let socket = "/run/conclave/control.sock"
 
     /// - Parameter snapshotEntries: the entries between snapshots, for a cluster that is created here.
@@ -68,12 +72,14 @@ final class SimulatedNode: SimulatedLife {
         let options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
         let daemon = Daemon(
             settings: settings, environment: process, logger: logger, version: "simulated",
-            parts: { [host, logSizes] in
+            parts: { [unowned self, host, logSizes] in
                 var parts = NodeParts(
                     environment: process, runners: [SimulatedRunner(process)], taskFiles: SimulatedTaskFiles(host),
                     logger: logger, agentOptions: options, version: "simulated")
                 parts.logSizes = logSizes
                 parts.hooks = SimulatedHooks(process)
+                networks = hasNetworks ? SimulatedNetworks(process) : nil
+                parts.networks = networks
                 return parts
             }, fatal: fatal)
         self.daemon = daemon
@@ -101,6 +107,7 @@ final class SimulatedNode: SimulatedLife {
     override func forget() {
         super.forget()
         daemon = nil
+        networks = nil
         member = nil
         deliveries = 0
         leadership = nil

@@ -1,0 +1,111 @@
+import Model
+import TestSupport
+import Testing
+import Wire
+
+@testable import Networking
+
+extension ObservedHost {
+    /// A host with these links, all up, and with routes and rules as `ip` prints them.
+    init(links names: [String], routes: String = "", rules: String = "") {
+        let links = names.enumerated().map { #"{"ifindex":\#($0 + 2),"ifname":"\#($1)","flags":["UP"],"mtu":1420}"# }
+        self.init(listing: "[\(links.joined(separator: ","))]\n[\(routes)]\n[\(rules)]\n")!
+        forwards = true
+    }
+}
+
+@Suite struct HostReconcilerTests {
+    var scene = Scene()
+    var reconciler = HostReconciler(privateKey: "key", port: 7377)
+    let tunnel = HostNames.tunnel(of: Scene.node(1))
+
+    init() {
+        scene.addService(2, ["web"], ports: [Scene.web])
+        scene.setTask(20, of: 2, on: 2)
+        scene.setOwnTask(10, of: 9)
+    }
+
+    @Test mutating func `the table is loaded when it changes, when it is gone, and after a failure`() {
+        var host = ObservedHost(links: [])
+        host.hasTable = true
+        #expect([reconciler.table("a", host), reconciler.table("a", host)].map(\.count) == [1, 0])
+        #expect(reconciler.table("a", ObservedHost(links: [])).count == 1)
+        reconciler.finishPass(failed: [HostReconciler.tableSubject])
+        #expect(reconciler.table("a", host).count == 1)
+    }
+
+    @Test func `only Podman's bridges are made here`() {
+        let bridge = HostNames.bridge(of: Scene.network().id)
+        let host = ObservedHost(links: ["conclave0", tunnel, "conclave-vx"])
+        #expect(reconciler.links(scene.plan, host, makesBridges: false).isEmpty)
+        #expect(reconciler.links(scene.plan, host, makesBridges: true).text.contains("link add \(bridge) "))
+    }
+
+    @Test func `without the tunnel, a network's addresses lead to the anchor and not out of the host`() {
+        let text = Routing(scene.plan, ObservedHost(links: ["conclave0"])).steps.text
+        #expect(text.contains("route replace 10.1.0.0/25 dev conclave0") && text.contains("10.1.0.128/25 dev conclave0"))
+    }
+
+    @Test func `routes and rules that are there are left alone, and stale ones removed`() {
+        let routes = #"{"dst":"10.1.0.0/25","dev":"conclave0","metric":100},{"dst":"10.7.0.0/25","dev":"conclave0","metric":100}"#
+        let rules = #"{"priority":91,"table":"4194313","protocol":"73"},{"priority":32766,"table":"main"}"#
+        let text = Routing(scene.plan, ObservedHost(links: ["conclave0"], routes: routes, rules: rules)).steps.text
+        #expect(!text.contains("10.1.0.0/25") && text.contains("route delete 10.7.0.0/25"))
+        #expect(text.contains("rule delete priority 91 fwmark 0x400009/0x40ffff") && !text.contains("priority 90"))
+    }
+
+    @Test func `our rules are put first in iptables, and others' are never named`() {
+        let accept = "FORWARD -m mark --mark 0x800000/0x800000 -m comment --comment conclave -j ACCEPT"
+        let listing = "-N DOCKER-USER\n-A FORWARD -j DOCKER-USER\n-A \(accept)\n-A FORWARD -j DROP\n"
+        let text = EngineFirewall(listing).steps(isWanted: true).text
+        #expect(text.contains("-D \(accept)\n-I \(accept)\n-I FORWARD -m mark --mark 0x200000/0x200000"))
+        #expect(EngineFirewall(listing).steps(isWanted: false).text.hasSuffix("*filter\n-D \(accept)\nCOMMIT\n"))
+        #expect(EngineFirewall("-A \(accept)\n-A INPUT\(accept.dropFirst(7))\n").steps(isWanted: true).isEmpty)
+    }
+
+    @Test mutating func `a task that leaves keeps its established connections until it has ended`() {
+        var flows = FlowCleaner()
+        #expect(flows.steps(for: scene.plan).isEmpty)
+        scene.setTask(20, of: 2, on: 2, .unready)
+        #expect(flows.steps(for: scene.plan).text.hasSuffix("10.1.0.20 -p udp\n-D --reply-src 10.1.0.20 -p tcp --state SYN_SENT\n"))
+        scene.view.takeRows([NetworkRow(removing: .task(TaskID(high: 4, low: 20)))], beginsSession: false)
+        #expect(flows.steps(for: scene.plan).text.hasSuffix("-\n-D --reply-src 10.1.0.20\n"))
+        #expect(flows.steps(for: scene.plan).isEmpty)
+    }
+
+    @Test mutating func `a host program's namespace has a name only until the program runs`() {
+        let name = HostNames.namespace(of: TaskID(high: 4, low: 11), on: Scene.node(1))
+        var host = ObservedHost(links: ["conclave0", tunnel, "conclave-vx"])
+        scene.setOwnTask(11, of: 9, .starting, isContainer: false)
+        #expect(reconciler.links(scene.plan, host, makesBridges: false).text.contains("netns add \(name)"))
+        host.namespaces = [name, "other"]
+        scene.setOwnTask(11, of: 9, isContainer: false)
+        #expect(reconciler.links(scene.plan, host, makesBridges: false).text.hasSuffix("-\nnetns delete \(name)\n"))
+    }
+
+    @Test func `the host's own routes are read without ours, the default and single addresses`() {
+        let table = """
+            Iface Destination Gateway Flags RefCnt Use Metric Mask MTU
+            eth0\t00000000\t0100000A\t0003\t0\t0\t0\t00000000\t0
+            eth0\t0000000A\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0
+            tun0\t0900080A\t00000000\t0005\t0\t0\t0\tFFFFFFFF\t0
+            conclave0\t0000C00A\t00000000\t0001\t0\t0\t100\t00F0FFFF\t0
+            """
+        #expect(ObservedHost.ownRoutes(inKernelTable: table) == ["10.0.0.0/24 eth0"])
+    }
+
+    @Test(arguments: Effort.seeds(1...4))
+    func `a subnet that is read from any text is written and read again as the same`(seed: Int) throws {
+        var random = SplitMix(seed: UInt64(seed))
+        let pieces = ["10", "0", "255", "256", "8", "33", ".", ".", ".", "/", "-", " ", "٣", "10.9.8.7", "10.9.8."]
+        var read = 0
+        for _ in 0..<3000 {
+            let text = (0..<Int.random(in: 0...5, using: &random)).map { _ in pieces.randomElement(using: &random)! }.joined()
+            _ = ObservedHost.ownRoutes(inKernelTable: "\n\(text) \(text) 0 0 0 0 0 \(text)")
+            guard let subnet = Subnet(text) else { continue }
+            read += 1
+            #expect(Subnet("\(subnet)") == subnet && subnet.contains(subnet.last) && subnet.contains(subnet.guests.last), "\(text)")
+        }
+        #expect(read > 0)
+    }
+}

@@ -1,0 +1,164 @@
+import Bytes
+import Model
+import Testing
+import Wire
+
+@testable import Store
+
+extension Hand {
+    fileprivate mutating func describeNode(_ edit: (inout NodeNetwork) -> Void = { _ in }) {
+        var observation = NodeObservation { $0.id = NodeID(high: 1, low: 0) }
+        observation.status = NodeStatus { $0.state = .ready }
+        observation.description = NodeDescription { $0.network = NodeNetwork(edit) }
+        run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
+    }
+
+    @discardableResult
+    fileprivate mutating func network(_ name: String, subnet: String = "") -> Outcome {
+        number += 1
+        var command = CreateNetwork { $0.id = NetworkID(high: 6, low: number) }
+        command.spec = NetworkSpec { $0.name = name }
+        command.spec?.subnet = subnet
+        return run(.createNetwork(command))
+    }
+
+    fileprivate func container(_ name: String, in networks: [String] = [], ports: [PortConfig] = []) -> ServiceSpec {
+        var spec = spec(name)
+        spec.task?.container = ContainerSpec { $0.image = "app" }
+        spec.task?.networks = networks.map { name in NetworkAttachment { $0.network = name } }
+        spec.task?.ports = ports
+        return spec
+    }
+
+    /// Applies a command as a cluster of level 6 did.
+    fileprivate mutating func runEarlier(_ command: Command) {
+        let proposal = Proposal { $0.command = command }
+        var entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: Bytes())
+        entry.minLevel = FeatureLevel.sets
+        apply(entry)
+    }
+
+    fileprivate func subnet(_ name: String) -> String? { store.network(named: name)?.subnet.map { "\($0)" } }
+}
+
+private func port(_ published: UInt32, host: Bool = false, at address: String = "", target: UInt32 = 80) -> PortConfig {
+    var port = PortConfig { $0.target = target }
+    port.published = published
+    port.isHostMode = host
+    port.address = address
+    return port
+}
+
+@Suite struct NetworkTests {
+    var hand = Hand()
+
+    init() {
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
+        hand.describeNode { $0.routes = ["10.192.0.0/24 eth0"] }
+    }
+
+    @Test mutating func `a subnet overlaps neither another network nor a route of a node`() {
+        hand.network("a")
+        hand.network("b")
+        #expect(["a", "b"].map(hand.subnet) == ["10.192.32.0/19", "10.192.64.0/19"])
+        #expect(hand.network("c", subnet: "10.192.33.0/24").failure?.message.contains("overlaps network a") == true)
+        let message = hand.network("c", subnet: "10.192.0.0/20").failure?.message
+        #expect(message?.hasPrefix("network c (10.192.0.0/20) overlaps 10.192.0.0/24 on eth0 of node") == true)
+        for bad in ["10.0.0.0/30", "fd00::/64", "127.0.0.0/24", "198.18.3.0/24", "10.0.0/24"] {
+            #expect(hand.network("c", subnet: bad).failure?.code == .invalid, "\(bad)")
+        }
+    }
+
+    @Test mutating func `a site's wide route is avoided, but forbids no subnet`() {
+        hand.describeNode { $0.routes = ["10.0.0.0/8 tun0"] }
+        hand.network("a")
+        hand.network("b", subnet: "10.9.0.0/24")
+        #expect(["a", "b"].map(hand.subnet) == ["100.64.0.0/19", "10.9.0.0/24"])
+    }
+
+    @Test mutating func `a full subnet leaves a task unassigned and refuses a service, until a task ends`() throws {
+        hand.network("small", subnet: "10.9.0.0/28")
+        #expect(hand.service(hand.container("web", in: ["small"])).failure == nil)
+        let ids = try (1...10).map { try hand.task(of: "web", slot: $0) }
+        #expect(ids.map { hand.store.task($0)?.addresses.first.map { $0.address & 255 } } == Array(3...11) + [nil])
+        #expect(hand.service(hand.container("db", in: ["small"])).failure?.message == "network small (10.9.0.0/28) has no free address")
+        hand.change {
+            $0.id = ids[4]
+            $0.status = TaskStatus { $0.state = .failed }
+        }
+        hand.change {
+            $0.id = ids[9]
+            $0.nodeID = NodeID(high: 1, low: 0)
+        }
+        #expect(hand.store.task(ids[9])?.addresses == hand.store.task(ids[4])?.addresses)
+    }
+
+    @Test mutating func `a virtual address and a chosen port stay through updates`() throws {
+        _ = hand.service(hand.container("web", in: ["front"], ports: [port(0), port(0, target: 443)]))
+        let before = try hand.store.findService("web")
+        #expect(before.ports.map(\.published) == [30000, 30001] && hand.store.network(named: "front")?.isImplicit == true)
+        _ = hand.update("web", hand.container("web", in: ["back", "front"], ports: [port(0, target: 443)]))
+        let after = try hand.store.findService("web")
+        #expect(after.ports.map(\.published) == [30001] && after.virtualAddresses.last == before.virtualAddresses.first)
+        #expect(hand.store.task(try hand.task(of: "web"))?.ports == after.ports)
+    }
+
+    @Test mutating func `a port is refused if another service has it, unless both are in host mode`() {
+        _ = hand.service(hand.container("a", ports: [port(80), port(81, host: true), port(82, at: "127.0.0.1")]))
+        func refusal(_ ports: PortConfig...) -> String? {
+            var trial = hand
+            return trial.service(trial.container("b", in: ["new"], ports: ports)).failure?.message
+        }
+        #expect(refusal(port(80, host: true))?.hasSuffix("as an ingress port") == true)
+        #expect(refusal(port(81))?.hasSuffix("as a host-published port") == true)
+        #expect(refusal(port(82)) != nil && refusal(port(82, at: "0.0.0.0")) != nil)
+        #expect(refusal(port(81, host: true), port(82, at: "10.0.0.1")) == nil)
+        #expect(refusal(port(90), port(90)) == "EndpointSpec: duplicate published ports provided")
+        #expect(refusal(port(65536)) == "invalid port 65536" && refusal(port(90, target: 0)) == "invalid port 0")
+    }
+
+    @Test mutating func `a network is removed only when nothing uses it`() throws {
+        _ = hand.service(hand.container("web", in: ["front"]))
+        let task = try hand.task(of: "web")
+        let id = try hand.store.findNetwork("front").id
+        let removal = Command.removeNetwork(RemoveNetwork { $0.id = id })
+        #expect(hand.run(removal).failure?.message == "network front is in use by service web")
+        _ = hand.removeService("web")
+        #expect(hand.run(removal).failure?.code == .conflict)
+        hand.change {
+            $0.id = task
+            $0.status = TaskStatus { $0.state = .shutdown }
+        }
+        #expect(hand.run(removal).failure == nil && hand.store.indexes.networks.addresses.isEmpty)
+    }
+
+    @Test mutating func `a network of an earlier level stays local until it is moved with all its services`() throws {
+        for (number, name) in zip(UInt64(100)..., ["web", "db"]) {
+            var create = CreateService { $0.id = ServiceID(high: 7, low: number) }
+            create.spec = hand.container(name, in: ["shop"])
+            hand.runEarlier(.createService(create))
+        }
+        _ = hand.update("web", hand.container("web", in: ["shop"], ports: [port(80)]))
+        let local = hand.store.task(try hand.task(of: "web"))
+        #expect(local?.networks.map(\.network?.name) == [Network.ingressName])
+        #expect(hand.store.networkWarnings.first?.contains("conclave network move shop") == true)
+        #expect(hand.network("shop").failure?.code == .conflict)
+        var move = MoveNetwork { $0.name = "shop" }
+        move.id = NetworkID(high: 6, low: 99)
+        #expect(hand.run(.moveNetwork(move)).failure == nil)
+        #expect(hand.store.allServices.map(\.virtualAddresses.count) == [1, 1] && hand.store.networkWarnings.isEmpty)
+        #expect(try !hand.store.findService("web").isRun(by: #require(local), nil))
+    }
+
+    @Test mutating func `a network stays local if an engine has it, or if a node can't do more`() {
+        _ = hand.service(hand.container("early", in: ["late"]))
+        hand.describeNode { $0.engineNetworks = ["own", "late"] }
+        _ = hand.service(hand.container("a", in: ["own"]))
+        hand.describeNode { $0.unavailable = "nft is not installed" }
+        _ = hand.service(hand.container("b", in: ["plain"]))
+        #expect(["late", "own", "plain"].map { hand.store.network(named: $0)?.isLocal } == [true, true, true])
+        var program = hand.spec("program")
+        program.task?.networks = [NetworkAttachment { $0.network = "plain" }]
+        #expect(hand.service(program).failure?.why.hasSuffix("nft is not installed") == true)
+    }
+}
