@@ -16,6 +16,27 @@ import Wire
         return spec
     }
 
+    @Test func `a node gets one task for a host-mode port, and none that needs networks which it lacks`() {
+        var world = World(nodes: 3)
+        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
+        for number: UInt64 in 1...3 {
+            var observation = NodeObservation { $0.id = World.node(number) }
+            observation.description = world.store.node(observation.id)?.description
+            observation.description?.network = NodeNetwork { $0.unavailable = number == 3 ? "no nft" : "" }
+            world.run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
+        }
+        var port = PortConfig { $0.isHostMode = true }
+        port.published = 8080
+        port.target = 80
+        var spec = World.spec(replicas: 3)
+        spec.task?.ports = [port]
+        world.create(spec)
+        world.settle(30)
+        #expect([1, 2, 3].map { count(world, $0) } == [1, 1, 0])
+        let waiting = world.store.allTasks.first { $0.nodeID == .none }?.status?.error
+        #expect(waiting == "no suitable node (host-mode port already in use on 2 nodes; on 1 node: no nft)")
+    }
+
     @Test func `a node with fewer tasks of all services comes first among equals`() {
         var world = World(nodes: 3)
         var other = World.spec(replicas: 2)

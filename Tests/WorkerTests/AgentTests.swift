@@ -146,6 +146,20 @@ extension [Agent.Effect] {
         #expect(bench.step(.connected).names == ["register"])
     }
 
+    @Test func `a task with an address leaves names and ports before it gets its stop signal`() {
+        var bench = Bench()
+        bench.activate()
+        var task = bench.task(1)
+        task.networks = [TaskNetwork { $0.address = 7 }]
+        bench.run(task)
+        #expect(bench.agent.task(task.id)?.networked?.stage == .ready)
+        task.desired = .shutdown
+        #expect(!bench.step(bench.assignment(2, .incremental, [bench.change(task)])).names.contains("stop"))
+        #expect(bench.agent.task(task.id)?.networked?.stage == .unready)
+        bench.now = bench.now + .seconds(2)
+        #expect(bench.step(.wake).names.contains("stop"))
+    }
+
     @Test func `a task is prepared only once its value is open`() {
         var bench = Bench()
         bench.activate()

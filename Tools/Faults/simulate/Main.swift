@@ -85,8 +85,8 @@ struct Main {
                 try simulation.loseNode()
             }
         case "--networks":
-            let seconds = numbers["--seconds"] ?? 20
-            runCluster(seeds, kind, " --seconds \(seconds)", managers: nil, isTraced: isTraced) {
+            let seconds = options["--seconds"]!
+            runCluster(seeds, kind, "--seconds \(seconds)", isTraced: isTraced) {
                 simulation throws(ClusterSimulation.Failure) in
                 try simulation.runNetworks(seconds: seconds)
             }

@@ -1,0 +1,57 @@
+import Bytes
+import Model
+import Testing
+import Wire
+
+@testable import Dispatching
+@testable import Store
+
+@Suite struct NetworkFeedTests {
+    var bench = Bench(ready: true)
+    var tasks: [TaskID] = []
+
+    /// Node one has a task in network 1; node two has one there too, and one in network 2.
+    init() {
+        for (number, node, low) in [(1, bench.one, 1), (2, bench.two, 1), (3, bench.two, 2)] as [(UInt64, NodeID, UInt64)] {
+            let network = Network { $0.id = NetworkID(high: 6, low: low) }
+            bench.store.putSilently(network)
+            tasks.append(bench.addTask(number, on: node, uses: false))
+            var joined = TaskNetwork { $0.network = network }
+            joined.address = UInt32(number)
+            bench.change(tasks[tasks.count - 1]) { $0.networks = [joined] }
+        }
+        bench.dispatcher = bench.another()
+    }
+
+    private mutating func registerOne() -> [NetworkRow] {
+        var register = Register { $0.sealKey = Bytes([UInt8](repeating: 1, count: 32)) }
+        register.description = NodeDescription { $0.network = NodeNetwork() }
+        return Self.rows(bench.step(.registered(bench.one, 1, from: "127.0.0.1:1", register)))
+    }
+
+    private static func rows(_ effects: [Dispatcher.Effect]) -> [NetworkRow] {
+        effects.assignments.flatMap(\.changes).compactMap { if case .networkRow(let row) = $0.thing { row } else { nil } }
+    }
+
+    @Test mutating func `a node sees the tasks of its own networks, and no verdict on a node that is yet to register`() {
+        let rows = registerOne()
+        #expect(rows.compactMap(\.task?.taskID) == [tasks[0], tasks[1]])
+        #expect(rows.compactMap(\.task?.state) == [.unready, .unspecified] && rows.last == NetworkRow())
+    }
+
+    @Test mutating func `a task's readiness, its stop and its end reach the other nodes as single rows`() {
+        _ = registerOne()
+        let (session, _) = bench.register(bench.two, 2)
+        let report = Bench.report(tasks[1], .running, session: session)
+        #expect(Self.rows(bench.step(.reported(bench.two, 2, report))).map(\.task?.state) == [.ready])
+        bench.change(tasks[1]) { $0.desired = .shutdown }
+        #expect(Self.rows(bench.step(.objectsChanged([.task(tasks[1])]))).map(\.task?.state) == [.unready])
+        bench.end(tasks[1])
+        #expect(Self.rows(bench.step(.objectsChanged([.task(tasks[1])]))) == [NetworkRow(removing: .task(tasks[1]))])
+    }
+
+    @Test mutating func `a node of an earlier version gets no rows`() {
+        let effects = bench.register(bench.one, 1).1
+        #expect(!effects.assignments.isEmpty && Self.rows(effects).isEmpty)
+    }
+}
