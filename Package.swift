@@ -61,6 +61,7 @@ let targets: [Target] = [
 
     module("Sources/Base/Bytes"),
     module("Sources/Base/Text", "Bytes"),
+    module("Sources/Base/Schedules", "Text"),
     module("Sources/Base/Logging", "Text"),
     module("Sources/Base/Compression", "Bytes", "CLZ4", "CZlib"),
     module("Sources/Base/CommandLine", "Text"),
@@ -80,11 +81,11 @@ let targets: [Target] = [
     module(
         "Sources/Manager/Storage", "Bytes", "Compression", "Cryptography", "Model", "Raft", "RaftLog", "Sealing",
         "Store", "Wire"),
-    module("Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "Model", "Text", "Wire"),
+    module("Sources/Manager/Store", "Bytes", "Certificates", "Cryptography", "Model", "Schedules", "Text", "Wire"),
     module("Sources/Manager/ManagerState", "Model", "Store"),
-    module("Sources/Manager/Planning", "Bytes", "Model", "Store", "Wire"),
+    module("Sources/Manager/Planning", "Bytes", "Model", "Schedules", "Store", "Wire"),
     module("Sources/Manager/Dispatching", "Bytes", "Model", "Store", "Wire"),
-    module("Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Store", "Wire"),
+    module("Sources/Manager/ClientAPI", "Bytes", "ManagerState", "Model", "Schedules", "Store", "Wire"),
     module("Sources/Manager/Relaying", "Bytes", "ManagerState", "Model", "Store", "Wire"),
     module(
         "Sources/Manager/Membership", "Bytes", "Cryptography", "Identity", "KeyManagement", "ManagerState", "Model",
@@ -96,7 +97,7 @@ let targets: [Target] = [
     module(
         "Sources/Manager/Managing", "Audit", "Bytes", "ClientAPI", "Cryptography", "Dispatching", "Identity",
         "KeyManagement", "Link", "Logging", "ManagerState", "Membership", "Model", "Planning", "Platform", "Raft",
-        "RaftLog", "Relaying", "Sealing", "Storage", "Store", "Text", "Transport", "Wire"),
+        "RaftLog", "Relaying", "Schedules", "Sealing", "Storage", "Store", "Text", "Transport", "Wire"),
 
     module("Sources/Agent/Worker", "Bytes", "Model", "Wire"),
     module("Sources/Agent/NodeAgent", "Bytes", "Certificates", "Model", "Platform", "Wire", "Worker"),
@@ -176,7 +177,7 @@ let targets: [Target] = [
     tests("Audit", "Audit", "Bytes", "Logging", "Model", "Store", "TestSupport", "Wire"),
     tests("Bytes", "Bytes"),
     tests("Certificates", "Bytes", "Certificates", "TestSupport"),
-    tests("ClientAPI", "Bytes", "ClientAPI", "ManagerState", "Model", "Store", "TestSupport", "Wire"),
+    tests("ClientAPI", "Bytes", "ClientAPI", "ManagerState", "Model", "Schedules", "Store", "TestSupport", "Wire"),
     tests("CommandLine", "CommandLine"),
     tests("Compose", "Bytes", "Compose", "Model", "TestSupport", "Wire", "WireTools"),
     tests("Compression", "Bytes", "Compression"),
@@ -188,7 +189,7 @@ let targets: [Target] = [
     tests(
         "Fuzz", "Adversaries", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine", "Compose", "Compression",
         "Conformance", "Cryptography", "Dispatching", "HostChecks", "Identity", "Link", "Model", "Noise", "Planning",
-        "Provisioning", "Raft", "RaftLog", "Runners", "Sealing", "SimulatedDisks", "Storage", "Store", "TestSupport",
+        "Provisioning", "Raft", "RaftLog", "Runners", "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store", "TestSupport",
         "Text", "Wire", "Worker"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HostChecks", "HostChecks"),
@@ -233,12 +234,13 @@ let targets: [Target] = [
     tests(
         "Runners", "Bytes", "Containers", "Cryptography", "DockerJSON", "HTTP", "Linux", "Model", "Platform", "Runners",
         "TestSupport", "Text", "Wire"),
+    tests("Schedules", "Bytes", "Schedules", "TestSupport", "Text"),
     tests("Sealing", "Bytes", "Cryptography", "Model", "Sealing", "Wire"),
     tests("Simulation", "Bytes", "Dispatching", "Model", "Raft", "Simulator", "Store", "TestSupport", "Wire"),
     tests(
         "Storage", "Bytes", "Cryptography", "Model", "Raft", "RaftLog", "Sealing", "SimulatedDisks", "Storage", "Store",
         "TestSupport", "Wire"),
-    tests("Store", "Bytes", "Model", "Store", "TestSupport", "Wire"),
+    tests("Store", "Bytes", "Model", "Schedules", "Store", "TestSupport", "Text", "Wire"),
     tests("Text", "Bytes", "Text"),
     tests(
         "Transport", "Bytes", "Cryptography", "Identity", "KeyManagement", "Link", "Linux", "Logging", "Membership",

@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Schedules
 import Store
 import TestSupport
 import Testing
@@ -8,6 +9,7 @@ import Wire
 @testable import ClientAPI
 
 extension TestManager: RequestView {
+    package var zones: (any ZoneDatabase)? { nil }
     package var observations: Observations { Observations() }
     package var clusterStatus: ClusterStatus { ClusterStatus { $0.name = identity.name } }
 

@@ -193,19 +193,21 @@ extension RequestPlanner {
         -> ServiceList
     {
         let filters = try Filters(
-            list.filters, known: ["id", "label", "mode", "name"], choices: ["mode": ["replicated", "global"]])
+            list.filters, known: ["id", "label", "mode", "name"],
+            choices: ["mode": ["replicated", "global", "replicated-job", "global-job"]])
         var answer = ServiceList()
         answer.services = try page.rows(of: store.services, named: list.references, find: store.findService) {
             service in
             filters.matchObject(
                 id: service.id.description, name: service.name, labels: service.spec?.labels
-            ) { $0 == "mode" ? service.spec?.global == nil ? "replicated" : "global" : nil }
+            ) { $0 == "mode" ? service.spec?.modeName : nil }
         } row: { service in
             var shown = ShownService()
             shown.service = service
             let tasks = store.tasks(of: service.id).filter { $0.desired == .running && !$0.hasEnded }
             shown.desired = desiredTaskCount(service, tasks)
             shown.running = UInt64(tasks.count { observed.status(of: $0).state == .running })
+            shown.addProgress(ofJob: service, in: store, zones: zones)
             // One service with two huge specs must not keep all others from being listed.
             if shown.encodedSize > Page.rowBytes { shown.service?.previousSpec = nil }
             return shown

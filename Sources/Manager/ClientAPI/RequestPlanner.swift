@@ -1,6 +1,7 @@
 import Bytes
 import ManagerState
 import Model
+import Schedules
 import Store
 import Wire
 
@@ -27,9 +28,12 @@ package struct RequestPlanner {
     }
 
     let store: ReplicatedStore
+    let zones: (any ZoneDatabase)?
 
-    package init(_ store: ReplicatedStore) {
+    /// - Parameter zones: for the next runs in a list of services; `nil`: only UTC.
+    package init(_ store: ReplicatedStore, zones: (any ZoneDatabase)? = nil) {
         self.store = store
+        self.zones = zones
     }
 }
 

@@ -1,12 +1,15 @@
 import Bytes
 import ManagerState
 import Model
+import Schedules
 import Store
 import Wire
 
 /// The parts of a manager that only requests need, beside its `ManagerView`.
 package protocol RequestView: ManagerView {
     var observations: Observations { get }
+    /// The time zones of schedules; `nil`: only UTC.
+    var zones: (any ZoneDatabase)? { get }
     /// The cluster as its leader sees it.
     var clusterStatus: ClusterStatus { get }
     /// A keyed digest that binds a request's ID to its content; empty while this manager lacks the cluster's keys.
@@ -337,7 +340,7 @@ extension RequestTracker {
             }
         default:
             do throws(Failure) {
-                let page = try RequestPlanner(view.store).readList(
+                let page = try RequestPlanner(view.store, zones: view.zones).readList(
                     asked.request, view.observations, asked: asked.asker(view))
                 answerWithPage(asked, page, view)
             } catch {

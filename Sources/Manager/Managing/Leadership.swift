@@ -144,7 +144,7 @@ extension Leadership {
         guard manager.store.cluster != nil, !dispatcher.awaitsNode(manager.store) else { return stepPacer(.postponed) }
         let plan = planner.plan(
             manager.store, observed: dispatcher.observed, ledger: dispatcher.held, news: dispatcher.takeChangedTasks(),
-            at: manager.wallClock)
+            zones: manager.zones, at: manager.wallClock)
         if let reportViolation,
             let rule = planner.brokenInvariant(
                 manager.store, observed: dispatcher.observed, ledger: dispatcher.held, at: manager.wallClock)

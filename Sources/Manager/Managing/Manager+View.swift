@@ -6,6 +6,7 @@ import ManagerState
 import Model
 import Platform
 import Raft
+import Schedules
 import Sealing
 import Store
 import Transport
@@ -54,6 +55,8 @@ extension Manager: RequestView {
     package func observedStatus(of task: TaskID) -> TaskStatus? { leadership?.dispatcher.observed[task] }
 
     package func digest(of request: Request) -> Bytes { keys.digest(of: request) }
+
+    package var zones: (any ZoneDatabase)? { zoneFiles }
 
     package var observations: Observations {
         var observed = Observations()

@@ -60,6 +60,7 @@ package final class Manager {
     private(set) var eventLogger: EventLogger
     var isPurgeDelayLogged = false
     private var dialler = ManagerDialler()
+    private(set) lazy var zoneFiles = ZoneFiles(environment, logger: logger)
 
     let requestEffects = EffectQueue<RequestTracker.Effect>()
     let relayEffects = EffectQueue<Relays.Effect>()

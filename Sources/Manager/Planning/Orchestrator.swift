@@ -34,8 +34,9 @@ struct Orchestrator {
     mutating func planService(_ id: ServiceID) -> Bool {
         awaitsTasks = false
         guard let service = view.store.service(id) else { return clearRemovedService(id) }
-        guard let supervisor = UpdateSupervisor(service, view) else { return true }
         pinImage(service)
+        if let job = JobSupervisor(service, view) { return planJob(job) }
+        guard let supervisor = UpdateSupervisor(service, view) else { return true }
         guard var positions = occupiedPositions(service, supervisor.spec) else { return false }
         for occupied in positions.values.sorted(by: { $0.position < $1.position }) {
             for task in TaskReaper.tasksToRemove(
@@ -71,13 +72,18 @@ struct Orchestrator {
 extension Orchestrator {
     /// Sorts the service's tasks into their positions. Tasks that can't stay on their node are asked to stop, or
     /// orphaned if the node is lost. `nil`: the batch is full.
-    private mutating func occupiedPositions(_ service: Service, _ spec: TaskSpec) -> [Position: Occupied]? {
+    ///
+    /// - Parameter mustStop: chooses further tasks that are asked to stop.
+    mutating func occupiedPositions(
+        _ service: Service, _ spec: TaskSpec, stopping mustStop: (StoredTask) -> Bool = { _ in false }
+    ) -> [Position: Occupied]? {
         var positions: [Position: Occupied] = [:]
         let constraints = spec.constraints
         for var task in view.store.tasks(of: service.id) {
             guard !plan.isFull else { return nil }
             plan.lookedTasks += 1
             if !task.hasEnded { evictIfNeeded(&task, spec, constraints) }
+            if task.isActive, mustStop(task) { stopTask(&task) }
             let position = Position(task)
             positions[position, default: Occupied(position)].addTask(task)
         }
@@ -123,7 +129,7 @@ extension Orchestrator {
         }
         let held = positions.values.filter { !$0.isLeaving }.sorted { $0.position < $1.position }
         if service.spec?.global != nil, let spec = service.spec?.task {
-            let wanted = suitingNodes(spec, positions)
+            let wanted = view.suitingNodes(spec, positions)
             return (wanted.filter { positions[$0]?.active.isEmpty != false }, Set(positions.keys).subtracting(wanted))
         }
         let count = Int(clamping: service.spec?.replicated?.replicas ?? 0)
@@ -132,15 +138,6 @@ extension Orchestrator {
             positions[$0].map { $0.isLeaving && $0.isVacant } ?? true
         }
         return (Array(free.prefix(count - held.count)), [])
-    }
-
-    private func suitingNodes(_ spec: TaskSpec, _ positions: [Position: Occupied]) -> [Position] {
-        let constraints = spec.constraints
-        return view.store.allNodes.compactMap { node in
-            let position = Position(node: node.id)
-            return GlobalNodes.includes(node, spec, constraints, task: positions[position]?.active.first)
-                ? position : nil
-        }
     }
 
     private mutating func wantedSlots(_ service: Service, _ positions: inout [Position: Occupied]) -> [Position]? {
@@ -200,7 +197,7 @@ extension Orchestrator {
     }
 
     private mutating func wantedNodes(_ spec: TaskSpec, _ positions: inout [Position: Occupied]) -> [Position]? {
-        let wanted = suitingNodes(spec, positions)
+        let wanted = view.suitingNodes(spec, positions)
         let isWanted = Set(wanted)
         for occupied in positions.values.sorted(by: { $0.position < $1.position })
         where !isWanted.contains(occupied.position) && !(occupied.isVacant && occupied.isLeaving) {
@@ -322,7 +319,7 @@ extension Orchestrator {
 // MARK: - Changes of tasks
 
 extension Orchestrator {
-    private mutating func createTask(
+    mutating func createTask(
         _ service: Service, _ occupied: inout Occupied, _ failures: UInt32 = 0, after start: Timestamp = .zero
     ) {
         precondition(
@@ -333,6 +330,7 @@ extension Orchestrator {
         task.slot = occupied.position.slot
         task.boundNode = occupied.position.node
         task.serviceRevision = service.meta?.specRevision ?? .zero
+        task.jobIteration = service.jobStatus?.iteration ?? 0
         task.failures = failures
         task.startAfter = start
         plan.editChange(task.id) { $0.create = task }
@@ -344,7 +342,7 @@ extension Orchestrator {
         occupied.active.append(task)
     }
 
-    private mutating func stopTask(_ task: StoredTask) {
+    mutating func stopTask(_ task: StoredTask) {
         var task = task
         stopTask(&task)
     }

@@ -7,6 +7,8 @@ package struct Plan: Equatable, Sendable {
     package var changes: [TaskChange] = []
     /// For the same entry: the progress of updates.
     package var updates: [UpdateProgress] = []
+    /// For the same entry: the progress of schedules.
+    package var runs: [JobRun] = []
     /// For the same entry: the image digests that nodes reported.
     package var pins: [ImagePin] = []
     /// For the same entry: the progress of rollouts, and its encoded size.
@@ -25,13 +27,14 @@ package struct Plan: Equatable, Sendable {
 
     /// Whether there is nothing to change.
     package var isEmpty: Bool {
-        changes.isEmpty && updates.isEmpty && pins.isEmpty && rollouts.isEmpty && releases.isEmpty
+        changes.isEmpty && updates.isEmpty && runs.isEmpty && pins.isEmpty && rollouts.isEmpty && releases.isEmpty
     }
     /// The command that carries the plan out.
     package var command: ChangeTasks {
         ChangeTasks {
             $0.changes = changes
             $0.updates = updates
+            $0.runs = runs
             $0.pins = pins
             $0.rollouts = rollouts
             $0.releases = releases
@@ -69,5 +72,5 @@ package struct Plan: Equatable, Sendable {
     var isFull: Bool { count >= PlanLimits.changes }
 
     /// The number of elements of all kinds. No element holds a spec or user text, so this bounds the entry's size.
-    var count: Int { changes.count + updates.count + pins.count }
+    var count: Int { changes.count + updates.count + runs.count + pins.count }
 }

@@ -32,6 +32,14 @@ package enum PlanLimits {
     /// How long an update waits for a task to end, in addition to its grace period.
     package static let stoppingMilliseconds: UInt64 = 60_000
 
+    // MARK: Schedules
+
+    /// A clock that is set back by more than this was wrong, and schedules follow the new time at once, as in cron.
+    /// After a smaller step they wait, so that no run comes twice.
+    package static let clockCorrectionMilliseconds: UInt64 = 3 * 3_600_000
+    /// How often a time zone that the leader lacks is looked for again.
+    static let zoneRetryMilliseconds: UInt64 = 60_000
+
     // MARK: Faulty nodes
 
     /// This many failures of a service on a node …

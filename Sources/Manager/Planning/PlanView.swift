@@ -1,4 +1,5 @@
 import Model
+import Schedules
 import Store
 
 /// The planner's view: the store, overlaid with the leader's observations.
@@ -10,6 +11,8 @@ struct PlanView {
     let begun: Timestamp
     /// How far each task has come with its versions.
     var ledger: [TaskID: [HeldVersion]] = [:]
+    /// The time zones of schedules; `nil`: only UTC.
+    var zones: (any ZoneDatabase)?
 
     /// The status of a task: the later of its stored and its observed status.
     func status(_ task: StoredTask) -> TaskStatus {
@@ -26,6 +29,16 @@ struct PlanView {
 
     func deliveryStatus(of sources: Set<Source>, by task: StoredTask) -> DeliveryStatus {
         store.deliveryStatus(of: sources, by: task, status(task), ledger: ledger[task.id] ?? [])
+    }
+
+    /// The positions of a global service.
+    func suitingNodes(_ spec: TaskSpec, _ positions: [Position: Occupied]) -> [Position] {
+        let constraints = spec.constraints
+        return store.allNodes.compactMap { node in
+            let position = Position(node: node.id)
+            return GlobalNodes.includes(node, spec, constraints, task: positions[position]?.active.first)
+                ? position : nil
+        }
     }
 
     /// Why a task can't stay on its node.

@@ -1,4 +1,5 @@
 import Model
+import Schedules
 import Store
 
 /// The leader's planner: which tasks exist (`Orchestrator`) and where they run (`Scheduler`).
@@ -44,17 +45,18 @@ package struct Planner: Sendable {
     /// - Parameters:
     ///   - observed: the statuses that agents reported for tasks that have not ended; newer than the store.
     ///   - news: the tasks whose status or lines of the ledger changed since the last call; `nil`: any may have.
+    ///   - zones: the time zones of schedules; `nil`: only UTC.
     ///   - time: the wall clock, the one that entries are stamped with.
     package mutating func plan(
         _ store: ReplicatedStore, observed: [TaskID: TaskStatus], ledger: [TaskID: [HeldVersion]] = [:],
-        news: Set<TaskID>? = nil, at time: Timestamp
+        news: Set<TaskID>? = nil, zones: (any ZoneDatabase)? = nil, at time: Timestamp
     ) -> Plan {
         noticeStoreChanges(store)
         noticeObservations(news, observed, store)
         for (service, wake) in wakes where wake <= time { due.insert(service) }
         let begun = self.begun ?? time
         self.begun = begun
-        let view = PlanView(store: store, observed: observed, time: time, begun: begun, ledger: ledger)
+        let view = PlanView(store: store, observed: observed, time: time, begun: begun, ledger: ledger, zones: zones)
         var orchestrator = Orchestrator(view, crowdedOut: crowdedOut, generator: generator)
         planDueServices(&orchestrator)
         generator = orchestrator.generator
@@ -82,7 +84,7 @@ package struct Planner: Sendable {
 
     /// Plans one service. If that yields changes, the service stays due: its next step depends on their outcome.
     private mutating func planDueService(at service: ServiceID, _ orchestrator: inout Orchestrator) {
-        let before = (orchestrator.plan.changes.count, orchestrator.plan.updates.count)
+        let before = (orchestrator.plan.changes.count, orchestrator.plan.updates.count, orchestrator.plan.runs.count)
         let others = orchestrator.plan.wakeAt
         orchestrator.plan.wakeAt = nil
         let workItem = orchestrator.view.store.workItem(.planning, for: service)
@@ -91,7 +93,7 @@ package struct Planner: Sendable {
         if orchestrator.awaitsTasks { watched.insert(service) } else { watched.remove(service) }
         orchestrator.plan.wakeAt = others
         if !isWhole { orchestrator.plan.isPartial = true }
-        if isWhole, before == (orchestrator.plan.changes.count, orchestrator.plan.updates.count) {
+        if isWhole, before == (orchestrator.plan.changes.count, orchestrator.plan.updates.count, orchestrator.plan.runs.count) {
             due.remove(service)
         }
     }

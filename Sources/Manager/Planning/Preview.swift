@@ -95,6 +95,7 @@ package struct Preview {
             return active.forEach { addTask($0, "stop") }
         }
         addObject("service", name, before.service(id) == nil ? "create" : "update")
+        if let job = JobSupervisor(service, view) { return addJob(job) }
         let (wanted, surplus) = Orchestrator(view, crowdedOut: [], generator: SplitMix(seed: 0)).previewPositions(
             service)
         for task in active where surplus.contains(Position(task)) { addTask(task, "stop") }
@@ -107,15 +108,41 @@ package struct Preview {
             let batch = Batches.number(of: number, parallelism: supervisor.config.effectiveParallelism)
             addTask(task, supervisor.startsFirst ? "replace, start first" : "replace", batch: batch)
         }
-        for position in wanted {
-            addTask(
-                StoredTask {
-                    $0.serviceName = name
-                    $0.slot = position.slot
-                    $0.boundNode = position.node
-                    $0.nodeID = position.node
-                }, "start")
+        for position in wanted { addStart(of: name, at: position) }
+    }
+
+    private mutating func addJob(_ supervisor: JobSupervisor) {
+        let service = supervisor.service
+        var positions: [Position: Occupied] = [:]
+        for task in after.tasks(of: service.id) {
+            positions[Position(task), default: Occupied(Position(task))].addTask(task)
         }
+        let wanted = supervisor.wantedPositions(positions)
+        let unsuited = Set(positions.keys.filter { $0.slot == 0 }).subtracting(wanted)
+        let isReplaced = hasNewTaskSpec(service.id)
+        var staying: Set<Position> = []
+        for task in positions.keys.sorted().flatMap({ positions[$0]?.active ?? [] }) {
+            // A task that is restarted only for a version is listed with its rollout.
+            let isOfRollout = !isReplaced && service.isOfLatestRun(task) && after.isOutdated(task)
+            if supervisor.mustStop(task) && !isOfRollout || unsuited.contains(Position(task)) {
+                addTask(task, "stop")
+            } else {
+                staying.insert(Position(task))
+            }
+        }
+        for position in wanted where !staying.contains(position) && supervisor.nextTask(at: positions[position]) != .never {
+            addStart(of: service.name, at: position)
+        }
+    }
+
+    private mutating func addStart(of service: String, at position: Position) {
+        addTask(
+            StoredTask {
+                $0.serviceName = service
+                $0.slot = position.slot
+                $0.boundNode = position.node
+                $0.nodeID = position.node
+            }, "start")
     }
 
     private mutating func addObject(_ kind: String, _ name: String, _ action: String) {

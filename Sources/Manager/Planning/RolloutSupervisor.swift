@@ -102,7 +102,7 @@ struct RolloutSupervisor {
         var (verifying, swapping, restarting, starting) = (
             [RolloutSlot](), [RolloutSlot](), [RolloutSlot](), [RolloutSlot]()
         )
-        for slot in slots where rollout.batch(of: slot.position) == nil {
+        for slot in slots where rollout.batch(of: slot.position) == nil && !hasOnlyLateJobTasks(slot) {
             guard let task = slot.tasks.first(where: { $0.isPlaced && isSound($0) }) else {
                 if slot.tasks.contains(where: \.isPlaced) { starting.append(slot) }
                 continue
@@ -117,6 +117,12 @@ struct RolloutSupervisor {
             }
         }
         return verifying + swapping + restarting + starting
+    }
+
+    /// A job goes on starting tasks in new positions, which a rollout would chase until the job ends. The tasks that
+    /// begin during the rollout get the versions when it completes.
+    private func hasOnlyLateJobTasks(_ slot: RolloutSlot) -> Bool {
+        slot.tasks.allSatisfy { !$0.isPlaced || $0.jobIteration > 0 && $0.creation > rollout.attempt }
     }
 
     /// Whether a task runs and its end would count against a version; see `TaskEnds`.
@@ -181,9 +187,11 @@ struct RolloutSupervisor {
         if !progress.troubles.isEmpty { progress.state = .running }
     }
 
-    /// Whether a service would start tasks that follow the rollout; a removed one may still have stopping tasks.
+    /// Whether a service would start tasks that follow the rollout; a removed one may still have stopping tasks. A job
+    /// is not waited for, since its next task may be months away.
     private func isFollower(_ id: ServiceID) -> Bool {
-        !(view.store.service(id)?.spec?.task).references(following: sources).isEmpty
+        guard let spec = view.store.service(id)?.spec, spec.job == nil else { return false }
+        return !spec.task.references(following: sources).isEmpty
     }
 
     private mutating func reachNextBatch(of dirty: [RolloutSlot], _ stages: [Batches.Stage], canary: Int) {
@@ -200,13 +208,14 @@ struct RolloutSupervisor {
     }
 
     /// A task that replaces a sound one is monitored for the whole time again. A restart after a failure is not, or a
-    /// position that keeps failing within the allowed ratio would hold the rollout for ever.
+    /// position that keeps failing within the allowed ratio would hold the rollout for ever; so would
+    /// the runs of a frequent job.
     ///
     /// - Parameter isWatched: whether the task replaces one whose end proved nothing.
     private func monitorStart(of task: StoredTask, in batch: RolloutBatch, isWatched: Bool = false) -> Timestamp {
         let status = view.status(task)
         let started = status.state == .running ? status.since : status.started
-        return (task.failures == 0 || isWatched) && !view.isAhead(started)
+        return (task.failures == 0 && task.jobIteration == 0 || isWatched) && !view.isAhead(started)
             ? max(settleTime(of: batch), started) : settleTime(of: batch)
     }
 

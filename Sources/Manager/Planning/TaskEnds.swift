@@ -122,7 +122,7 @@ struct TaskEnds {
     }
 
     private func isReplaced(_ task: StoredTask) -> Bool {
-        RestartSupervisor.successor(after: task, task.spec?.restart ?? RestartPolicy(), at: view.time) != .never
+        RestartSupervisor.successor(after: task, task.restartPolicy, at: view.time) != .never
     }
 
     /// Whether a task followed a failure and did not last. Its count of failures includes clean ends.
@@ -158,10 +158,7 @@ struct TaskEnds {
 
 extension StoredTask {
     /// Whether the task's restart condition makes a clean end its last.
-    fileprivate var isMeantToEnd: Bool {
-        let condition = (spec?.restart ?? RestartPolicy()).condition
-        return condition == .none || condition == .onFailure
-    }
+    fileprivate var isMeantToEnd: Bool { jobIteration > 0 || spec.isMeantToEnd }
 
     /// The entry that created the task; after all others for one that the plan in hand creates.
     var creation: Index { meta?.specRevision ?? Index(.max) }

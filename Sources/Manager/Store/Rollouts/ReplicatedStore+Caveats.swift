@@ -17,7 +17,7 @@ extension ReplicatedStore {
             }
         }
         var said: Set<String> = []
-        return lines.filter { said.insert($0).inserted }.prefix(10).joined(separator: "\n")
+        return (lines + jobCaveats(of: changes)).filter { said.insert($0).inserted }.prefix(10).joined(separator: "\n")
     }
 
     private func blindVerificationCaveat(_ service: Service) -> String? {

@@ -24,6 +24,7 @@ extension ReplicatedStore {
         service.id = command.id
         service.spec = spec
         service.userOrdinal = ordinal
+        updateJobStatus(of: &service, at)
         try checkFootprint(of: service, at)
         putConnected(try connecting(service, at), at)
         return Self.successOutcome(service.id, at)
@@ -40,7 +41,7 @@ extension ReplicatedStore {
         guard spec.name == service.name, indexes.services.byName[spec.name.folded] == service.id else {
             throw Failure(.invalid, "renaming services is not supported")
         }
-        guard (spec.global == nil) == (service.spec?.global == nil) else {
+        guard spec.keepsMode(of: service.spec) else {
             throw Failure(.unimplemented, "service mode change is not allowed")
         }
         try checkAndNormaliseSpec(&spec, at)
@@ -48,6 +49,7 @@ extension ReplicatedStore {
         case _ where spec != service.spec:
             service.replaceSpec(by: spec, at)
             service.updateStatus = nil
+            updateJobStatus(of: &service, at)
         // Sending the same spec again retries a paused update.
         case .paused, .rollbackPaused: service.updateStatus = nil
         // A request for the current spec is not told about an earlier rollback.
@@ -76,6 +78,7 @@ extension ReplicatedStore {
             $0.started = at.time
             $0.message = "manually requested rollback"
         }
+        updateJobStatus(of: &service, isRollback: true, at)
         try checkFootprint(of: service, at)
         putConnected(try connecting(service, at), at)
         return Self.successOutcome(service.id, at)

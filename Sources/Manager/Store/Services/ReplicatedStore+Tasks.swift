@@ -22,6 +22,7 @@ extension ReplicatedStore {
             }
         }
         for progress in command.updates { applyUpdateProgress(progress, at) }
+        for run in command.runs { applyJobRun(run, at) }
         for pin in command.pins { applyImagePin(pin, at) }
         for progress in command.rollouts { applyRolloutProgress(progress, at) }
         for release in command.releases { applyRelease(release, at) }
@@ -32,6 +33,7 @@ extension ReplicatedStore {
         var task = task
         guard id != .none, tasks[id] == nil, let service = services[task.serviceID] else { return }
         guard (task.slot > 0) != (task.boundNode != .none) else { return }
+        guard at.level < FeatureLevel.networks || task.jobIteration == service.jobStatus?.iteration ?? 0 else { return }
         if task.spec == nil {
             // The common case keeps a copy of the spec out of the log; the service's spec must still be the planned
             // one.
@@ -107,6 +109,7 @@ extension ReplicatedStore {
         if progress.rollback {
             guard service.canRollBack else { return }
             service.swapSpecs()
+            updateJobStatus(of: &service, isRollback: true, at)
             // The spec that has just failed is not kept as a rollback target.
             if !at.isOfFirstLevel {
                 service.previousSpec = nil

@@ -5,7 +5,7 @@ import Model
 extension Service {
     /// Whether some of the service's tasks may still run the previous spec.
     var isBeingUpdated: Bool {
-        guard let previousSpec, previousSpec.task != spec?.task else { return false }
+        guard jobStatus == nil, let previousSpec, previousSpec.task != spec?.task else { return false }
         // Unspecified: no leader has started the update yet.
         return [.unspecified, .updating, .paused].contains(updateStatus?.state ?? .unspecified)
     }

@@ -1,0 +1,111 @@
+import Model
+import Schedules
+import Wire
+
+/// Checks a job's settings, and makes a job of a service with the labels `swarm.cronjob.*`.
+///
+/// The leader does this before it proposes a spec, so that the log holds the result and apply reads neither schedules
+/// nor time zones.
+package struct JobAdmission {
+    private let store: ReplicatedStore
+    private let zones: (any ZoneDatabase)?
+    private let time: Timestamp
+
+    package init(_ store: ReplicatedStore, zones: (any ZoneDatabase)?, at time: Timestamp) {
+        self.store = store
+        self.zones = zones
+        self.time = time
+    }
+
+    /// The command to propose in place of `command`.
+    ///
+    /// - Throws: `invalid`, naming the service and the setting.
+    package func admitCommand(_ command: Command) throws(Failure) -> Command {
+        guard store.level >= FeatureLevel.networks else { return command }
+        switch command {
+        case .createService(var create):
+            create.spec = try admitSpec(create.spec, replacing: nil)
+            return .createService(create)
+        case .updateService(var update):
+            let held = store.service(update.id)?.spec
+            if Self.isScaling(held, to: update.spec) { return command }
+            update.spec = try admitSpec(update.spec, replacing: held)
+            return .updateService(update)
+        case .stagePiece(var stage):
+            guard case .service(var staged) = stage.piece else { return command }
+            let held = store.indexes.services.byName[(staged.spec?.name ?? "").folded].flatMap(store.service)
+            staged.spec = try admitSpec(staged.spec, replacing: held?.spec)
+            stage.piece = .service(staged)
+            return .stagePiece(stage)
+        default: return command
+        }
+    }
+
+    /// Whether only the replicas of an ordinary service change. That starts its tasks now, whatever its labels say.
+    private static func isScaling(_ held: ServiceSpec?, to spec: ServiceSpec?) -> Bool {
+        guard var held, held.job == nil, held.replicated != spec?.replicated else { return false }
+        held.replicated = spec?.replicated
+        return held == spec
+    }
+
+    private func admitSpec(_ spec: ServiceSpec?, replacing held: ServiceSpec?) throws(Failure) -> ServiceSpec? {
+        guard let spec else { return nil }
+        do throws(Failure) {
+            let admitted = try followLabels(of: spec, replacing: held)
+            try checkJob(of: admitted, replacing: held)
+            return admitted
+        } catch {
+            // An earlier release took any labels, and a stack that it deployed must still deploy.
+            if let held, held.job == nil, spec.job == nil, CronLabels(held) == CronLabels(spec) { return spec }
+            var failure = error
+            failure.message = "service \(spec.name): \(failure.message)"
+            throw failure
+        }
+    }
+
+    private func followLabels(of spec: ServiceSpec, replacing held: ServiceSpec?) throws(Failure) -> ServiceSpec {
+        var spec = spec
+        let labels = CronLabels(spec)
+        if spec.job?.isFromLabels == true {
+            // A client has read the spec, and sends it back with what the labels made of it.
+            let keepsReplicas = spec.replicated == held?.replicated
+            guard spec.job == held?.job else {
+                guard !labels.areInUse || held == nil else { throw Self.settingsRefusal }
+                spec.job?.isFromLabels = labels.areInUse
+                if labels.areInUse { try labels.applySettings(to: &spec) }
+                return spec
+            }
+            guard keepsReplicas || !labels.areInUse else { throw Self.settingsRefusal }
+            spec.job = nil
+            if keepsReplicas { spec.replicated?.replicas = 0 }
+        }
+        if labels.areInUse, !spec.keepsTasksRunning, spec.job?.isScheduled != true {
+            try labels.applySettings(to: &spec)
+        }
+        return spec
+    }
+
+    private static let settingsRefusal = Failure(
+        .invalid, "its schedule and replicas come from the labels \(CronLabels.prefix)*",
+        try: "conclave service update --label-add, with \(CronLabels.prefix)schedule, replicas or enable")
+
+    private func checkJob(of spec: ServiceSpec, replacing held: ServiceSpec?) throws(Failure) {
+        guard let job = spec.job else { return }
+        guard spec.global == nil || job.maxConcurrent == 0 else {
+            throw Failure(.invalid, "max-concurrent can only be used with replicated-job mode")
+        }
+        guard job.isScheduled else {
+            // The other settings may stay behind when a schedule is removed.
+            guard job.timeZone.isEmpty && !job.skipsWhileRunning || held?.job != nil else {
+                throw Failure(.invalid, "a time zone and skip-running need a schedule", try: "add a schedule")
+            }
+            return
+        }
+        guard try Timetable(job, zones: zones).nextRun(after: time) != nil else {
+            throw Failure(
+                .invalid, "the schedule \(job.schedule.quoted) is never due",
+                why: "no month that it names has such a day, or the zone's clocks skip its times",
+                try: "another day or time")
+        }
+    }
+}

@@ -1,0 +1,47 @@
+import Model
+import Wire
+
+extension ReplicatedStore {
+    /// What became of the labels `swarm.cronjob.*` of the specs that a command has put, and whether swarm-cronjob would
+    /// run the same jobs a second time.
+    func jobCaveats(of changes: [Change]) -> [String] {
+        guard level >= FeatureLevel.networks else { return [] }
+        var seen: Set<ServiceID> = []
+        let changed = changes.compactMap { change -> ServiceSpec? in
+            guard case .service(let id) = change.object, let service = services[id],
+                service.meta?.specRevision == change.index, seen.insert(id).inserted
+            else { return nil }
+            return service.spec
+        }
+        let lines = changed.compactMap(Self.labelCaveat)
+        guard !lines.isEmpty || changed.contains(where: \.runsSwarmCronjob),
+            let scheduler = allServices.first(where: { $0.spec?.runsSwarmCronjob == true })
+        else { return lines }
+        return [
+            "service \(scheduler.name) runs swarm-cronjob, but the managers follow the labels \(CronLabels.prefix)* "
+                + "themselves, and its TZ does not apply; remove that service, so that no job runs twice"
+        ] + lines
+    }
+
+    private static func labelCaveat(_ spec: ServiceSpec) -> String? {
+        let labels = CronLabels(spec)
+        guard labels.areInUse else { return nil }
+        let ignored = "the labels \(CronLabels.prefix)* of service \(spec.name) are not followed"
+        guard let job = spec.job else {
+            return spec.keepsTasksRunning
+                ? "\(ignored), since it keeps tasks running; give it 0 replicas, or the restart condition none"
+                : "\(ignored): they are not valid, or the service has not been deployed or updated since the upgrade"
+        }
+        guard job.schedule == labels.schedule else { return "\(ignored), since the job has a schedule of its own" }
+        guard job.isFromLabels else { return nil }
+        let hasZone = job.schedule.hasPrefix("TZ=") || job.schedule.hasPrefix("CRON_TZ=") || !job.timeZone.isEmpty
+        return "the labels \(CronLabels.prefix)* make service \(spec.name) a job that runs only at "
+            + job.schedule.quoted + (hasZone ? "" : ", in UTC unless the schedule begins with CRON_TZ=ZONE")
+    }
+}
+
+extension ServiceSpec {
+    fileprivate var runsSwarmCronjob: Bool {
+        task?.container.map { ImageName($0.image).repository.split(separator: "/").last == "swarm-cronjob" } ?? false
+    }
+}

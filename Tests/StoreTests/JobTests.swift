@@ -1,0 +1,172 @@
+import Bytes
+import Model
+import Schedules
+import TestSupport
+import Testing
+import Text
+import Wire
+
+@testable import Store
+
+/// A host that knows one zone.
+private struct OneZone: ZoneDatabase {
+    func rules(of name: String) throws(TextError) -> ZoneRules {
+        guard name == "Europe/Lisbon" else { throw .invalid("no such file") }
+        return .utc
+    }
+}
+
+extension Hand {
+    /// Puts the service `job` as the leader would.
+    ///
+    /// - Returns: the caveats.
+    @discardableResult
+    fileprivate mutating func put(_ spec: ServiceSpec) throws(Failure) -> String {
+        number += 1
+        let asked: Command =
+            if let held = try? store.findService(spec.name) {
+                .updateService(UpdateService { ($0.id, $0.spec) = (held.id, spec) })
+            } else {
+                .createService(CreateService { ($0.id, $0.spec) = (ServiceID(high: 7, low: number), spec) })
+            }
+        let before = store.index
+        let command = try JobAdmission(store, zones: OneZone(), at: Timestamp(seconds: 1000)).admitCommand(asked)
+        if let failure = run(command).failure { throw failure }
+        return store.caveats(of: Array(store.changes(after: before) ?? []))
+    }
+
+    /// Reads the spec, changes it and sends it back, as `service update` does.
+    fileprivate mutating func edit(_ change: (inout ServiceSpec) -> Void) throws(Failure) {
+        var spec = held
+        change(&spec)
+        try put(spec)
+    }
+
+    fileprivate var job: Service { (try? store.findService("job")) ?? Service() }
+    fileprivate var held: ServiceSpec { job.spec ?? ServiceSpec() }
+
+    fileprivate func jobSpec(_ edit: (inout JobSpec) -> Void = { _ in }) -> ServiceSpec {
+        var spec = spec("job")
+        spec.job = JobSpec(edit)
+        return spec
+    }
+
+    fileprivate func labelled(replicas: UInt64 = 0, _ labels: [String: String] = [:]) -> ServiceSpec {
+        var spec = spec("job", replicas: replicas)
+        for (key, value) in labels.merging(["enable": "true", "schedule": "0 * * * * *"], uniquingKeysWith: { a, _ in a }) {
+            spec.labels["swarm.cronjob." + key] = value
+        }
+        return spec
+    }
+}
+
+@Suite struct JobTests {
+    @Test(arguments: [
+        ("0 25 * * *", "", "service job: invalid schedule \"0 25 * * *\""),
+        ("0 0 31 4 *", "", "service job: the schedule \"0 0 31 4 *\" is never due"),
+        ("@daily", "Mars/Olympus", "service job: unknown time zone \"Mars/Olympus\""),
+        ("TZ=../UTC @daily", "", "service job: unknown time zone \"../UTC\""),
+        ("TZ=UTC @daily", "Europe/Lisbon", "service job: the schedule has two time zones, \"UTC\" and \"Europe/Lisbon\""),
+        ("", "Europe/Lisbon", "service job: a time zone and skip-running need a schedule"),
+    ])
+    func `a schedule that can't be followed is refused`(schedule: String, zone: String, message: String) {
+        var hand = Hand()
+        let spec = hand.jobSpec { ($0.schedule, $0.timeZone) = (schedule, zone) }
+        #expect(#expect(throws: Failure.self) { try hand.put(spec) }?.message == message)
+    }
+
+    @Test(arguments: [true, false])
+    func `a service does not become a job, nor a job a service`(isJob: Bool) throws {
+        var hand = Hand()
+        try hand.put(isJob ? hand.jobSpec() : hand.spec("job"))
+        let failure = #expect(throws: Failure.self) { try hand.edit { $0.job = isJob ? nil : JobSpec() } }
+        #expect(failure?.message == "service mode change is not allowed")
+    }
+
+    @Test func `a run is begun once, and not for a schedule that has changed since it was planned`() throws {
+        var hand = Hand()
+        try hand.put(hand.jobSpec { ($0.schedule, $0.timeZone) = ("@daily", "Europe/Lisbon") })
+        #expect(hand.job.nextRun(zones: OneZone()) == Timestamp(seconds: 86_400) && hand.job.openRun == nil)
+        func planRun(_ seconds: UInt64) -> Command {
+            let (id, after) = (hand.job.id, hand.job.jobStatus?.scheduled ?? .zero)
+            let run = JobRun { ($0.serviceID, $0.after, $0.scheduled) = (id, after, Timestamp(seconds: seconds)) }
+            return .changeTasks(ChangeTasks { $0.runs = [run] })
+        }
+        for command in [planRun(86_400), planRun(86_401)] { hand.run(command) }
+        #expect(hand.job.openRun == 1)
+        let late = planRun(2 * 86_400)
+        try hand.edit { $0.job?.schedule = "@weekly" }
+        hand.run(late)
+        #expect(hand.job.openRun == 1)
+    }
+
+    @Test func `the labels of swarm-cronjob make a job, and the same spec again changes nothing`() throws {
+        var hand = Hand()
+        let spec = hand.labelled(["replicas": "3", "skip-running": "True"])
+        #expect(try hand.put(spec).contains("make service job a job that runs only at \"0 * * * * *\", in UTC"))
+        let job = hand.job
+        #expect(job.spec?.job == JobSpec { ($0.schedule, $0.skipsWhileRunning, $0.isFromLabels) = ("0 * * * * *", true, true) })
+        #expect(job.spec?.replicated?.replicas == 3 && job.openRun == nil)
+        try hand.put(spec)
+        try hand.edit { _ in }
+        #expect(hand.job == job)
+    }
+
+    @Test func `a job from labels is changed and ended by its labels alone`() throws {
+        var hand = Hand()
+        try hand.put(hand.labelled())
+        try hand.edit { $0.labels["swarm.cronjob.schedule"] = "@daily" }
+        #expect(hand.held.job?.schedule == "@daily")
+        #expect(throws: Failure.self) { try hand.edit { $0.replicated?.replicas = 0 } }
+        #expect(throws: Failure.self) { try hand.edit { $0.job?.schedule = "@hourly" } }
+        try hand.edit { $0.labels["swarm.cronjob.enable"] = "false" }
+        #expect(hand.held.job == nil && hand.held.replicated?.replicas == 0 && hand.job.jobStatus == nil)
+        #expect(hand.rollBack("job").failure == nil && hand.job.nextRun(zones: nil) != nil && hand.job.openRun == nil)
+    }
+
+    @Test func `the labels give a schedule to a job that has none`() throws {
+        var hand = Hand()
+        var spec = hand.labelled(replicas: 2)
+        spec.job = JobSpec()
+        try hand.put(spec)
+        #expect(hand.held.job == JobSpec { $0.schedule = "0 * * * * *" } && hand.held.replicated?.replicas == 2)
+    }
+
+    @Test func `a service that keeps tasks running stays a service, and is told`() throws {
+        var hand = Hand()
+        #expect(try hand.put(hand.labelled(replicas: 1)).contains("are not followed, since it keeps tasks running"))
+        #expect(hand.held.job == nil)
+    }
+
+    @Test(arguments: [["enable": "yes"], ["schedule": ""], ["schedule": "daily"], ["replicas": "0"], ["skip-running": "2"]])
+    func `a wrong label is refused, unless the service has it from an earlier release`(labels: [String: String]) throws {
+        var hand = Hand()
+        let spec = hand.labelled(labels)
+        #expect(#expect(throws: Failure.self) { try hand.put(spec) }?.code == .invalid)
+        _ = hand.service(spec)
+        var changed = spec
+        changed.labels["a"] = "b"
+        #expect(try hand.put(changed).contains("are not followed: they are not valid"))
+        #expect(hand.held == changed)
+    }
+
+    @Test func `a spec of an earlier level stays as it is until it is put again`() throws {
+        var hand = Hand(clustered: false)
+        hand.run(.bootstrap(.formerFounder))
+        #expect(try hand.put(hand.labelled()).isEmpty)
+        hand.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
+        try hand.edit { $0.replicated?.replicas = 1 }
+        #expect(hand.held == hand.labelled(replicas: 1))
+        try hand.put(hand.labelled())
+        #expect(hand.held.job?.isFromLabels == true)
+    }
+
+    @Test func `a cluster that still runs swarm-cronjob is warned`() throws {
+        var hand = Hand()
+        var scheduler = hand.spec("cron")
+        scheduler.task?.container = ContainerSpec { $0.image = "crazymax/swarm-cronjob:1.14" }
+        #expect(try hand.put(scheduler).hasPrefix("service cron runs swarm-cronjob"))
+        #expect(try hand.put(hand.labelled()).hasPrefix("service cron runs swarm-cronjob"))
+        #expect(try hand.put(hand.spec("web")).isEmpty)
+    }
+}
