@@ -2,8 +2,14 @@ import Foundation
 import Testing
 
 /// Jobs on real daemons.
-@Suite(.enabled(if: isRoot, "sandboxes and mounts need root"))
+@Suite(.serialized, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct JobsTests {
+    @Test func `the page on jobs works`() throws {
+        let hosts = try WholeHosts(1)
+        defer { hosts.tearDown() }
+        try Tour.jobs.followPages(on: hosts)
+    }
+
     @Test func `the loss of the leader repeats no migration, and neither skips nor doubles a scheduled run`() throws {
         let cluster = try TestCluster("jobs")
         defer { cluster.tearDown() }

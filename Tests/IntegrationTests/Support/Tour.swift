@@ -2,7 +2,7 @@ import Testing
 
 /// Pages that one test follows in order on the same hosts, so that they share a cluster and an engine.
 enum Tour: CaseIterable {
-    case mainJob, scripts, applications, hostPrograms, rotation, containers, installation, operations, recovery
+    case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
 
     /// The pages, from the repository's root.
     var paths: [String] {
@@ -11,6 +11,7 @@ enum Tour: CaseIterable {
         case .scripts: Self.users("Scripts")
         case .applications: Self.users("Secrets/Applications")
         case .hostPrograms: Self.users("Services/HostPrograms")
+        case .jobs: Self.users("Services/Jobs")
         case .rotation: Self.users("Secrets/Rotation")
         case .installation: Self.users("Start/Installation")
         case .containers:

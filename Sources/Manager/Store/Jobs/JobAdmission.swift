@@ -52,7 +52,7 @@ package struct JobAdmission {
         guard let spec else { return nil }
         do throws(Failure) {
             let admitted = try followLabels(of: spec, replacing: held)
-            try checkJob(of: admitted, replacing: held)
+            try checkJob(of: admitted)
             return admitted
         } catch {
             // An earlier release took any labels, and a stack that it deployed must still deploy.
@@ -89,14 +89,13 @@ package struct JobAdmission {
         .invalid, "its schedule and replicas come from the labels \(CronLabels.prefix)*",
         try: "conclave service update --label-add, with \(CronLabels.prefix)schedule, replicas or enable")
 
-    private func checkJob(of spec: ServiceSpec, replacing held: ServiceSpec?) throws(Failure) {
+    private func checkJob(of spec: ServiceSpec) throws(Failure) {
         guard let job = spec.job else { return }
         guard spec.global == nil || job.maxConcurrent == 0 else {
             throw Failure(.invalid, "max-concurrent can only be used with replicated-job mode")
         }
         guard job.isScheduled else {
-            // The other settings may stay behind when a schedule is removed.
-            guard job.timeZone.isEmpty && !job.skipsWhileRunning || held?.job != nil else {
+            guard job.timeZone.isEmpty, !job.skipsWhileRunning else {
                 throw Failure(.invalid, "a time zone and skip-running need a schedule", try: "add a schedule")
             }
             return
