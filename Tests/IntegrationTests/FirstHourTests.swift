@@ -93,7 +93,7 @@ struct FirstHourTests {
         #expect(try hosts.must(1, "conclave inspect -f '{{.Slot}}' web.3") == "3\n")
         #expect(try hosts.must(1, "conclave inspect -f '{{.Status.Addr}}' host1") == "10.0.0.11\n")
         #expect(try hosts.run(1, "conclave inspect --type secret web").code == 3)
-        for words in ["network ls", "volume create v", "login -u me"] {
+        for words in ["network connect a b", "volume create v", "login -u me"] {
             let refused = try hosts.run(1, "conclave \(words)")
             #expect(refused.code == 2 && refused.lines.count == 1, "\(refused.all)")
             #expect(refused.output.contains(/is not supported: .*conclave [a-z]+/), "\(refused.all)")
@@ -116,7 +116,7 @@ struct FirstHourTests {
                 /1\/1: complete: the program ended with exit code 0; next try in \d+s/)
         }
         let followed = try hosts.must(1, "cat followed")
-        #expect(isTold && followed.contains("use --restart-condition none for a job"), "\(followed)")
+        #expect(isTold && followed.contains("use --mode replicated-job for a job"), "\(followed)")
 
         let name = "a-service-with-a-name-that-is-much-too-long-for-the-table"
         let failed = try hosts.run(

@@ -26,7 +26,7 @@ import Wire
         let script = """
             cat /tmp/in/shown; echo; cp /tmp/in/shown /tmp/out/copy; touch /tmp/in/x 2>/dev/null || echo read-only
             df -k /tmp/memory | tail -n 1 | awk '{print $2}'; ulimit -Hn; ulimit -c; id -G; grep -c db.example /etc/hosts
-            echo done; sleep 1000
+            df -k /dev/shm | tail -n 1 | awk '{print $2}'; echo done; sleep 1000
             """
         var task = try node.launch(script)
         var memory = Mount()
@@ -36,6 +36,7 @@ import Wire
         var program = ProgramSpec()
         program.mounts = [bind(beside, "/tmp/in"), bind(open, "/tmp/out", readOnly: false), memory]
         program.hosts = ["10.9.8.7 db.example"]
+        program.shmBytes = 3 << 20
         for (name, soft, hard) in [("nofile", Int64(100), Int64(200)), ("core", 0, 0)] {
             let limit = Ulimit {
                 $0.name = name
@@ -50,7 +51,7 @@ import Wire
         node.waitLog(task, "done")
         #expect(
             node.log(task)
-                == "from the host\nread-only\n1024\n200\n0\n\(task.gid) 4242 4343\n1\ndone\n", "\(node.log(task))")
+                == "from the host\nread-only\n1024\n200\n0\n\(task.gid) 4242 4343\n1\n3072\ndone\n", "\(node.log(task))")
         #expect(text("\(open)/copy") == "from the host")
         #expect(node.exec(task, ExecLaunch("id -G")).output == "\(task.gid) 4242 4343\n")
         #expect(node.exec(task, ExecLaunch("ulimit -Hn")).output == "200\n")

@@ -72,6 +72,20 @@ struct SiteTests {
         #expect(note?.hasSuffix(", outdated") == !warnings.isEmpty)
     }
 
+    @Test func `a finished job is no problem, and a failed one is`() {
+        var sample = ClusterSample()
+        (sample.own, sample.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())
+        let spec = ServiceSpec {
+            ($0.name, $0.job, $0.replicated) = ("migrate", JobSpec(), ReplicatedMode { $0.replicas = 2 })
+        }
+        sample.services = [ShownService { ($0.service, $0.completed) = (Service { $0.spec = spec }, 2) }]
+        let row = Overview(sample: sample).json["tables"]?.array?[1]["rows"]?.array?[0].array
+        #expect(row?[1]["text"] == "0 running, 2/2 completed" && row?[2]["text"] == "replicated job")
+        #expect(Overview(sample: sample).problems == [])
+        (sample.services[0].completed, sample.services[0].desired) = (1, 1)
+        #expect(Overview(sample: sample).problems.map(\.text) == ["job migrate runs 0 of 1 tasks"])
+    }
+
     @Test func `a long table is cut, and keeps the rows that need attention`() {
         var sample = ClusterSample()
         (sample.own, sample.cluster) = (ClusterStatus { $0.role = .manager }, ClusterStatus())

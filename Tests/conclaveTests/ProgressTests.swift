@@ -271,7 +271,7 @@ func `bars are shown only when a whole bar fits`(columns: Int, hasBar: Bool) {
     shown.tasks[0].task?.startAfter = Timestamp(seconds: 19)
     shown.add(1, .complete, desired: .shutdown)
     #expect(shown.progress().lines.map(\.text) == ["complete: the program ended with exit code 0; next try in 19s"])
-    #expect(shown.progress().hint.hasSuffix("use --restart-condition none for a job"))
+    #expect(shown.progress().hint.hasSuffix("use --mode replicated-job for a job"))
     shown.tasks[1].task?.status?.state = .failed
     shown.tasks[1].nodeName = "w1"
     #expect(shown.progress().lines[0].text.hasPrefix("failed on w1"))

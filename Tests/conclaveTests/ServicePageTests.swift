@@ -64,6 +64,7 @@ private func service() throws -> Service {
          Target:\ttwo
           Source:\tzz-sec2
         Resources:
+        Endpoint Mode:\tvip
 
 
         """

@@ -7,17 +7,17 @@ import Wire
 
 @testable import conclave
 
-private func created(_ words: String...) throws -> ServiceSpec {
+func created(_ words: String...) throws -> ServiceSpec {
     try ServiceCreate.spec(try session(["service", "create", "--name", "web"] + words))
 }
 
-private func changed(_ spec: ServiceSpec, _ words: String...) throws -> ServiceSpec {
+func changed(_ spec: ServiceSpec, _ words: String...) throws -> ServiceSpec {
     var service = Service()
     service.spec = spec
     return try SpecChange.applyUpdateOptions(to: service, try session(["service", "update"] + words + ["web"]))
 }
 
-private func complaint(_ body: () throws -> Void) -> String {
+func complaint(_ body: () throws -> Void) -> String {
     do {
         try body()
         return "none"

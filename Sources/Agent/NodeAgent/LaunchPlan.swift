@@ -42,6 +42,7 @@ struct LaunchPlan: Sendable {
         launch.name = task.name
         launch.spec = task.spec ?? TaskSpec()
         if let image = task.image { launch.spec.container?.image = image }
+        launch.spec.addDockerLabels(of: task)
         launch.arguments = program.command + program.arguments
         launch.uid = user.uid
         launch.gid = user.gid

@@ -14,7 +14,7 @@ extension ShownNode {
             "Availability": .string(node.availabilityWord.lowercased()),
         ]
         object["Role"] = .string(node.role.dockerWord)
-        object["Description"] = [
+        var described: JSONObject = [
             "Hostname": .string(node.name),
             "Platform": ["Architecture": .string(node.facts.architecture), "OS": .string(node.facts.os)],
             "Resources": ["NanoCPUs": JSON(description.cpuNano), "MemoryBytes": JSON(description.memoryBytes)],
@@ -23,6 +23,8 @@ extension ShownNode {
             "Protection": .string(description.protection.dockerWord),
             "Attributes": description.attributes.dockerJSON,
         ]
+        described["Network"] = description.network?.dockerJSON
+        object["Description"] = .object(described)
         object["Claims"] = node.unacceptedClaims.dockerJSON
         object["Status"] = [
             "State": .string(node.stateWord.lowercased()), "Message": .string(node.status?.message ?? ""),
@@ -46,6 +48,16 @@ extension ShownNode {
 
     /// Docker's `TLS STATUS`.
     package var certificateWord: String { node?.previous != nil || !problem.isEmpty ? "Needs Rotation" : "Ready" }
+}
+
+extension NodeNetwork {
+    fileprivate var dockerJSON: JSON {
+        [
+            "Unavailable": .string(unavailable), "TunnelUnavailable": .string(tunnelUnavailable),
+            "PublicKey": .string(Base64.text(publicKey)), "Port": JSON(port), "Routes": routes.dockerJSON,
+            "EngineNetworks": engineNetworks.dockerJSON, "Problems": problems.dockerJSON,
+        ]
+    }
 }
 
 // MARK: - Words

@@ -1,5 +1,6 @@
 import Model
 import Text
+import Wire
 
 extension ProgramSpec {
     /// The members of a task's `ContainerSpec` except the image and its labels; the whole of its `ProgramSpec`.
@@ -37,6 +38,11 @@ extension ProgramSpec {
                         "ConfigName": .string(reference.configName), "Version": JSON(reference.version),
                     ])
             })
+        if let dns { object["DNSConfig"] = dns.dockerJSON }
+        if !sysctls.pairs.isEmpty { object["Sysctls"] = sysctls.dockerJSON }
+        if !devices.isEmpty { object["Devices"] = .array(devices.map(\.dockerJSON)) }
+        if shmBytes > 0 { object["ShmSize"] = JSON(shmBytes) }
+        if oomScoreAdjustment != 0 { object["OomScoreAdj"] = JSON(oomScoreAdjustment) }
         if reaction != nil { object["Reaction"] = Self.adding(reaction, to: [:]) }
         return object
     }

@@ -1,9 +1,23 @@
 import Model
 import Text
 
-extension Service {
+extension ShownService {
     /// The service in detail, with Docker's field names where they exist.
-    package var dockerJSON: JSON {
+    ///
+    /// - Parameter networks: those in which it has a virtual address.
+    package func dockerJSON(in networks: [Network]) -> JSON {
+        (service ?? Service()).dockerJSON(in: networks, nextRun: nextRun)
+    }
+
+    /// The tasks that must succeed in a job's latest run. `desired` counts only those that should run now.
+    package var totalCompletions: UInt64 { service?.spec?.replicated?.replicas ?? completed + desired }
+}
+
+extension Service {
+    /// The service in detail, as far as its own row tells.
+    package var dockerJSON: JSON { dockerJSON(in: [], nextRun: .zero) }
+
+    fileprivate func dockerJSON(in networks: [Network], nextRun: Timestamp) -> JSON {
         var object = JSONObject(id: id.description, meta: meta)
         var current = spec ?? ServiceSpec()
         if let image { current.task?.container?.image = image }
@@ -15,20 +29,55 @@ extension Service {
             object["PreviousSpec"] = previous.dockerJSON
         }
         if let status = updateStatus { object["UpdateStatus"] = status.dockerJSON }
+        let addresses = virtualAddresses.map { held -> JSON in
+            let network = networks.first { $0.id == held.networkID } ?? Network()
+            return ["NetworkID": "\(held.networkID)", "Addr": .string(network.text(ofAddress: held.address))]
+        }
+        object["Endpoint"] = ["Spec": current.endpointJSON, "Ports": ports.dockerJSON, "VirtualIPs": .array(addresses)]
+        if current.job != nil {
+            object["JobStatus"] = [
+                "JobIteration": ["Index": JSON(jobStatus?.iteration ?? 0)],
+                "LastExecution": (jobStatus?.started ?? .zero).dockerJSON, "NextExecution": nextRun.dockerJSON,
+            ]
+        }
         return .object(object)
     }
 }
 
 extension ServiceSpec {
     package var dockerJSON: JSON {
-        let mode: JSON =
-            global == nil ? ["Replicated": ["Replicas": JSON(replicated?.replicas ?? 0)]] : ["Global": [:]]
-        return [
-            "Name": .string(name), "Labels": labels.dockerJSON,
-            "TaskTemplate": (task ?? TaskSpec()).dockerJSON, "Mode": mode,
+        var task = task ?? TaskSpec()
+        if job != nil, task.restart?.condition != RestartCondition.none {
+            task.restart = task.restart ?? RestartPolicy()
+            task.restart?.condition = .onFailure
+        }
+        var object: JSONObject = [
+            "Name": .string(name), "Labels": labels.dockerJSON, "TaskTemplate": task.dockerJSON, "Mode": modeJSON,
             "UpdateConfig": (update ?? UpdateConfig()).dockerJSON,
-            "RollbackConfig": (rollback ?? UpdateConfig()).dockerJSON,
+            "RollbackConfig": (rollback ?? UpdateConfig()).dockerJSON, "EndpointSpec": endpointJSON,
         ]
+        if let job, !job.schedule.isEmpty {
+            object["Schedule"] = [
+                "Cron": .string(job.schedule), "TimeZone": .string(job.timeZone.isEmpty ? "UTC" : job.timeZone),
+                "SkipRunning": .bool(job.skipsWhileRunning),
+            ]
+        }
+        return .object(object)
+    }
+
+    /// The mode as Docker's tables show it, such as `replicated job`.
+    package var modeWords: String { (global == nil ? "replicated" : "global") + (job == nil ? "" : " job") }
+
+    private var modeJSON: JSON {
+        let replicas = replicated?.replicas ?? 0
+        guard let job else { return global == nil ? ["Replicated": ["Replicas": JSON(replicas)]] : ["Global": [:]] }
+        guard global == nil else { return ["GlobalJob": [:]] }
+        let concurrent = job.maxConcurrent == 0 ? replicas : job.maxConcurrent
+        return ["ReplicatedJob": ["MaxConcurrent": JSON(concurrent), "TotalCompletions": JSON(replicas)]]
+    }
+
+    fileprivate var endpointJSON: JSON {
+        ["Mode": .string(usesDNSRoundRobin ? "dnsrr" : "vip"), "Ports": (task?.ports ?? []).dockerJSON]
     }
 }
 

@@ -12,11 +12,15 @@ extension ShownTask {
         object["NodeID"] = .string(task.nodeID == .none ? "" : task.nodeID.description)
         object["NodeName"] = .string(nodeName)
         object["DesiredState"] = .string(task.desired.dockerWord.lowercased())
-        object["Status"] = (task.status ?? TaskStatus()).dockerJSON
+        var status = (task.status ?? TaskStatus()).dockerJSON.object ?? JSONObject()
+        status["PortStatus"] = ["Ports": task.ports.filter(\.isHostMode).dockerJSON]
+        object["Status"] = .object(status)
         object["Protection"] = .string(held.last { $0.protection != .unspecified }?.protection.dockerWord ?? "")
         object["Secrets"] = .array(held.filter { $0.configID == .none }.map { Self.ledgerJSON($0, task) })
         object["Configs"] = .array(held.filter { $0.configID != .none }.map { Self.ledgerJSON($0, task) })
         object["Spec"] = (task.spec ?? TaskSpec()).dockerJSON
+        object["NetworksAttachments"] = .array(task.networks.map(\.dockerJSON))
+        if task.jobIteration > 0 { object["JobIteration"] = ["Index": JSON(task.jobIteration)] }
         return .object(object)
     }
 

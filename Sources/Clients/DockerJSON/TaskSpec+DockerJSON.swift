@@ -21,6 +21,7 @@ extension TaskSpec {
         object["Placement"] = (placement ?? Placement()).dockerJSON
         object["Networks"] = .array(
             networks.map { ["Target": .string($0.network), "Aliases": $0.aliases.dockerJSON] })
+        if let logging { object["LogDriver"] = logging.dockerJSON }
         object["ForceUpdate"] = JSON(forceUpdate)
         object["OnPartition"] = .string(onPartition == .stop ? "stop" : "keep")
         object["SecretMemory"] = .string(memory == .preferred ? "preferred" : "required")

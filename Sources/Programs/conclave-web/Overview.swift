@@ -143,9 +143,10 @@ extension Overview {
         return sample.services.compactMap { shown in
             guard let service = shown.service, shown.running < shown.desired || service.updateStatus?.state == .paused
             else { return nil }
+            let kind = service.spec?.job == nil ? "service" : "job"
             let text =
                 shown.running < shown.desired
-                ? "service \(service.name) runs \(shown.running) of \(shown.desired) tasks"
+                ? "\(kind) \(service.name) runs \(shown.running) of \(shown.desired) tasks"
                 : "the update of \(service.name) is paused"
             return Problem(
                 tone: shown.running == 0 ? .bad : .warning, text: text + (reasons[service.id].map { ": \($0)" } ?? ""),
@@ -237,9 +238,13 @@ extension Overview {
                 shown.service ?? Service(),
                 shown.running >= shown.desired ? .good : shown.running == 0 ? .bad : .warning
             )
+            let count =
+                service.spec?.job == nil
+                ? "\(shown.running)/\(shown.desired) running"
+                : "\(shown.running) running, \(shown.completed)/\(shown.totalCompletions) completed"
             return [
-                Cell(service.name), isLed ? Cell("\(shown.running)/\(shown.desired) running", tone) : "unknown",
-                service.spec?.global == nil ? "replicated" : "global",
+                Cell(service.name), isLed ? Cell(count, tone) : "unknown",
+                Cell((service.spec ?? ServiceSpec()).modeWords),
                 Cell(service.spec?.task?.container?.image ?? service.spec?.task?.program?.command.first ?? ""),
                 Cell(service.updateStatus?.state.dockerWord.split(separator: "_").joined(separator: " ") ?? ""),
             ]

@@ -10,7 +10,7 @@ enum CompletionCommand {
             Print a completion script for a shell, or the manual page.
 
             The script completes commands, options and their values. On a manager it also completes the names of \
-            services, tasks, secrets, configs, nodes and stacks.
+            services, tasks, secrets, configs, nodes, networks and stacks.
             """,
         examples: [
             Example("source <(conclave completion bash)", "For bash; put this line into ~/.bashrc"),
@@ -50,17 +50,14 @@ enum CompletionCommand {
 
 /// The kinds of named objects in a cluster.
 enum ObjectKind: String {
-    case service, task, secret, config, node, stack
+    case service, task, secret, config, node, network, stack
 
     /// The names of all objects of this kind, as commands take them.
     fileprivate func names(_ session: Session) throws(Failure) -> [String] {
         let all = ListObjects()
         switch self {
         case .service:
-            guard case .services(let list)? = try session.askDaemon(.listServices(all)).result else {
-                throw .unexpected
-            }
-            return list.services.compactMap(\.service?.spec?.name)
+            return try ServiceCommands.listServices(all, session).compactMap(\.service?.spec?.name)
         case .task:
             let tasks = try TaskListing.current(TaskCommands.listTasks(ListTasks(), session)).compactMap(\.task)
             // Two tasks may have the same name.
@@ -74,6 +71,7 @@ enum ObjectKind: String {
         case .node:
             guard case .nodes(let list)? = try session.askDaemon(.listNodes(all)).result else { throw .unexpected }
             return list.nodes.compactMap(\.node?.name)
+        case .network: return try NetworkCommands.listNetworks(all, session).compactMap(\.network?.name)
         case .stack: return try StackCommands.serviceCounts(session).keys.sorted()
         }
     }
@@ -85,11 +83,12 @@ extension Offer {
     static let secrets = Offer.names(ObjectKind.secret.rawValue)
     static let configs = Offer.names(ObjectKind.config.rawValue)
     static let nodes = Offer.names(ObjectKind.node.rawValue)
+    static let networks = Offer.names(ObjectKind.network.rawValue)
     static let stacks = Offer.names(ObjectKind.stack.rawValue)
 
     static let availabilities = Offer.words(["active", "pause", "drain"])
     static let roles = Offer.words(["worker", "manager"])
-    static let networks = Offer.words(["none", "host", "bridge"])
+    static let builtInNetworks = Offer.words(Network.builtInNames)
     static let mount = Offer.fields([
         "type": [.words(["bind", "volume", "tmpfs"])], "source": [.absolutePaths], "target": [],
         "readonly": [.words(["true", "false"])],

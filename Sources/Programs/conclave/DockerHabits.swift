@@ -25,12 +25,12 @@ enum DockerHabits {
         return 0
     }
 
-    private static let inspected: [ObjectKind] = [.service, .task, .secret, .config, .node]
+    private static let inspected: [ObjectKind] = [.service, .task, .secret, .config, .node, .network]
 
     private static let inspect: Verb = Verb(
-        "inspect", "Show services, tasks, secrets, configs or nodes in detail",
+        "inspect", "Show objects of any type in detail",
         discussion: """
-            Show services, tasks, secrets, configs or nodes in detail.
+            Show services, tasks, secrets, configs, nodes or networks in detail.
 
             If objects of several types have the same name, the first type in that order is shown; --type chooses \
             another. A secret's value is never shown.
@@ -43,21 +43,23 @@ enum DockerHabits {
             for kind in kinds {
                 do throws(Failure) {
                     return try json(of: kind, reference, session)
-                } catch  where error.code == .notFound && kinds.count > 1 {
+                } catch  where [.notFound, .unimplemented].contains(error.code) && kinds.count > 1 {
+                    // A cluster that is being upgraded has no networks yet.
                     continue
                 }
             }
-            throw Failure(.notFound, "no service, task, secret, config or node is named \(reference)")
+            throw Failure(.notFound, "no service, task, secret, config, node or network is named \(reference)")
         }
     }
 
     private static func json(of kind: ObjectKind, _ reference: String, _ session: Session) throws(Failure) -> JSON {
         switch kind {
-        case .service: try ServiceCommands.findService(reference, session).dockerJSON
+        case .service: try ServiceCommands.serviceJSON(reference, session)
         case .task: try TaskCommands.findTask(reference, session).dockerJSON
         case .secret: try SecretCommands.findSecret(reference, session).dockerJSON
         case .config: try ConfigCommands.findConfig(reference, session).dockerJSON
         case .node: try NodeCommands.findNode(reference, session).dockerJSON
+        case .network: try NetworkCommands.findNetwork(reference, session).dockerJSON
         case .stack: preconditionFailure("a stack is a label, not an object that is inspected")
         }
     }
@@ -65,7 +67,6 @@ enum DockerHabits {
     // MARK: - Advice for unsupported commands
 
     static let program = table([
-        (["network"], "each node creates the networks that its tasks name: conclave service create --network NAME"),
         (["volume"], "each node creates the volumes that its tasks name: conclave service create --mount"),
         (["login"], "use docker login, then conclave service create --with-registry-auth"),
         (["logout"], "use docker logout; logins that were sent to the cluster are listed by conclave secret ls"),
@@ -78,7 +79,7 @@ enum DockerHabits {
         (["compose", "deploy", "up"], "use conclave stack deploy -c FILE NAME"),
         (["restart"], "use conclave service update --force SERVICE"),
         (["stop", "kill"], "use conclave service scale SERVICE=0"),
-        (["rm"], "name the type: conclave service rm, secret rm, config rm, stack rm or node rm"),
+        (["rm"], "name the type: conclave service rm, secret rm, config rm, network rm, stack rm or node rm"),
         (["attach", "top", "cp"], "run a program inside a task with conclave exec"),
         (["system"], "use conclave status or conclave events"),
         (["context"], "use conclave --host ssh://HOST, or set CONCLAVE_HOST"),
@@ -113,6 +114,11 @@ enum DockerHabits {
         (["restart"], "use conclave service update --force SERVICE"),
         (["stop"], "use conclave service scale SERVICE=0"),
         (["start"], "use conclave service scale SERVICE=1"),
+    ])
+
+    static let network = table([
+        (["connect"], "use conclave service update --network-add NETWORK SERVICE"),
+        (["disconnect"], "change the service's networks with conclave service update"),
     ])
 
     static let task = table([(["ls", "ps"], "use conclave ps"), (["logs"], "use conclave logs TASK")])

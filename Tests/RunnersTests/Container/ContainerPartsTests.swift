@@ -120,6 +120,25 @@ import Wire
         #expect(body["Entrypoint"] == nil && body["Cmd"] == nil && body["User"] == nil)
     }
 
+    @Test func `a json-file log stays bounded, and other drivers get only their own options`() {
+        func config(_ logging: LogDriver?) -> JSON? {
+            plan { launch, _ in launch.spec.logging = logging }["HostConfig"]?["LogConfig"]
+        }
+        #expect(config(nil) == ["Type": "json-file", "Config": ["max-file": "2", "max-size": "8388608"]])
+        #expect(config(LogDriver { $0.options = ["max-size": "1m"] })?["Config"] == ["max-file": "2", "max-size": "1m"])
+        #expect(config(LogDriver { $0.name = "syslog" }) == ["Type": "syslog", "Config": [:]])
+    }
+
+    @Test func `a log driver that Podman lacks is refused by name`() {
+        var launch = TaskLaunch()
+        launch.spec.container = ContainerSpec { $0.image = "centos" }
+        launch.spec.logging = LogDriver { $0.name = "fluentd" }
+        var plan = ContainerPlan(launch: launch, limits: EngineLimits(parsing: ""), node: "/state")
+        #expect(plan.refusal(credentials: nil) == nil)
+        plan.isForPodman = true
+        #expect(plan.refusal(credentials: nil)?.hasPrefix("Podman has no log driver fluentd") == true)
+    }
+
     @Test func `a program's spec is passed to the engine`() {
         let body = plan { launch, program in
             program.command = ["/bin/sh"]

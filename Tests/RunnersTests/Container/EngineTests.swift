@@ -589,22 +589,38 @@ struct EngineTests {
     }
 
     @Test(arguments: RealEngines.kinds)
-    func `ulimits are applied, and exceeding the memory limit ends the program`(_ kind: String) throws {
+    func `ulimits and runtime options are applied, and exceeding the memory limit ends the program`(_ kind: String) throws {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
-        var task = try node.launch("sleep 1000")
+        var task = try node.launch("echo kept; sleep 1000")
         let limit = Ulimit {
             $0.name = "core"
             $0.soft = 0
             $0.hard = 0
         }
         task.spec.program?.ulimits = [limit]
+        task.spec.program?.sysctls = ["kernel.msgmax": "4321"]
+        task.spec.program?.devices = [Device { ($0.source, $0.target) = ("/dev/zero", "/dev/other") }]
+        task.spec.program?.shmBytes = 3 << 20
+        task.spec.program?.oomScoreAdjustment = 700
+        task.spec.program?.dns = DNSConfig { ($0.servers, $0.search, $0.options) = (["192.0.2.53"], ["a.test"], ["ndots:3"]) }
+        task.spec.networks = [NetworkAttachment { $0.network = "host" }]
+        task.spec.logging = LogDriver { ($0.name, $0.options) = ("local", ["max-size": "1m"]) }
         try node.run(task)
+        let script = """
+            cat /proc/sys/kernel/msgmax /proc/1/oom_score_adj; head -c 2 /dev/other | wc -c
+            df -k /dev/shm | tail -n 1 | awk '{print $2}'; grep -cE '192.0.2.53|a.test|ndots:3' /etc/resolv.conf
+            """
+        #expect(node.exec(task, ExecLaunch(script)).output == "4321\n700\n2\n3072\n3\n")
+        #expect(node.eventually { node.logs(task).lines == ["kept"] })
         #expect(node.exec(task, ExecLaunch("ulimit -c")).output == "0\n")
         #expect(node.finish(task) == [])
 
         var greedy = try node.launch("dd if=/dev/zero of=/dev/null bs=300M count=1; exit 3")
         greedy.limits = TaskLimits(memoryBytes: 16 << 20)
+        greedy.spec.logging = LogDriver { $0.name = "none" }
         try node.start(greedy)
+        let unread = node.logs(greedy) { $0.follow = true }
+        #expect(String(describing: unread.end).contains("its log driver is none"))
         guard case .ended(let code, _) = node.end(greedy) else {
             Issue.record("\(node.events[greedy.task] ?? [])")
             return

@@ -1,4 +1,5 @@
 import Containers
+import DockerJSON
 import Model
 import Platform
 
@@ -77,6 +78,7 @@ final class ContainerLogReader: LogReading {
         source = nil
         runner.host.time.after(delay) { [weak self] in
             guard let self, !isStopped else { return }
+            if let why = launch.spec.logging?.lackOfOutput { return finishReading(.failed(reason: why)) }
             switch runner.output(of: launch.task) {
             case .nobody where query.follow:
                 isCounting = false

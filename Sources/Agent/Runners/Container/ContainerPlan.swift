@@ -40,7 +40,7 @@ struct ContainerPlan {
         guard isPlain ?? true else {
             return "the registry credentials are invalid: X-Registry-Auth must be one line of base64"
         }
-        return container.image.isEmpty ? "no image is specified" : nil
+        return container.image.isEmpty ? "no image is specified" : runtimeRefusal
     }
 
     // MARK: - The container
@@ -79,7 +79,6 @@ struct ContainerPlan {
             "NetworkMode": JSON(mode), "Mounts": .array(mounts), "RestartPolicy": ["Name": "no"],
             "Ulimits": .array(limits.ulimits(of: program.ulimits).map(\.dockerJSON)),
             "ReadonlyRootfs": JSON(program.readOnly),
-            "LogConfig": Self.log,
         ]
         if isForPodman { host["Binds"] = program.mounts.compactMap(PodmanMounts.bind).dockerJSON }
         if let memory = launch.limits.memoryBytes {
@@ -94,13 +93,9 @@ struct ContainerPlan {
         if !program.capabilitiesDropped.isEmpty { host["CapDrop"] = program.capabilitiesDropped.dockerJSON }
         if !program.hosts.isEmpty { host["ExtraHosts"] = program.engineHostsJSON }
         addResolver(to: &host)
+        addRuntimeOptions(to: &host)
         return host
     }
-
-    /// Two log files, so that a rotation loses only half of the output. Podman keeps one file and truncates it.
-    private static let log: JSON = [
-        "Type": "json-file", "Config": ["max-size": JSON("\(LogFile.usualBytes)"), "max-file": "2"],
-    ]
 
     // MARK: - Mounts
 

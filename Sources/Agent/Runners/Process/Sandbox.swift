@@ -19,6 +19,8 @@ struct Sandbox: Equatable {
     var ownFiles: [String: String] = [:]
     /// The bind and tmpfs mounts, as `ProcessRules.checkedMounts` returns them.
     var mounts: [Mount] = []
+    /// The size of `/dev/shm`; 0: the kernel's default. Needs bubblewrap 0.7.
+    var shmBytes: UInt64 = 0
     /// The child's descriptor that bwrap writes its status to.
     var statusDescriptor: Int32
     /// The helper's descriptor, which is inherited.
@@ -39,7 +41,8 @@ struct Sandbox: Equatable {
         // The kernel lets user 0 write there without any capability: `core_pattern` would run a program on the host.
         // bwrap covers other such folders, but for this one it checks only whether the folder itself is writable.
         words += ["--ro-bind", "/proc/sys", "/proc/sys"]
-        words += ["--dev", "/dev", "--perms", "1777", "--tmpfs", "/dev/shm"]
+        words += ["--dev", "/dev"] + (shmBytes > 0 ? ["--size", String(shmBytes)] : [])
+        words += ["--perms", "1777", "--tmpfs", "/dev/shm"]
         words += ["--perms", "1777", "--tmpfs", "/tmp", "--perms", "0755", "--tmpfs", "/run"]
         for path in runPaths { words += ["--ro-bind", path, path] }
         if !resolver.isEmpty { words += ["--ro-bind"] + resolver }

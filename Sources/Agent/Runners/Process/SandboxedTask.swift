@@ -173,6 +173,7 @@ final class SandboxedTask: KeptTask {
         let program = launch.spec.program ?? ProgramSpec()
         // Checked again: a path may resolve differently now than when the task was prepared.
         sandbox.mounts = try ProcessRules(masks: sandbox.masks).checkedMounts(program.mounts)
+        sandbox.shmBytes = program.shmBytes
         var files = account.tables
         if !program.hosts.isEmpty {
             files.append(("hosts", (SmallFile.text("/etc/hosts") ?? "").appending(lines: program.hosts)))

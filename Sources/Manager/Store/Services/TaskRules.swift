@@ -27,6 +27,7 @@ enum TaskRules {
         for ulimit in program.ulimits { try checkUlimit(ulimit) }
         for name in program.capabilitiesAdded + program.capabilitiesDropped { try checkCapability(capability: name) }
         try checkNetworks(task.networks)
+        try RuntimeRules.checkRuntimeOptions(task, program)
     }
 
     /// The checks that are possible only once placeholders are filled in.

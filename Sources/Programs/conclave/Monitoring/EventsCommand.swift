@@ -23,7 +23,7 @@ enum EventsCommand {
             .text("until", nil, "string", "Stop at this time"),
             Flags.filter([
                 "type": [.words(EventFilter.kinds)], "event": [], "id": [], "name": [], "config": [.configs],
-                "node": [.nodes], "secret": [.secrets], "service": [.services], "task": [.tasks],
+                "network": [.networks], "node": [.nodes], "secret": [.secrets], "service": [.services], "task": [.tasks],
             ]),
             .text("format", nil, "string", "\"json\", or a template for each event, such as '{{.Type}} {{.Name}}'")
                 .offering([.words(["json"])]),
@@ -48,7 +48,7 @@ enum EventsCommand {
 /// Selects the events to show: values of one key are alternatives, and all keys must match.
 private struct EventFilter {
     private var wanted: [String: [String]] = [:]
-    static let kinds = ["cluster", "config", "node", "secret", "service", "task"]
+    static let kinds = ["cluster", "config", "network", "node", "secret", "service", "task"]
 
     init(_ filters: [String]) throws(Failure) {
         for filter in filters {

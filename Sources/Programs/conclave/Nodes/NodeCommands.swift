@@ -187,6 +187,17 @@ enum NodeCommands {
         return all.prefix(10) + [more == 1 ? "1 more node has a problem" : "\(more) more nodes have problems"]
     }
 
+    private static func networkLines(_ network: JSON) -> [(String, String)] {
+        guard let unavailable = network["Unavailable"]?.string, let tunnel = network["TunnelUnavailable"]?.string
+        else { return [] }
+        let state =
+            !unavailable.isEmpty
+            ? "none: \(unavailable)"
+            : !tunnel.isEmpty
+                ? "on this node only: \(tunnel)" : "between nodes, over UDP port \(network["Port"]?.integer ?? 0)"
+        return [("Networks", state)] + (network["Problems"]?.array ?? []).map { ("Network problem", $0.string ?? "") }
+    }
+
     private static func pretty(_ object: JSON) -> String {
         let description = object["Description"] ?? .null
         var lines = [
@@ -218,6 +229,7 @@ enum NodeCommands {
         ] {
             if let text = object[field]?.string { lines.append((heading, text)) }
         }
+        lines += networkLines(description["Network"] ?? .null)
         lines += (object["Claims"]?.array ?? []).map { ("Claims", $0.string ?? "") }
         return Showing.block(lines) + Showing.pretty(labels: object["Spec"]?["Labels"])
     }

@@ -17,6 +17,7 @@ struct ProgressDisplay {
         /// Whether the wait for this service is over.
         var isOver = false
 
+        fileprivate var noteLine: String { progress.kind == .service ? "verify: \(note)" : note }
         fileprivate var prefix: String { name.isEmpty ? "" : "\(name): " }
     }
 
@@ -84,14 +85,14 @@ struct ProgressDisplay {
 
     private static func lines(_ section: Section, showsTasks: Bool, columns: Int) -> [String] {
         let progress = section.progress
-        var lines = [overall(progress)]
+        var lines = progress.kind == .schedule ? [] : [overall(progress)]
         if !progress.rollback.isEmpty { lines.insert("rollback: \(progress.rollback.printable)", at: 0) }
         if showsTasks {
             let width = progress.lines.map(\.head.count).max() ?? 0
             let hasBars = section.prefix.count + width + ": ".count + stateWidth + "[]".count + barWidth <= columns
             lines += progress.lines.map { line($0, headWidth: width, hasBar: hasBars) }
         }
-        if !section.note.isEmpty { lines.append("verify: \(section.note)") }
+        if !section.note.isEmpty { lines.append(section.noteLine) }
         guard showsTasks else {
             return (lines + failingLines(progress).prefix(1).map(text)).map { section.prefix + $0 }
         }
@@ -112,6 +113,11 @@ struct ProgressDisplay {
     }
 
     private static func overall(_ progress: ServiceProgress) -> String {
+        switch progress.kind {
+        case .service: break
+        case .job: return "job progress: \(progress.done) out of \(progress.total) complete"
+        case .schedule: return "scheduled"
+        }
         let what = progress.rollback.isEmpty ? "" : "rolling back update: "
         return "overall progress: \(what)\(progress.done) out of \(progress.total) tasks"
     }
@@ -148,7 +154,7 @@ struct ProgressDisplay {
         let (prefix, progress) = (section.prefix, section.progress)
         if !progress.rollback.isEmpty { writeLine("\(prefix)rollback: \(progress.rollback)") }
         let line = Self.overall(progress)
-        if overall.updateValue(line, forKey: prefix) != line { write("\(prefix)\(line)\n") }
+        if progress.kind != .schedule, overall.updateValue(line, forKey: prefix) != line { write("\(prefix)\(line)\n") }
         // With many tasks, only the failing ones are listed; a countdown is written once.
         for line in progress.lines.count <= Self.maxLines ? progress.lines : Self.failingLines(progress) {
             writeLine(prefix + Self.text(line), once: "\(line.task) \(line.state) \(line.reason)")
@@ -161,9 +167,9 @@ struct ProgressDisplay {
         // One line per wait, not one per second.
         let isNew = verifying.insert(prefix).inserted
         if section.isOver {
-            writeLine("\(prefix)verify: \(section.note)")
+            writeLine(prefix + section.noteLine)
         } else if isNew {
-            write("\(prefix)verify: \(section.note)\n")
+            write("\(prefix)\(section.noteLine)\n")
         }
     }
 

@@ -4,7 +4,8 @@ import Model
 import Text
 import Wire
 
-/// Follows a service until its tasks run as its spec says, or never will. Used by all commands that change services.
+/// Follows a service until its tasks run as its spec says, or a job until its run is complete; or until that
+/// can no longer happen. Used by all commands that change services.
 struct Convergence {
     /// The exit code when an update was rolled back.
     static let rolledBack: Int32 = 11
@@ -20,6 +21,10 @@ struct Convergence {
     private let reference: String
     /// Whether the user asked for a rollback, which is then not a failure.
     private let isRollback: Bool
+    /// Whether the user forced an update, which runs a scheduled job out of turn.
+    private let isForced: Bool
+    /// The number of that run; the schedule may begin the next one at any time.
+    private var forcedRun: UInt64?
     private var name: String
     private var progress: ServiceProgress?
     private var note = ""
@@ -29,7 +34,8 @@ struct Convergence {
     /// The reason for the rollback, as the update gave it when the rollback began.
     private var reason = ""
 
-    private init(_ reference: String, isRollback: Bool) {
+    private init(_ reference: String, isRollback: Bool, isForced: Bool) {
+        self.isForced = isForced
         self.reference = reference
         self.isRollback = isRollback
         name = reference
@@ -38,11 +44,13 @@ struct Convergence {
     /// Follows the services, all at once, and shows their progress unless `--quiet`; at most for `--timeout`, if it was
     /// given.
     ///
-    /// - Parameter isRollback: whether the user asked for a rollback, which is then not a failure.
+    /// - Parameters:
+    ///   - isRollback: whether the user asked for a rollback, which is then not a failure.
+    ///   - isForced: whether the user forced an update; only then is a scheduled job waited for.
     /// - Returns: the exit code: 0 when all services converged; else the first failure's, such as 11 when an update
     ///   was rolled back. Failures have already been reported.
     static func awaitConvergence(
-        for references: [String], isRollback: Bool = false, _ session: Session
+        for references: [String], isRollback: Bool = false, isForced: Bool = false, _ session: Session
     ) throws(Failure) -> Int32 {
         Output.leaveOnInterrupt(
             saying:
@@ -51,7 +59,7 @@ struct Convergence {
         let limit = session.parsed.isGiven("timeout") ? try session.milliseconds("timeout") : nil
         let start = now()
         var display = ProgressDisplay.standard(session)
-        var followed = references.map { Convergence($0, isRollback: isRollback) }
+        var followed = references.map { Convergence($0, isRollback: isRollback, isForced: isForced) }
         while true {
             for index in followed.indices { try followed[index].pollService(session) }
             if let limit, now() - start >= limit {
@@ -81,8 +89,11 @@ struct Convergence {
         guard verdict == nil else { return }
         let shown = try ServiceCommands.findShownService(reference, session)
         name = shown.service?.spec?.name ?? reference
-        let progress = ServiceProgress(
-            shown, try Self.tasks(of: shown, session), wasAsked: isRollback, now: Session.wallClock)
+        let tasks = try Self.tasks(of: shown, session)
+        let progress =
+            shown.service?.spec?.job == nil
+            ? ServiceProgress(shown, tasks, wasAsked: isRollback, now: Session.wallClock)
+            : ServiceProgress(job: shown, tasks, run: awaitedRun(of: shown.service), now: Session.wallClock)
         self.progress = progress
         if !progress.rollback.isEmpty { reason = progress.rollback }
         note = ""
@@ -93,6 +104,10 @@ struct Convergence {
             if progress.done == progress.total { note = "Waiting to verify that tasks are stable..." }
         case .running(let verify):
             verifyStable(verify)
+            if verdict != nil, let service = shown.service { try checkPorts(of: service, tasks, session) }
+        case .finished(let sentence):
+            note = sentence
+            verdict = .converged
         case .failed(let what, let why):
             let output = progress.lines.contains(where: \.hasFailedProgram) ? "conclave logs \(name), or " : ""
             recordFailure(Failure(.unspecified, what, why: why, try: output + advice))
@@ -101,6 +116,23 @@ struct Convergence {
             recordFailure(
                 Failure(.unspecified, "service \(name) was rolled back", why: why, try: advice), Self.rolledBack)
         }
+    }
+
+    private mutating func awaitedRun(of job: Service?) -> UInt64? {
+        let latest = job?.jobStatus?.iteration ?? 0
+        guard job?.spec?.job?.schedule.isEmpty == false else { return latest }
+        if isForced, forcedRun == nil { forcedRun = latest }
+        return forcedRun
+    }
+
+    /// Takes the verdict back if a node could not open one of the service's ports.
+    private mutating func checkPorts(of service: Service, _ tasks: [ShownTask], _ session: Session) throws(Failure) {
+        guard !service.ports.isEmpty else { return }
+        guard case .nodes(let list)? = try session.askDaemon(.listNodes(ListObjects())).result else { throw .unexpected }
+        let obstacles = PortObstacle.all(of: service, tasks.compactMap(\.task), on: list.nodes.compactMap(\.node))
+        guard let failure = PortObstacle.failure(obstacles, service: name) else { return }
+        note = ""
+        recordFailure(failure)
     }
 
     /// Declares the service converged once all its tasks have kept running for `verify` milliseconds.
@@ -122,9 +154,10 @@ struct Convergence {
         let error = progress.lines.first { !$0.reason.isEmpty }.map { "\($0.head): \($0.text)" }
         let isWhole = progress.done == progress.total
         let time = Moments.duration(Int64(clamping: limit) * 1_000_000)
+        let subject = progress.kind == .job ? "job \(name) has completed" : "service \(name) has"
         recordFailure(
             Failure(
-                .timedOut, "service \(name) has \(progress.done) of \(progress.total) tasks after \(time)",
+                .timedOut, "\(subject) \(progress.done) of \(progress.total) tasks after \(time)",
                 why: error ?? (isWhole ? "the tasks have not run long enough yet to count as stable" : ""),
                 try: "\(advice); the cluster keeps working on it"))
     }

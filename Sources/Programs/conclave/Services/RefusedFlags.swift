@@ -2,7 +2,6 @@
 enum RefusedFlags {
     static let create: [String: String] = all.reduce(into: ["volume": volume, "v": volume]) { flags, flag in
         flags[flag.name] = flag.reason
-        if flag.name == "publish" { flags["p"] = flag.reason }
     }
 
     /// The options refused by `service update`, where lists have the suffixes `-add` and `-rm`.
@@ -19,24 +18,27 @@ enum RefusedFlags {
             "values are delivered unchanged; only environment variables, mounts and host names may have placeholders",
     ]
 
+    static let networkCreate: [String: String] = [
+        "aux-address": ipam, "ip-range": ipam, "ipam-driver": ipam, "ipam-opt": ipam,
+        "gateway": "a network's gateway is the first address of its subnet", "config-from": template,
+        "config-only": template, "ingress": "the cluster creates conclave_ingress by itself when a port needs it",
+        "ipv4": "every network has IPv4 addresses",
+        "ipv6": "networks have only IPv4 addresses; published ports answer on IPv6 too",
+        "scope": "it follows from the driver: swarm for overlay, local for bridge",
+    ]
+
+    static let networkInspect = ["verbose": verbose, "v": verbose]
+
     private static let provider = "there are no secret plugins; a value comes from a file or standard input"
     private static let volume = "use --mount type=volume,source=NAME,target=PATH, or type=bind for a folder of the host"
-    private static let dns = "tasks use the node's DNS settings"
-    private static let output = "output is kept by the node; see conclave service logs"
+    private static let ipam = "the cluster gives out a network's addresses; --subnet chooses their range"
+    private static let template = "give each network its own options"
+    private static let verbose = "conclave task inspect shows a task's addresses"
     private static let windows = "it applies only to Windows"
 
     private static let all: [(name: String, isList: Bool, reason: String)] = [
-        (
-            "publish", true,
-            "there is no ingress network; a container can listen on its host's ports with --network host, and a host program always does"
-        ),
-        ("endpoint-mode", false, "services have no address of their own"),
-        ("dns", true, dns), ("dns-search", true, dns), ("dns-option", true, dns),
-        ("sysctl", true, "tasks use the node's kernel settings"),
-        ("log-driver", false, output), ("log-opt", false, output),
         ("credential-spec", false, windows), ("isolation", false, windows),
         ("generic-resource", true, "nodes do not count devices"),
-        ("max-concurrent", false, "there is no job mode; use --restart-condition none"),
         (
             "no-resolve-image", false,
             "the first node that pulls the image resolves it; name it with its digest to pin it"

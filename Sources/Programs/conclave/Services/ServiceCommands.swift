@@ -21,7 +21,7 @@ enum ServiceCommands {
         ], refusedCommands: DockerHabits.service)
 
     static let filter = Flags.filter([
-        "id": [], "label": [], "mode": [.words(["replicated", "global"])], "name": [.services],
+        "id": [], "label": [], "mode": [.words(ModeFlags.modes)], "name": [.services],
     ])
 
     private static let list: Verb = Verb(
@@ -34,35 +34,34 @@ enum ServiceCommands {
 
     /// Shows a table of services, also for `stack services`.
     static func showServices(_ request: ListObjects, _ session: Session) throws(Failure) {
-        guard case .services(let answer)? = try session.askDaemon(.listServices(request)).result else {
-            throw .unexpected
-        }
         var listing = Listing([
-            .id, .name(), .init("Mode", "MODE", .cut(10)), .init("Replicas", "REPLICAS"),
+            .id, .name(), .init("Mode", "MODE", .cut(14)), .init("Replicas", "REPLICAS", .cut(12)),
             .init("Image", "IMAGE", .cut(16)), .init("Ports", "PORTS"),
         ])
-        for shown in answer.services {
+        for shown in try listServices(request, session) {
             let service = shown.service ?? Service()
             listing.append(
                 id: service.id.description,
                 [
                     "ID": .string(service.id.description), "Name": .string(service.spec?.name ?? ""),
-                    "Mode": .string(service.spec?.global == nil ? "replicated" : "global"),
+                    "Mode": .string((service.spec ?? ServiceSpec()).modeWords),
                     "Replicas": .string(replicas(shown)),
                     "Image": .string(
                         program(service.spec?.task, digest: service.imageDigest, full: session.parsed.has("no-trunc"))),
-                    "Ports": "",
+                    "Ports": .string(service.ports.filter { !$0.isHostMode }.dockerWords.joined(separator: ", ")),
                     "Labels": .string(Showing.line(service.spec?.labels.pairs ?? [])),
                     "RunningTasks": JSON(shown.running), "DesiredTasks": JSON(shown.desired),
+"CompletedTasks": JSON(shown.completed), "NextRunTime": shown.nextRun.dockerJSON,
                 ], meta: service.meta, cells: session.shortened(service.id))
         }
         try listing.showListing(session)
     }
 
-    /// `1/3 (max 1 per node)`.
+    /// `1/3 (max 1 per node)`, or for a job `0/0 (3/3 completed)`.
     static func replicas(_ shown: ShownService) -> String {
         let maxReplicas = shown.service?.spec?.task?.placement?.maxReplicas ?? 0
-        return "\(shown.running)/\(shown.desired)" + (maxReplicas > 0 ? " (max \(maxReplicas) per node)" : "")
+        let progress = shown.service?.spec?.job == nil ? "" : " (\(shown.completed)/\(shown.totalCompletions) completed)"
+        return "\(shown.running)/\(shown.desired)\(progress)" + (maxReplicas > 0 ? " (max \(maxReplicas) per node)" : "")
     }
 
     private static let tasks: Verb = Verb(
@@ -86,7 +85,7 @@ enum ServiceCommands {
         return try session.inspect(
             session.parsed.arguments, pretty: { ServicePage.text($0, now: now) }
         ) { (reference) throws(Failure) in
-            try findService(reference, session).dockerJSON
+            try serviceJSON(reference, session)
         }
     }
 
@@ -107,10 +106,22 @@ enum ServiceCommands {
     }
 
     static func findShownService(_ reference: String, _ session: Session) throws(Failure) -> ShownService {
-        guard case .services(let list)? = try session.askDaemon(.listServices(session.objectRequest(reference))).result,
-            let shown = list.services.first, shown.service != nil
+        guard let shown = try listServices(session.objectRequest(reference), session).first, shown.service != nil
         else { throw .unexpected }
         return shown
+    }
+
+    static func listServices(_ request: ListObjects, _ session: Session) throws(Failure) -> [ShownService] {
+        guard case .services(let list)? = try session.askDaemon(.listServices(request)).result else { throw .unexpected }
+        return list.services
+    }
+
+    /// A service in detail. Its virtual addresses take their prefixes from their networks.
+    static func serviceJSON(_ reference: String, _ session: Session) throws(Failure) -> JSON {
+        let shown = try findShownService(reference, session)
+        let ids = shown.service?.virtualAddresses.map(\.networkID.description) ?? []
+        let networks = ids.isEmpty ? [] : try NetworkCommands.listNetworks(ListObjects { $0.references = ids }, session)
+        return shown.dockerJSON(in: networks.compactMap(\.network))
     }
 
     /// The image, or in its place the program, shortened to its name unless `full`.

@@ -13,9 +13,9 @@ enum ServiceCreate {
             the service's ID and then shows progress until all tasks run. --detach skips the wait, and --timeout limits \
             it. Ctrl-C stops waiting but does not stop the service.
 
-            A service restarts its program whenever the program ends. For a job that should run once, add \
-            --restart-condition none. The command waits until a job runs, not until it ends; "conclave service ps" shows \
-            how the job ended.
+            A service restarts its program whenever the program ends. The tasks of a job (--mode replicated-job or \
+            global-job) run until they have succeeded once, and the command waits for that. A job with --schedule runs \
+            at those times instead, and the command says when that is next.
 
             \(ReactionFlags.discussion)
 
@@ -30,11 +30,12 @@ enum ServiceCreate {
             Example("conclave service create --name web --process -- /usr/bin/app", "Run a program of the host"),
             Example(
                 "conclave service create --name agent --mode global --process -- agent", "Run one task on every node"),
+            Example("conclave service create --name web -p 8080:80 nginx:latest", "Answer at port 8080 of every node"),
+            Example("conclave service create --name tidy --schedule @daily app tidy", "Run a job every midnight"),
         ],
         flags: [
             .text("name", nil, "string", "Name of the service"),
-            .text("mode", nil, "string", "A fixed number of tasks (replicated), or one on every node (global)")
-                .offering([.words(["replicated", "global"])]),
+            ModeFlags.mode,
             .number("replicas", nil, "Number of tasks (default 1)"),
             .truth("process", nil, "Run a program of the host, in a sandbox"),
             .list(
@@ -54,12 +55,12 @@ enum ServiceCreate {
             .list("constraint", nil, "list", "Where tasks may run, such as node.labels.zone==a"),
             .list("placement-pref", nil, "pref", "Label to spread tasks over, such as spread=node.labels.zone"),
             .list("mount", nil, "mount", "Mount, such as type=bind,source=/a,target=/b,readonly").offering([.mount]),
-            .list("network", nil, "network", "Network: none, host, bridge, or a name").offering([.networks]),
+            .list("network", nil, "network", "Network: a name, name=,alias=, or none, host or bridge").offering([.networks, .builtInNetworks]),
             .list("ulimit", nil, "ulimit", "Resource limit, as nofile=SOFT:HARD"),
             .list("group", nil, "list", "Additional group for the tasks' user"),
             .list("add-host", nil, "list", "Additional entry in /etc/hosts, as HOST:ADDRESS"), Flags.detach,
             .truth("quiet", "q", "Show no progress"), RegistryAuth.flag,
-        ] + SpecFlags.all, refused: RefusedFlags.create,
+        ] + PortFlags.create + RuntimeFlags.create + SpecFlags.all, refused: RefusedFlags.create,
         arguments: [
             Argument("IMAGE|PROGRAM", offering: [.absolutePaths]), Argument("ARG", .rest, offering: [.absolutePaths]),
         ]
@@ -98,18 +99,9 @@ enum ServiceCreate {
             throw Failure(.invalid, "name must be provided", try: "conclave service create --name NAME …")
         }
         spec.labels = session.labels(parsed.list("label"))
-        switch parsed.text("mode") ?? "replicated" {
-        case "global":
-            guard !parsed.isGiven("replicas") else {
-                throw Failure(.invalid, "replicas can only be used with replicated mode")
-            }
-            spec.global = GlobalMode()
-        case "replicated":
-            spec.replicated = ReplicatedMode { $0.replicas = parsed.number("replicas") ?? 1 }
-        case let other:
-            throw session.invalid(other, "mode", "give replicated or global; for a job use --restart-condition none")
-        }
+        try ModeFlags.setMode(&spec, session)
         spec.task = try task(session)
+        try PortFlags.applyPortFlags(&spec, session)
         try UpdateFlags.applyUpdateFlags(&spec, session)
         return spec
     }

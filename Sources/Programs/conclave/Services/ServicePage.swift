@@ -15,16 +15,19 @@ struct ServicePage {
         let task = spec["TaskTemplate"] ?? .null
         page.line("ID:\t\t", object["ID"])
         page.line("Name:\t\t", spec["Name"])
-        page.labels(spec["Labels"])
+        page.pairs("Labels:", spec["Labels"], between: "=")
         page.mode(spec["Mode"] ?? .null)
+        page.job(spec["Schedule"], object["JobStatus"])
         if let status = object["UpdateStatus"] { page.update(status) }
         page.placement(task["Placement"] ?? .null)
         page.restart(task["RestartPolicy"] ?? .null)
         page.config("UpdateConfig:", " Update order:      ", spec["UpdateConfig"] ?? .null)
         page.config("RollbackConfig:", " Rollback order:    ", spec["RollbackConfig"] ?? .null)
         page.program(task)
+        if let driver = task["LogDriver"] { page.logDriver(driver) }
         page.resources(task["Resources"] ?? .null)
         page.networks(task["Networks"])
+        page.endpoint(object["Endpoint"] ?? .null)
         return page.text + "\n"
     }
 
@@ -67,19 +70,39 @@ struct ServicePage {
 
     // MARK: - Parts
 
-    private mutating func labels(_ labels: JSON?) {
-        guard let labels = labels?.object, !labels.isEmpty else { return }
-        line("Labels:")
-        for (key, value) in zip(labels.keys, labels.values) {
+    private mutating func pairs(_ head: String, _ pairs: JSON?, between mark: String, indent: String = " ") {
+        guard let pairs = pairs?.object, !pairs.isEmpty else { return }
+        line(head)
+        for (key, value) in zip(pairs.keys, pairs.values) {
             let text = value.string ?? ""
-            line(" \(key)" + (text.isEmpty ? "" : "=\(text)"))
+            line(indent + key + (text.isEmpty ? "" : mark + text))
         }
     }
 
     private mutating func mode(_ mode: JSON) {
-        guard let replicated = mode["Replicated"] else { return line("Service Mode:\tGlobal") }
-        line("Service Mode:\tReplicated")
-        line(" Replicas:\t", replicated["Replicas"])
+        if let replicated = mode["Replicated"] {
+            line("Service Mode:\tReplicated")
+            line(" Replicas:\t", replicated["Replicas"])
+        } else if let job = mode["ReplicatedJob"] {
+            line("Service Mode:\tReplicated Job")
+            line(" Total completions: ", job["TotalCompletions"])
+            line(" Max concurrent:    ", job["MaxConcurrent"])
+        } else {
+            line("Service Mode:\t" + (mode["GlobalJob"] == nil ? "Global" : "Global Job"))
+        }
+    }
+
+    private mutating func job(_ schedule: JSON?, _ status: JSON?) {
+        if let schedule {
+            line(" Schedule:\t", schedule["Cron"])
+            line(" Time zone:\t", schedule["TimeZone"])
+            line(" Skip running:\t", schedule["SkipRunning"])
+        }
+        guard let status else { return }
+        line("JobStatus:")
+        line(" Runs:\t\t", status["JobIteration"]?["Index"])
+        option(" Last run:\t", .string(ago(status["LastExecution"])))
+        option(" Next run:\t", status["NextExecution"])
     }
 
     private mutating func update(_ status: JSON) {
@@ -126,6 +149,25 @@ struct ServicePage {
         where program[key]?.bool == true { line(head, program[key]) }
     }
 
+    private mutating func runtime(_ program: JSON) {
+        words(" DNS:\t\t", program["DNSConfig"]?["Nameservers"])
+        words(" DNS search:\t", program["DNSConfig"]?["Search"])
+        words(" DNS options:\t", program["DNSConfig"]?["Options"])
+        if let bytes = program["ShmSize"]?.integer { line(" Shm size:\t\(Quantities.bytes(bytes))") }
+        if let score = program["OomScoreAdj"] { line(" OOM score adj:\t", score) }
+        for device in program["Devices"]?.array ?? [] {
+            let parts = ["PathOnHost", "PathInContainer", "CgroupPermissions"].compactMap { device[$0]?.string }
+            line(" Device:\t" + parts.joined(separator: ":"))
+        }
+        pairs("SysCtls:", program["Sysctls"], between: ": ")
+    }
+
+    private mutating func logDriver(_ driver: JSON) {
+        line("Log Driver:")
+        line(" Name:\t\t", driver["Name"])
+        pairs(" LogOpts:", driver["Options"], between: ":       ", indent: "  ")
+    }
+
     private mutating func ulimits(_ limits: JSON?) {
         guard let limits = limits?.array, !limits.isEmpty else { return }
         line("Ulimits:")
@@ -157,6 +199,7 @@ struct ServicePage {
         option(" User: ", program["User"])
         words(" Groups:\t", program["Groups"])
         surroundings(program)
+        runtime(program)
         capabilities(program)
         ulimits(program["Ulimits"])
         mounts(program["Mounts"])
@@ -232,5 +275,17 @@ struct ServicePage {
     private mutating func networks(_ networks: JSON?) {
         let names = (networks?.array ?? []).compactMap { $0["Target"]?.string }
         if !names.isEmpty { line("Networks: \(names.joined(separator: " "))") }
+    }
+
+    private mutating func endpoint(_ endpoint: JSON) {
+        line("Endpoint Mode:\t", endpoint["Spec"]?["Mode"])
+        words("Virtual IPs:\t", .array((endpoint["VirtualIPs"]?.array ?? []).compactMap { $0["Addr"] }))
+        guard let ports = endpoint["Ports"]?.array, !ports.isEmpty else { return }
+        line("Ports:")
+        for port in ports {
+            line(" PublishedPort = ", port["PublishedPort"] ?? 0)
+            for key in ["Protocol", "TargetPort", "PublishMode"] { line("  \(key) = ", port[key]) }
+            option("  HostIP = ", port["HostIP"])
+        }
     }
 }

@@ -31,20 +31,29 @@ struct ServiceProgress {
         case underWay
         /// All tasks run, and must keep running for this long to count as stable.
         case running(verifyMilliseconds: UInt64)
+        /// A job needs no more waiting; with the sentence that says so.
+        case finished(String)
         /// The service will not converge.
         case failed(String, why: String)
         /// The service was rolled back, for this reason.
         case rolledBack(String)
     }
 
-    private(set) var done = 0
-    private(set) var total = 0
-    private(set) var lines: [Line] = []
-    private(set) var outcome = Outcome.underWay
+    /// What is waited for.
+    enum Kind {
+        /// Tasks that run; tasks that complete; nothing, since the job runs later.
+        case service, job, schedule
+    }
+
+    var kind = Kind.service
+    var done = 0
+    var total = 0
+    var lines: [Line] = []
+    var outcome = Outcome.underWay
     /// The update's status message while it is being rolled back.
-    private(set) var rollback = ""
+    var rollback = ""
     /// Advice on how to end the wait; empty: waiting is enough.
-    private(set) var hint = ""
+    var hint = ""
 
     /// - Parameters:
     ///   - tasks: of the service, by position, newest first.
@@ -56,9 +65,7 @@ struct ServiceProgress {
         let current = Self.decisive(tasks, service, total: total)
         for task in current {
             if Self.hasConverged(task.task, service) { done += 1 }
-            let isGlobal = task.task?.slot == 0
-            let head = isGlobal ? Self.node(task) : "\(task.task?.slot ?? 0)/\(total)"
-            lines.append(Self.line(head, task.task ?? StoredTask(), tasks, now: now))
+            lines.append(Self.line(of: task, total: total, tasks, now: now))
         }
         let status = service.updateStatus ?? UpdateStatus()
         let isWhole = done == total && current.count == done
@@ -113,7 +120,9 @@ struct ServiceProgress {
         }
     }
 
-    private static func line(_ head: String, _ task: StoredTask, _ tasks: [ShownTask], now: Int64) -> Line {
+    static func line(of shown: ShownTask, total: Int, _ tasks: [ShownTask], now: Int64) -> Line {
+        let task = shown.task ?? StoredTask()
+        let head = task.slot == 0 ? node(shown) : "\(task.slot)/\(total)"
         var told = task
         if task.awaitsRetry, task.status?.error.isEmpty != false {
             let earlier = tasks.compactMap(\.task).drop { $0.id != task.id }.dropFirst()
@@ -134,7 +143,7 @@ struct ServiceProgress {
         return line
     }
 
-    private static func hint(for lines: [Line], _ service: Service, isUpdating: Bool) -> String {
+    static func hint(for lines: [Line], _ service: Service, isUpdating: Bool) -> String {
         let (name, policy) = (service.spec?.name ?? "", service.spec?.task?.restart ?? RestartPolicy())
         if lines.contains(where: { $0.state == .pending && $0.reason.contains("no container runner") }) {
             return
@@ -146,7 +155,7 @@ struct ServiceProgress {
         }
         guard !isUpdating else { return "" }
         if lines.contains(where: { $0.state == .complete }), ![.none, .onFailure].contains(policy.condition) {
-            return "a service restarts its program whenever it ends: use --restart-condition none for a job"
+            return "a service restarts its program whenever it ends: use --mode replicated-job for a job"
         }
         guard let failed = lines.first(where: { $0.state == .failed || $0.state == .rejected }) else { return "" }
         let limit =

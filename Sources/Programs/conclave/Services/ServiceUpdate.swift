@@ -13,7 +13,7 @@ enum ServiceUpdate {
             A change that affects the tasks replaces them, at the pace that the --update-* options set. Changing a secret's \
             value needs no service update: use "conclave secret update". To run another program, put its command line \
             after "--". Without --detach the command waits for the update, and exits with code 11 if the update was rolled \
-            back.
+            back. A change that affects a job's tasks runs the job again; a scheduled job runs out of turn only with --force.
             """,
         examples: [
             Example("conclave service update --secret-add db --env-rm DEBUG web", "Use one more secret"),
@@ -50,18 +50,18 @@ enum ServiceUpdate {
             .list("placement-pref-rm", nil, "pref", "Stop spreading tasks over a label"),
             .list("mount-add", nil, "mount", "Add or change a mount").offering([.mount]),
             .list("mount-rm", nil, "list", "Remove a mount by its target"),
-            .list("network-add", nil, "network", "Add a network").offering([.networks]),
-            .list("network-rm", nil, "list", "Remove a network"),
+            .list("network-add", nil, "network", "Add a network").offering([.networks, .builtInNetworks]),
+            .list("network-rm", nil, "list", "Remove a network").offering([.networks, .builtInNetworks]),
             .list("ulimit-add", nil, "ulimit", "Add or change a ulimit, as nofile=SOFT:HARD"),
             .list("ulimit-rm", nil, "list", "Remove a ulimit by its name, such as nofile"),
             .list("group-add", nil, "list", "Give the tasks' user an additional Unix group"),
             .list("group-rm", nil, "list", "Remove an additional Unix group from the tasks' user"),
             .list("host-add", nil, "list", "Add a line of /etc/hosts, as HOST:ADDRESS"),
             .list("host-rm", nil, "list", "Remove a line of /etc/hosts"),
-            .truth("force", nil, "Replace the tasks even if nothing changes"),
+            .truth("force", nil, "Replace the tasks even if nothing changes; run a job again"),
             .truth("rollback", nil, "Go back to the previous spec"), Flags.revision, Flags.detach,
             .truth("quiet", "q", "Show no progress"), RegistryAuth.flag, Flags.dryRun,
-        ] + SpecFlags.all, refused: RefusedFlags.update,
+        ] + PortFlags.update + RuntimeFlags.update + SpecFlags.all, refused: RefusedFlags.update,
         arguments: [
             Argument("SERVICE", offering: [.services]), Argument("-- PROGRAM", .any, offering: [.absolutePaths]),
         ]
@@ -120,7 +120,7 @@ enum ServiceUpdate {
         _ = try session.askDaemon(.replaceService(replace))
         session.print(name)
         guard !session.parsed.has("detach") else { return 0 }
-        return try Convergence.awaitConvergence(for: [replace.reference], isRollback: replace.rollback, session)
+        return try Convergence.awaitConvergence(for: [replace.reference], isRollback: replace.rollback, isForced: session.parsed.has("force"), session)
     }
 
     static let scale: Verb = Verb(

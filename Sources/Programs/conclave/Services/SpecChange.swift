@@ -10,14 +10,7 @@ enum SpecChange {
         let parsed = session.parsed
         var spec = service.spec ?? ServiceSpec()
         changeLabels(&spec.labels, "label", session)
-        if let replicas = parsed.number("replicas") {
-            guard spec.global == nil else {
-                throw Failure(.invalid, "replicas can only be used with replicated mode")
-            }
-            var mode = spec.replicated ?? ReplicatedMode()
-            mode.replicas = replicas
-            spec.replicated = mode
-        }
+        try ModeFlags.applyModeFlags(&spec, session)
         var task = spec.task ?? TaskSpec()
         try changeProgram(&task, session)
         try changeContainer(&task, session)
@@ -26,6 +19,7 @@ enum SpecChange {
         try RegistryAuth.attachLogin(&task, session)
         if parsed.has("force") { task.forceUpdate &+= 1 }
         spec.task = task
+        try PortFlags.applyPortFlags(&spec, session)
         try UpdateFlags.applyUpdateFlags(&spec, session)
         return spec
     }

@@ -24,7 +24,7 @@ enum SpecFlags {
             .number("replicas-max-per-node", nil, "Maximum number of tasks on one node; 0 means no limit"),
             .choice(
                 "restart-condition", nil, ["none", "on-failure", "any"],
-                "When to restart a task that has ended; by default, always"),
+                "When to restart a task that has ended; by default always, or for a job on failure"),
             .text("restart-delay", nil, "duration", "Delay before the first restart; the delay doubles up to 5m"),
             .number("restart-max-attempts", nil, "Number of restarts before giving up"),
             .text("restart-window", nil, "duration", "How long a task must run before its restart count is reset"),
@@ -38,7 +38,7 @@ enum SpecFlags {
             .choice(
                 "secret-memory", nil, ["required", "preferred"],
                 "Whether secrets must be kept in memory that can't be swapped"),
-        ] + ReactionFlags.all + HealthFlags.all + UpdateFlags.all
+        ] + ModeFlags.job + ReactionFlags.all + HealthFlags.all + UpdateFlags.all
 
     /// Applies the given options to a task's spec; the rest is unchanged.
     static func apply(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
@@ -46,6 +46,7 @@ enum SpecFlags {
         var program = task.program ?? ProgramSpec()
         try apply(&program, session)
         task.program = program
+        try RuntimeFlags.applyRuntimeFlags(&task, session)
         try applyResources(&task, session)
         try applyRestart(&task, session)
         if let maxReplicas = parsed.number("replicas-max-per-node") {
@@ -113,7 +114,7 @@ enum SpecFlags {
         if policy != RestartPolicy() || task.restart != nil { task.restart = policy }
     }
 
-    private static func bytes(_ flag: String, _ session: Session) throws(Failure) -> UInt64? {
+    static func bytes(_ flag: String, _ session: Session) throws(Failure) -> UInt64? {
         guard let text = session.parsed.text(flag) else { return nil }
         guard let count = try? Quantities.read(bytes: text) else {
             throw session.invalid(text, flag, "give a number of bytes, or one with a unit, such as 512m")

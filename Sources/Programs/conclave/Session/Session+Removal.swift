@@ -8,7 +8,7 @@ extension Session {
         ContinuousClock.now + (try duration("timeout") ?? .seconds(30))
     }
 
-    /// Requests a removal. If only tasks of removed services still use the secret or config, waits for them to end.
+    /// Requests a removal. If only tasks of removed services still use the object, waits for them to end.
     ///
     /// - Returns: the entry that removed the object.
     /// - Throws: the daemon's refusal: at once when a service that exists uses the object, else at `limit`.
@@ -58,6 +58,10 @@ extension Session {
         case .deleteSecret(let delete): return try SecretCommands.findSecret(delete.reference, self).services
         case .replaceSecret(let retire): return try SecretCommands.findSecret(retire.reference, self).services
         case .deleteConfig(let delete): return try ConfigCommands.findConfig(delete.reference, self).services
+        case .deleteNetwork(let delete):
+            let shown = try NetworkCommands.findNetwork(delete.reference, self)
+            // Only services that exist are named. No service can have this name.
+            return shown.services.isEmpty && shown.tasks > 0 ? ["former services"] : shown.services
         default: return []
         }
     }

@@ -106,6 +106,11 @@ final class Session {
     /// The time of an option, given as a timestamp or an age; `nil`: not given.
     func moment(_ name: String) throws(Failure) -> Timestamp? {
         guard let text = parsed.text(name), !text.isEmpty else { return nil }
+        return try moment(text, of: name)
+    }
+
+    /// The time that `text`, in the option `name`, gives as a timestamp or an age.
+    func moment(_ text: String, of name: String) throws(Failure) -> Timestamp {
         let days = text.hasSuffix("d") ? UInt16(text.dropLast()).map { "\(Int($0) * 24)h" } : nil
         if let ago = try? Moments.read(duration: days ?? text) {
             return Timestamp(rawValue: UInt64(clamping: now - ago))

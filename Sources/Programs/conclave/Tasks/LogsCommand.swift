@@ -1,6 +1,7 @@
 import Bytes
 import Client
 import CommandLine
+import DockerJSON
 import Glibc
 import Linux
 import Model
@@ -53,7 +54,17 @@ enum LogsCommand {
         try session.client().readLogs(start) { message throws(Failure) in
             try output.show(message, session)
         }
+        if output.isEmpty, output.code == 0 { try explainSilence(of: start.reference, session) }
         return output.code
+    }
+
+    /// A node says that a running task's output is not kept; of a task that has ended, it knows only the empty file.
+    private static func explainSilence(of reference: String, _ session: Session) throws(Failure) {
+        let spec =
+            (try? ServiceCommands.findService(reference, session))?.spec?.task
+            ?? (try? TaskCommands.findTask(reference, session))?.task?.spec
+        guard let why = spec?.logging?.lackOfOutput else { return }
+        throw Failure(.unspecified, "the output of \(reference) can't be read", why: why)
     }
 }
 
@@ -61,6 +72,8 @@ enum LogsCommand {
 struct LogOutput {
     /// The exit code: 1 when some output could not be read.
     private(set) var code: Int32 = 0
+    /// Whether no line has been shown.
+    private(set) var isEmpty = true
     private let isRaw: Bool
     private let showsTime: Bool
     private let showsID: Bool
@@ -87,7 +100,9 @@ struct LogOutput {
             if lost.remove(source.taskID) != nil { session.printNote("\(name) can be read again") }
             names[source.taskID] = name
             width = max(width, name.count)
-        case .chunk(let chunk): try show(chunk, session)
+        case .chunk(let chunk):
+            if !chunk.lines.isEmpty { isEmpty = false }
+            try show(chunk, session)
         case .end(let end):
             guard var failure = end.failure else { return }
             failure.message = "\(names[end.taskID] ?? end.taskID.short): \(failure.message)"

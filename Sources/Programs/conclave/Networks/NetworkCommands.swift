@@ -1,0 +1,130 @@
+import CommandLine
+import DockerJSON
+import Model
+import Text
+import Wire
+
+/// `conclave network`.
+enum NetworkCommands {
+    static let group: Verb = Verb(
+        "network", "Manage networks",
+        discussion: """
+            Manage networks.
+
+            The services of one network find each other by name, on whichever nodes their tasks run. Traffic between \
+            nodes is always encrypted. A network with the driver bridge is separate on each node.
+            """,
+        commands: [NetworkCreate.verb, inspect, list, move, NetworkPrune.verb, remove],
+        refusedCommands: DockerHabits.network)
+
+    private static let list: Verb = Verb(
+        "ls", aliases: ["list"], "List networks",
+        discussion: """
+            List networks. A network without an ID is a bridge of each node that an earlier release made; "conclave \
+            network move" makes it span the nodes.
+            """,
+        flags: [
+            Flags.filter([
+                "dangling": [.words(["true", "false"])], "driver": [.words(["overlay", "bridge"])], "id": [],
+                "label": [], "name": [.networks], "scope": [.words(["swarm", "local"])],
+                "type": [.words(["builtin", "custom"])],
+            ]), Flags.listFormat, Flags.full, Flags.quiet,
+        ]
+    ) { session throws(Failure) in
+        let selection = try NetworkSelection(listing: try session.filters())
+        var listing = Listing([
+            .init("ID", "NETWORK ID", .cut(14)), .name(), .init("Driver", "DRIVER"), .init("Scope", "SCOPE"),
+        ])
+        for shown in try listNetworks(selection.request, session) where selection.includes(shown) {
+            let network = shown.network ?? Network()
+            listing.append(
+                id: network.reference, row(shown), meta: network.meta,
+                cells: network.id == .none ? [:] : session.shortened(network.id))
+        }
+        try listing.showListing(session)
+        return 0
+    }
+
+    private static let inspect: Verb = Verb(
+        "inspect", "Show networks in detail", flags: [Flags.inspectFormat],
+        refused: RefusedFlags.networkInspect,
+        arguments: [Argument("NETWORK", .several, offering: [.networks])]
+    ) { session throws(Failure) in
+        try session.inspect(session.parsed.arguments) { (reference) throws(Failure) in
+            try findNetwork(reference, session).dockerJSON
+        }
+    }
+
+    private static let remove: Verb = Verb(
+        "rm", aliases: ["remove"], "Remove networks that no service uses",
+        flags: [.truth("force", "f", "Do not fail if a network does not exist")],
+        arguments: [Argument("NETWORK", .several, offering: [.networks])]
+    ) { session throws(Failure) in
+        let limit = try session.removalLimit()
+        return session.tryEach(session.parsed.arguments) { (reference) throws(Failure) in
+            do throws(Failure) {
+                try session.removeWhenUnused(.deleteNetwork(.named(reference)), until: limit)
+                session.print(reference)
+            } catch {
+                guard error.code == .notFound, session.parsed.has("force") else { throw error }
+            }
+        }
+    }
+
+    private static let move: Verb = Verb(
+        "move", "Make a network span the nodes, and replace its tasks",
+        discussion: """
+            Make a network that is a bridge of each node span all nodes.
+
+            The tasks of all services in the network are replaced, each service at the pace of its own update settings. \
+            Until that is done, old and new tasks do not reach each other. Without --detach the command waits for it.
+            """,
+        examples: [Example("conclave network move shop_default", "Let the stack's services find each other on any node")],
+        flags: [Flags.detach, .truth("quiet", "q", "Show no progress")],
+        arguments: [Argument("NETWORK", offering: [.networks])]
+    ) { session throws(Failure) in
+        let reference = session.parsed.arguments[0]
+        let name = try findNetwork(reference, session).network?.name ?? reference
+        _ = try session.askDaemon(.convertNetwork(ConvertNetwork { $0.reference = reference }))
+        session.print(reference)
+        guard !session.parsed.has("detach") else { return 0 }
+        // A network's row names only its first thousand services.
+        let moved = try ServiceCommands.listServices(ListObjects(), session).compactMap(\.service).filter {
+            $0.spec?.task?.networkNames.contains(name) == true
+        }
+        return try Convergence.awaitConvergence(for: moved.map(\.id.description), session)
+    }
+
+    // MARK: - Helpers
+
+    static func listNetworks(_ request: ListObjects, _ session: Session) throws(Failure) -> [ShownNetwork] {
+        guard case .networks(let list)? = try session.askDaemon(.listNetworks(request)).result else {
+            throw .unexpected
+        }
+        return list.networks
+    }
+
+    static func findNetwork(_ reference: String, _ session: Session) throws(Failure) -> ShownNetwork {
+        guard let shown = try listNetworks(session.objectRequest(reference), session).first else { throw .unexpected }
+        return shown
+    }
+
+    /// The fields of `ls`.
+    static func row(_ shown: ShownNetwork) -> JSONObject {
+        let network = shown.network ?? Network()
+        return [
+            "ID": .string(network.shownID), "Name": .string(network.name), "Driver": .string(network.driverWord),
+            "Scope": .string(network.scopeWord), "IPv4": "true", "IPv6": "false",
+            "Internal": "\(network.spec?.isInternal ?? false)",
+            "Labels": .string(Showing.line(network.spec?.labels.pairs ?? [])),
+            "CreatedAt": (network.meta?.created ?? .zero).dockerJSON,
+            "Subnet": .string(network.subnet?.description ?? ""),
+            "Services": .string(shown.services.joined(separator: ",")),
+        ]
+    }
+}
+
+extension Network {
+    /// The ID, or the name of a network that has none.
+    var reference: String { id == .none ? name : id.description }
+}

@@ -1,0 +1,55 @@
+import CommandLine
+import Model
+import Text
+import Wire
+
+/// `conclave network create`.
+enum NetworkCreate {
+    static let verb: Verb = Verb(
+        "create", "Create a network",
+        discussion: """
+            Create a network.
+
+            Without --driver the network spans the nodes if they all can; otherwise it is a bridge of each node, and \
+            the command warns of that.
+            """,
+        examples: [
+            Example("conclave network create back", "Create a network between all nodes"),
+            Example(
+                "conclave network create --internal --subnet 10.9.0.0/24 db",
+                "Create one whose tasks reach nothing outside it"),
+        ],
+        flags: [
+            .text("driver", "d", "string", "One network for all nodes (overlay), or one on each node (bridge)")
+                .offering([.words(["overlay", "bridge"])]),
+            .truth("internal", nil, "Let its tasks reach nothing outside the network"),
+            .truth("attachable", nil, "Let containers that are no tasks join the network"),
+            .list("subnet", nil, "string", "Its addresses, such as 10.9.0.0/24; by default the cluster chooses"),
+            .list("label", nil, "list", "Label, as key or key=value"),
+            .list("opt", "o", "map", "Option of Docker's driver, as key=value; stored, but without effect"),
+        ], refused: RefusedFlags.networkCreate, arguments: [Argument("NETWORK")]
+    ) { session throws(Failure) in
+        let spec = try spec(session)
+        session.print(NetworkID(bytes: try session.askDaemon(.putNetwork(PutNetwork { $0.spec = spec })).id))
+        // Traffic between nodes is encrypted with or without that option.
+        for option in spec.options.pairs.map(\.key) where option != "encrypted" {
+            session.printWarning("the option \(option) is stored, but has no effect")
+        }
+        return 0
+    }
+
+    static func spec(_ session: Session) throws(Failure) -> NetworkSpec {
+        let parsed = session.parsed
+        let subnets = parsed.list("subnet")
+        guard subnets.count <= 1 else { throw session.invalid(subnets[1], "subnet", "a network has one subnet") }
+        return NetworkSpec {
+            $0.name = parsed.arguments[0]
+            $0.driver = parsed.text("driver") ?? ""
+            $0.isInternal = parsed.has("internal")
+            $0.isAttachable = parsed.has("attachable")
+            $0.subnet = subnets.first ?? ""
+            $0.labels = session.labels(parsed.list("label"))
+            $0.options = session.labels(parsed.list("opt"))
+        }
+    }
+}

@@ -1,0 +1,100 @@
+import CommandLine
+import DockerJSON
+import Model
+import Text
+import Wire
+
+/// The options for a task's name servers, log driver, kernel settings, devices and memory.
+enum RuntimeFlags {
+    static let create: [Flag] =
+        [
+            .list("dns", nil, "list", "DNS server for names that are not the cluster's"),
+            .list("dns-search", nil, "list", "DNS search domain"),
+            .list("dns-option", nil, "list", "DNS option, such as ndots:2"),
+            .list("sysctl", nil, "list", "Kernel setting of the containers, as NAME=value"),
+            .list("device", nil, "list", "Device of the host, as PATH[:TARGET][:rwm]").offering([.absolutePaths]),
+        ] + shared
+
+    static let update: [Flag] =
+        [
+            .list("dns-add", nil, "list", "Add a DNS server"), .list("dns-rm", nil, "list", "Remove a DNS server"),
+            .list("dns-search-add", nil, "list", "Add a DNS search domain"),
+            .list("dns-search-rm", nil, "list", "Remove a DNS search domain"),
+            .list("dns-option-add", nil, "list", "Add a DNS option"),
+            .list("dns-option-rm", nil, "list", "Remove a DNS option"),
+            .list("sysctl-add", nil, "list", "Add or change a kernel setting, as NAME=value"),
+            .list("sysctl-rm", nil, "list", "Remove a kernel setting by its name"),
+            .list("device-add", nil, "list", "Add or change a device, as PATH[:TARGET][:rwm]")
+                .offering([.absolutePaths]),
+            .list("device-rm", nil, "list", "Remove a device by its path"),
+        ] + shared
+
+    private static let shared: [Flag] = [
+        .text("log-driver", nil, "string", "Log driver of the containers (default json-file)")
+            .offering([.words(["json-file", "local", "journald", "syslog", "fluentd", "gelf", "none"])]),
+        .list("log-opt", nil, "list", "Option of the log driver, as key=value"),
+        .text("shm-size", nil, "bytes", "Size of /dev/shm, such as 256m"),
+        .text("oom-score-adj", nil, "int", "How readily the containers are killed for memory, from -1000 to 1000"),
+    ]
+
+    /// Applies the given options to a task's spec; the rest is unchanged.
+    static func applyRuntimeFlags(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
+        var program = task.program ?? ProgramSpec()
+        changeDNS(&program, session)
+        for text in session.parsed.list("sysctl-rm") { program.sysctls[String(text.prefix { $0 != "=" })] = nil }
+        for flag in ["sysctl", "sysctl-add"] { try addPairs(to: &program.sysctls, flag, session) }
+        changeDevices(&program, session)
+        if let bytes = try SpecFlags.bytes("shm-size", session) { program.shmBytes = bytes }
+        if let text = session.parsed.text("oom-score-adj") {
+            guard let score = Int32(text), (-1000...1000).contains(score) else {
+                throw session.invalid(text, "oom-score-adj", "give a whole number from -1000 to 1000")
+            }
+            program.oomScoreAdjustment = score
+        }
+        task.program = program
+        try changeLogging(&task, session)
+    }
+
+    private static func changeDNS(_ program: inout ProgramSpec, _ session: Session) {
+        func changed(_ old: [String], _ flag: String) -> [String] {
+            let removed = session.parsed.list("\(flag)-rm")
+            return old.filter { !removed.contains($0) }
+                .joined(with: session.parsed.list(flag) + session.parsed.list("\(flag)-add"))
+        }
+        let old = program.dns ?? DNSConfig()
+        var dns = old
+        dns.servers = changed(dns.servers, "dns")
+        dns.search = changed(dns.search, "dns-search")
+        dns.options = changed(dns.options, "dns-option")
+        if dns != old { program.dns = dns == DNSConfig() ? nil : dns }
+    }
+
+    private static func changeDevices(_ program: inout ProgramSpec, _ session: Session) {
+        let removed = session.parsed.list("device-rm")
+        program.devices.removeAll { removed.contains($0.source) || removed.contains($0.target) }
+        for text in session.parsed.list("device") + session.parsed.list("device-add") {
+            let device = ProgramInputs.device(text)
+            if let place = program.devices.firstIndex(where: { $0.effectiveTarget == device.effectiveTarget }) {
+                program.devices[place] = device
+            } else {
+                program.devices.append(device)
+            }
+        }
+    }
+
+    /// As in Docker, a driver that is named starts without options.
+    private static func changeLogging(_ task: inout TaskSpec, _ session: Session) throws(Failure) {
+        guard session.parsed.isGiven("log-driver") || session.parsed.isGiven("log-opt") else { return }
+        var logging =
+            session.parsed.text("log-driver").map { name in LogDriver { $0.name = name } } ?? task.logging
+            ?? LogDriver()
+        try addPairs(to: &logging.options, "log-opt", session)
+        task.logging = logging == LogDriver() ? nil : logging
+    }
+
+    private static func addPairs(to map: inout StringMap, _ flag: String, _ session: Session) throws(Failure) {
+        let words = session.parsed.list(flag)
+        for word in words where !word.contains("=") { throw session.invalid(word, flag, "write it as NAME=value") }
+        for pair in session.labels(words).pairs { map[pair.key] = pair.value }
+    }
+}
